@@ -170,8 +170,15 @@ record ClusterView(
             || placement.nextBalancingStep().isPresent())) {
       pending.add("the groups aren't spread evenly yet");
     }
-    // What only some hosts ask for isn't pending, so that a rolling update can wait for readiness
-    // between its restarts.
+    if (metadata.version() > 0) {
+      addConfiguredChanges(metadata, pending);
+    }
+    long cluster = reports.values().stream().mapToLong(HostReport::getCluster).findAny().orElse(0);
+    return new ClusterStatus(cluster, metadata.replicas(), hosts, groups, pending);
+  }
+
+  /** Adds what the configurations of all hosts ask for. A rolling update can therefore wait for readiness between its restarts. */
+  private void addConfiguredChanges(Metadata metadata, List<String> pending) {
     List<HostReport> staying =
         reports.values().stream()
             .filter(host -> !metadata.host(host.getName()).getLeaving())
@@ -181,16 +188,21 @@ record ClusterView(
                 .filter(host -> !metadata.host(host.getName()).getWitness())
                 .map(HostReport::getConfiguredGroupsList))
         .stream()
-        .filter(name -> metadata.version() > 0 && metadata.named(name).findAny().isEmpty())
+        .filter(name -> metadata.named(name).findAny().isEmpty())
         .forEach(
             name ->
                 pending.add(
                     "the group " + name + " doesn't exist yet; if it is archived, restore it"));
     Controller.common(staying.stream().map(HostReport::getWantedHostsList)).stream()
-        .filter(name -> metadata.version() > 0 && metadata.host(name).getLeaving())
+        .filter(name -> metadata.host(name).getLeaving())
         .forEach(name -> pending.add(name + " isn't a host yet"));
-    long cluster = reports.values().stream().mapToLong(HostReport::getCluster).findAny().orElse(0);
-    return new ClusterStatus(cluster, metadata.replicas(), hosts, groups, pending);
+    for (HostReport host : staying) {
+      if (staying.stream()
+          .map(HostReport::getWantedHostsList)
+          .noneMatch(wanted -> wanted.isEmpty() || wanted.contains(host.getName()))) {
+        pending.add(host.getName() + " isn't leaving yet");
+      }
+    }
   }
 
   private ClusterStatus.Host status(Metadata metadata, HostRecord host, List<String> pending) {

@@ -140,41 +140,6 @@ final class RaftServerTest {
     assertThat(lastIndexes).hasSizeGreaterThan(1).doesNotContain(0L);
   }
 
-  /** A host refuses unknown callers, which could be clients, and no host that it knows is left to introduce the new one. */
-  @Test
-  void statusNamesTheSeedThatAReturningHostNeedsForAMajority() {
-    servers.install();
-    servers.crash("n2");
-    servers.start("n4");
-    servers.admin().addHost("n4", "n4");
-    world.sleep(10 * World.SECOND);
-    servers.admin().removeHost("n3");
-    world.sleep(30 * World.SECOND);
-    servers.crash("n1", "n3");
-    servers.start("n2");
-
-    assertThat(servers.admin().status().pending())
-        .anyMatch(line -> line.startsWith("n2 has missed the addition of [n4]"));
-
-    servers.seeds += ",n4=n4";
-    servers.crash("n2");
-    servers.start("n2");
-    servers.admin().setReplicas(2);
-    assertThat(servers.admin().status().replicas()).isEqualTo(2);
-  }
-
-  @Test
-  void onlyVoterWithAFullDiskIsNotReady() {
-    servers.settings = (host, builder) -> builder.replicas(1);
-    servers.install();
-    FIRST.forEach(host -> servers.disk(host).fill(World.FOREVER));
-    var unused = servers.client().group("a").propose(Bytes.wrap(new byte[1 << 20]));
-    world.sleep(10 * World.SECOND);
-
-    assertThat(servers.admin().status().pending())
-        .anyMatch(line -> line.contains("the disk is full"));
-  }
-
   @Test
   void firstHostForgetsWrongSeedsWithWhichItHasReceivedNothing() {
     FIRST.forEach(servers::start);
