@@ -64,6 +64,7 @@ final class HostAgent {
   private void run() {
     isScheduled.set(false);
     try {
+      replicas.reopenMetadata();
       replicas.metadataNode().filter(this::hasCaughtUp).ifPresent(this::reconcile);
       lastProblem = "";
     } catch (NodeStoppedException e) {

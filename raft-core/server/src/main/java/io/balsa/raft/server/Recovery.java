@@ -58,7 +58,9 @@ record Recovery(ClusterView view, Set<String> lost) {
         ? new Wait(
             "no host that answers has data of "
                 + name
-                + ". Delete the group, and restore it from an archive")
+                + (group == Metadata.GROUP
+                    ? ". Name such a host as a seed, or restore the groups in a new cluster"
+                    : ". Delete the group, and restore it from an archive"))
         : recoverFrom(newest.get(), current, name);
   }
 

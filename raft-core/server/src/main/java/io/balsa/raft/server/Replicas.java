@@ -389,12 +389,19 @@ final class Replicas {
     Replica replica = requireLeaderless(Metadata.GROUP, epoch);
     close(Metadata.GROUP);
     host.deleteGroup(replica.id());
-    reopen(Metadata.GROUP, Metadata.NAME);
+    reopenMetadata();
+  }
+
+  /** Opens the metadata group if a recovery has closed it. A full disk can make several calls necessary. */
+  void reopenMetadata() {
+    if (metadataNode.isPresent() && !open.containsKey(Metadata.GROUP)) {
+      openMetadata(server.runtime().join(host.cluster()));
+    }
   }
 
   private void reopen(long group, String name) {
     if (group == Metadata.GROUP) {
-      openMetadata(server.runtime().join(host.cluster()));
+      reopenMetadata();
     } else {
       tryOpen(group, name, Membership.NONE);
     }

@@ -115,6 +115,12 @@ public final class SimDisk {
     isCopyOnWrite = random.nextInt(3) == 0;
   }
 
+  /** Like {@link #fill}, but overwriting always fails too. */
+  public void fillCopyOnWrite(long nanos) {
+    fill(nanos);
+    isCopyOnWrite = true;
+  }
+
   public boolean isFull() {
     return world.now() < fullUntil;
   }

@@ -93,6 +93,22 @@ final class RecoveryMishapsTest {
         .anyMatch(line -> line.matches("n1 .*seeds must name a running host with data"));
   }
 
+  @Test
+  void recoveryThatFindsTheDiskFullCanBeRepeated() {
+    servers.install();
+    world.sleep(10 * World.SECOND);
+    servers.crash("n2", "n3");
+    world.sleep(10 * World.SECOND);
+    servers.disk("n1").fillCopyOnWrite(World.FOREVER);
+    assertThatThrownBy(() -> servers.admin().recover(List.of("n2", "n3")))
+        .hasMessageContaining("No space left");
+
+    servers.disk("n1").heal();
+    servers.admin().recover(List.of("n2", "n3"));
+
+    assertThat(servers.sums()).isEqualTo(UNCHANGED);
+  }
+
   /** The stale survivor doesn't know that the failed replica has become a voter. */
   @Test
   void recoveryWaitsForAReplicaThatCannotBeOpened() {
