@@ -128,7 +128,8 @@ final class Histories {
             other.group != replica.group
                 && other.name.equals(replica.name)
                 && other.isRunning()
-                && other.host.cluster() == site.cluster;
+                && other.host.cluster() == site.cluster
+                && replica.host.cluster() == site.cluster;
         center.check(
             !isRival || !isNeeded(other) || !isNeeded(replica),
             "OneGroupPerName",
