@@ -28,6 +28,8 @@ import java.util.SortedSet;
  * @param missingVoters the hosts for which the bootstrap of the cluster waits
  * @param snapshotTransfers the snapshots that this node is receiving, sending, or waiting to send
  * @param stall the work that makes no progress on this node; empty if the node is healthy
+ * @param lastForVoting the entry that a candidate's log must reach to get this node's vote. After a loss of data, it can lie beyond
+ *     this node's log
  */
 public record NodeStatus(
     NodeId self,
@@ -50,7 +52,8 @@ public record NodeStatus(
     SortedMap<NodeId, Long> matchIndex,
     SortedSet<NodeId> missingVoters,
     List<Snapshot.Transfer> snapshotTransfers,
-    Optional<Stall> stall) {
+    Optional<Stall> stall,
+    EntryId lastForVoting) {
 
   public boolean isLeader() {
     return role == Role.LEADER;

@@ -565,7 +565,8 @@ public final class RaftNode<R> implements AutoCloseable {
         status.matchIndex(),
         status.missingVoters(),
         driver.snapshotTransfers(),
-        driver.stall());
+        driver.stall(),
+        status.lastForVoting());
   }
 
   /** Configures a node and its host. {@code transport}, {@code logStore} and {@code snapshotStore} are required. */

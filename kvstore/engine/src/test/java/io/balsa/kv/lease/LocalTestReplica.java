@@ -237,6 +237,7 @@ public final class LocalTestReplica implements Replica {
         new TreeMap<>(),
         new TreeSet<>(),
         List.of(),
-        Optional.empty());
+        Optional.empty(),
+        EntryId.ZERO);
   }
 }

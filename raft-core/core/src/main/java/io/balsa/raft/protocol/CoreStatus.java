@@ -20,6 +20,8 @@ import java.util.SortedSet;
  * @param matchIndex the match index of each peer; empty unless this node is the leader
  * @param missingVoters the hosts for which the bootstrap of the cluster waits
  * @param quiescent whether the group is idle and this node neither sends nor expects heartbeats
+ * @param lastForVoting the entry that a candidate's log must reach to get this node's vote. After a loss of data, it can lie beyond
+ *     this node's log
  */
 public record CoreStatus(
     NodeId self,
@@ -37,4 +39,5 @@ public record CoreStatus(
     MembershipEntry committedMembership,
     SortedMap<NodeId, Long> matchIndex,
     SortedSet<NodeId> missingVoters,
-    boolean quiescent) {}
+    boolean quiescent,
+    EntryId lastForVoting) {}

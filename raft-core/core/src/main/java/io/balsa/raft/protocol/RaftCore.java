@@ -269,7 +269,8 @@ public final class RaftCore {
         state.memberships.at(state.positions.commitIndex()),
         matchIndex,
         state.host.missing(),
-        quiescence.isQuiescent());
+        quiescence.isQuiescent(),
+        state.lastForVoting());
   }
 
   private Participation participation() {

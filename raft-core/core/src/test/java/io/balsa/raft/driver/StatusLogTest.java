@@ -140,6 +140,7 @@ class StatusLogTest {
         membership,
         new TreeMap<>(),
         new TreeSet<>(),
-        false);
+        false,
+        EntryId.ZERO);
   }
 }

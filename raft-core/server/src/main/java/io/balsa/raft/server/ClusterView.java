@@ -69,6 +69,10 @@ record ClusterView(
       return Membership.decode(Protobuf.unwrap(report.getMembership()));
     }
 
+    EntryId lastForVoting() {
+      return new EntryId(report.getVotingTerm(), report.getVotingIndex());
+    }
+
     EntryId last() {
       return new EntryId(report.getLastTerm(), report.getLastIndex());
     }

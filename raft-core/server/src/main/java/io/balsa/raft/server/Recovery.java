@@ -114,7 +114,7 @@ record Recovery(ClusterView view, Set<String> lost) {
         .reduce(recorded, Math::max);
   }
 
-  /** A replica with a longer log denies its vote, also if it is a witness. */
+  /** A replica that has, or has had, a longer log denies its vote, also if it is a witness. */
   private static boolean canBeElected(Copy candidate, List<Copy> copies) {
     Membership members = candidate.membership();
     Predicate<NodeId> votes =
@@ -124,10 +124,10 @@ record Recovery(ClusterView view, Set<String> lost) {
                     copy ->
                         copy.host().equals(id.value())
                             && copy.isVoterIn(members)
-                            && copy.last().compareTo(candidate.last()) <= 0);
+                            && copy.lastForVoting().compareTo(candidate.last()) <= 0);
     return !isWitness(candidate)
         && !candidate.report().getRemoved()
-        && candidate.isVoterIn(members)
+        && votes.test(NodeId.of(candidate.host()))
         && isMajority(members.voters(), votes)
         && (!members.isJoint() || isMajority(members.outgoingVoters(), votes));
   }

@@ -82,6 +82,8 @@ record Replica(
               .setStall(status.stall().map(Object::toString).orElse(""))
               .setEpoch(epoch())
               .setTerm(status.term())
+              .setVotingTerm(status.lastForVoting().term())
+              .setVotingIndex(status.lastForVoting().index())
               .setLastTerm(status.lastTerm())
               .setLastIndex(status.lastIndex())
               .setMembership(Protobuf.wrap(status.membership().encode()))

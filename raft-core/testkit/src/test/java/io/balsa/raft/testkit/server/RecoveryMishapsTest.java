@@ -3,8 +3,10 @@ package io.balsa.raft.testkit.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.balsa.raft.model.Participation;
 import io.balsa.raft.testkit.world.World;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -106,6 +108,35 @@ final class RecoveryMishapsTest {
     servers.disk("n1").heal();
     servers.admin().recover(List.of("n2", "n3"));
 
+    assertThat(servers.sums()).isEqualTo(UNCHANGED);
+  }
+
+  /** The stale replica still counts the other one as a voter, which denies it the vote because of the entries that it has deleted. */
+  @Test
+  void replicaThatIsBeingRefilledDoesNotCountAsPartOfAMajority() {
+    servers.install();
+    world.sleep(20 * World.SECOND);
+    servers.crash("n3");
+    servers.admin().setReplicas(1);
+    world.sleep(10 * World.SECOND);
+    CompletableFuture<Void> admitted = new CompletableFuture<>();
+    servers
+        .server("n2")
+        .onOpen(
+            "a",
+            node ->
+                node.addListener(
+                    status -> {
+                      if (status.participation() == Participation.MEMBER) {
+                        admitted.complete(null);
+                      }
+                    }));
+    servers.admin().setReplicas(2);
+    world.join(admitted);
+    servers.crash("n1");
+    servers.start("n3");
+
+    assertThat(servers.admin().recover(List.of("n1"))).contains("a");
     assertThat(servers.sums()).isEqualTo(UNCHANGED);
   }
 
