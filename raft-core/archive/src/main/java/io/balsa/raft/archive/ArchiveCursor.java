@@ -169,7 +169,7 @@ public final class ArchiveCursor {
     }
     int known = (int) (position.index() - body.previous().index());
     Position previous = known == 0 ? body.previous() : Position.of(entries.get(known - 1));
-    if (position.term() != 0 && !previous.equals(position)) {
+    if (position.term() != 0 && previous.term() != 0 && !previous.equals(position)) {
       throw new ArchiveException(object.name(), "continues another cluster's log");
     }
     position = last;

@@ -45,8 +45,12 @@ final class LogUploader {
   /** Whether the head contradicts this log. It is remembered, because a compaction removes the evidence. */
   private volatile boolean isOtherLog;
 
-  /** A segment. Without a body, only the head moves to {@code last}, and the archive may have a gap. */
-  private record Upload(long firstIndex, Position last, Bytes body) {}
+  /**
+   * A segment. Without a body, only the head moves to {@code last}.
+   *
+   * @param followsGap whether the archive may lack earlier entries
+   */
+  private record Upload(long firstIndex, Position last, Bytes body, boolean followsGap) {}
 
   /** The entry with which the open segment will end. */
   private record Cut(long index, Bytes checkpoint) {}
@@ -121,7 +125,13 @@ final class LogUploader {
         READ,
         read(Math.max(sealed.index() + 1, Math.min(state.index(), node.status().firstIndex()))),
         oldest -> {
-          enqueue(oldest.isEmpty() ? state : Position.of(oldest.get(0)), Bytes.EMPTY);
+          if (oldest.isEmpty() || sealed.index() == 0) {
+            enqueue(oldest.isEmpty() ? state : Position.of(oldest.get(0)), Bytes.EMPTY);
+          } else { // An archived snapshot may end just before this entry.
+            sealed = new Position(0, new LogPoint(oldest.get(0).index() - 1, 0));
+            append(oldest.get(0));
+            seal(Bytes.EMPTY);
+          }
           poll();
         },
         this::skipToOldest);
@@ -223,7 +233,7 @@ final class LogUploader {
   }
 
   private void enqueue(Position last, Bytes body) {
-    queue.add(new Upload(sealed.index() + 1, last, body));
+    queue.add(new Upload(sealed.index() + 1, last, body, body.isEmpty() || sealed.term() == 0));
     queuedBytes += body.size();
     sealed = last;
     if (queue.size() == 1) {
@@ -238,7 +248,7 @@ final class LogUploader {
         session.blocking(() -> put(upload)),
         last -> {
           queuedBytes -= queue.remove().body().size();
-          snapshots.onUploaded(last, upload.body().isEmpty());
+          snapshots.onUploaded(last, upload.followsGap());
           if (!queue.isEmpty()) {
             uploadFirst();
           }

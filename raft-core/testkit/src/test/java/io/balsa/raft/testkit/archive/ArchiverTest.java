@@ -5,6 +5,7 @@ import static io.balsa.raft.testkit.archive.ArchivedGroup.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.balsa.raft.RaftNode;
 import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.ArchiveCursor;
 import io.balsa.raft.archive.ArchivedObject;
@@ -106,6 +107,35 @@ final class ArchiverTest {
     lateObjects.forEach(store.objects::putIfAbsent);
 
     assertThat(reader.intervals()).hasSize(1);
+  }
+
+  /** The upload of the log has fallen behind a snapshot, and the compaction has ended just at this snapshot. */
+  @Test
+  void oldestEntryOfTheLogContinuesASnapshot() throws IOException {
+    ArchivedGroup group = start(1);
+    RaftNode<Long> node = group.leader().node();
+    Runnable upload =
+        () -> {
+          Archiver archiver =
+              Archiver.start(node, archive, CONFIG, () -> Optional.of(FIRST), () -> Bytes.EMPTY);
+          runtime.advance(Duration.ofSeconds(3));
+          archiver.close();
+        };
+    group.leader().archiver().close();
+    var behind = Map.copyOf(store.objects);
+    store.objects.clear();
+    group.write(5);
+    upload.run();
+    store.objects.keySet().removeIf(name -> name.startsWith("log/"));
+    store.objects.putAll(behind);
+    long oldest = group.write(1);
+    runtime.join(node.takeSnapshot());
+    group.write(3);
+    assertThat(node.status().firstIndex()).isEqualTo(oldest);
+
+    upload.run();
+
+    assertThat(group.restore(reader, LogPoint.ofIndex(oldest + 1)).index()).isEqualTo(oldest + 1);
   }
 
   @Test
