@@ -11,6 +11,7 @@ import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.ReadView;
 import io.balsa.raft.NodeStatus;
+import io.balsa.raft.RaftNode;
 import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.LogPoint;
 import io.balsa.raft.archive.TimelineReader;
@@ -45,6 +46,11 @@ final class ArchiveOracle {
   /** The last entry that a compaction may have kept from the archive. */
   private long compactedIndex;
 
+  /** The last node of each member. A stopping member no longer offers its engine, but still compacts and uploads. */
+  private final Map<String, Writer> writers = new HashMap<>();
+
+  private record Writer(RaftNode<?> node, String timeline) {}
+
   ArchiveOracle(StoreRun run, long retentionMillis) {
     this.run = run;
     this.random = run.world().random("moments");
@@ -60,7 +66,11 @@ final class ArchiveOracle {
         .flatMap(member -> member.engine().stream())
         .map(Engine::context)
         .forEach(
-            member -> noteCompaction(member.node().status(), member.state().timeline().getId()));
+            member ->
+                writers.put(
+                    caller.host(), new Writer(member.node(), member.state().timeline().getId())));
+    Optional.ofNullable(writers.get(caller.host()))
+        .ifPresent(writer -> noteCompaction(writer.node().status(), writer.timeline()));
   }
 
   private void noteCompaction(NodeStatus node, String timeline) {
