@@ -28,7 +28,7 @@ final class TrapsTest {
 
   /** The number of traps per letter. */
   private static final Map<String, Integer> TRAPS =
-      Map.of("V", 20, "L", 27, "R", 15, "M", 19, "S", 14, "D", 12, "T", 9);
+      Map.of("V", 20, "L", 27, "R", 15, "M", 20, "S", 14, "D", 12, "T", 9);
 
   private static final Pattern ROW = Pattern.compile("^\\| ([A-Z]\\d+) \\| (.+) \\| (.+) \\|$");
   private static final Pattern CODE = Pattern.compile("`([^`]+)`");
@@ -64,7 +64,7 @@ final class TrapsTest {
             expected.add(letter + number);
           }
         });
-    assertThat(testsByTrap().keySet()).isEqualTo(expected).hasSize(116);
+    assertThat(testsByTrap().keySet()).isEqualTo(expected).hasSize(117);
   }
 
   @Test
