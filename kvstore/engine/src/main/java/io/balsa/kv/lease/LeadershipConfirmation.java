@@ -3,8 +3,11 @@ package io.balsa.kv.lease;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.request.Replica;
 import io.balsa.raft.NodeStatus;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Consumer;
 
 /**
  * Confirms that this member still leads (ReadIndex, thesis §6.4). Only one heartbeat round runs at a time, and all
@@ -20,8 +23,10 @@ final class LeadershipConfirmation {
    */
   private final Replica replica;
 
-  // The following fields are guarded by `this`.
-  private @Nullable CompletableFuture<Long> nextRound;
+  /** The requests in the order of their arrival, each with the number of its round. Guarded by `this`, like the next two fields. */
+  private final Map<CompletableFuture<Long>, Long> waiting = new LinkedHashMap<>();
+
+  private long nextRound;
   private boolean isRunning;
 
   LeadershipConfirmation(Replica replica) {
@@ -31,7 +36,8 @@ final class LeadershipConfirmation {
   /**
    * Completes with this member's term after confirming that this member led at some time after the call. When the
    * future completes, this member has applied all entries that were committed at the time of the call. Fails with
-   * {@link KvError#NOT_LEADER} or {@link KvError#LEADER_CHANGED}.
+   * {@link KvError#NOT_LEADER} or {@link KvError#LEADER_CHANGED}. Cancelling the future frees its memory at once,
+   * whereas a round lasts for seconds during a long command.
    */
   CompletableFuture<Long> confirm() {
     if (!replica.status().isLeader()) {
@@ -39,12 +45,10 @@ final class LeadershipConfirmation {
       // requests.
       return CompletableFuture.failedFuture(KvError.NOT_LEADER.exception());
     }
-    CompletableFuture<Long> confirmation;
+    CompletableFuture<Long> confirmation = new CompletableFuture<>();
+    var unused = confirmation.whenComplete((term, failure) -> forget(confirmation));
     synchronized (this) {
-      if (nextRound == null) {
-        nextRound = new CompletableFuture<>();
-      }
-      confirmation = nextRound;
+      waiting.put(confirmation, nextRound);
       if (isRunning) {
         return confirmation;
       }
@@ -54,20 +58,22 @@ final class LeadershipConfirmation {
     return confirmation;
   }
 
+  private synchronized void forget(CompletableFuture<Long> confirmation) {
+    waiting.remove(confirmation);
+  }
+
   private void startRound() {
-    CompletableFuture<Long> round;
+    long round;
     synchronized (this) {
-      if (nextRound == null) {
-        isRunning = false;
+      isRunning = !waiting.isEmpty();
+      if (!isRunning) {
         return;
       }
-      round = nextRound;
-      nextRound = null;
+      round = nextRound++;
     }
     NodeStatus before = replica.status();
     if (!before.isLeader()) {
-      round.completeExceptionally(KvError.NOT_LEADER.exception());
-      startRound();
+      failRound(round, KvError.NOT_LEADER.exception());
       return;
     }
     var unused =
@@ -77,11 +83,27 @@ final class LeadershipConfirmation {
                 (index, failure) -> {
                   NodeStatus after = replica.status();
                   if (failure == null && after.isLeader() && after.term() == before.term()) {
-                    round.complete(before.term());
+                    endRound(round, request -> request.complete(before.term()));
                   } else {
-                    round.completeExceptionally(KvError.LEADER_CHANGED.exception());
+                    failRound(round, KvError.LEADER_CHANGED.exception());
                   }
-                  startRound();
                 });
+  }
+
+  private void failRound(long round, RuntimeException failure) {
+    endRound(round, request -> request.completeExceptionally(failure));
+  }
+
+  private void endRound(long round, Consumer<CompletableFuture<Long>> answer) {
+    List<CompletableFuture<Long>> requests;
+    synchronized (this) {
+      requests =
+          waiting.entrySet().stream()
+              .takeWhile(request -> request.getValue() <= round)
+              .map(Map.Entry::getKey)
+              .toList();
+    }
+    requests.forEach(answer);
+    startRound();
   }
 }

@@ -234,10 +234,11 @@ public final class Lessor implements ApplyListener {
    */
   public CompletableFuture<Long> renew(
       long id, String user, Supplier<CompletableFuture<Void>> permission) {
+    CompletableFuture<Long> confirmed = leadership.confirm();
     CompletableFuture<OptionalLong> admitted =
-        leadership
-            .confirm()
-            .thenCompose(term -> permission.get().thenApply(permitted -> OptionalLong.of(term)));
+        confirmed.thenCompose(
+            term -> permission.get().thenApply(permitted -> OptionalLong.of(term)));
+    var unused = admitted.whenComplete((term, failure) -> confirmed.cancel(false));
     waiting.add(new WaitingRenewals.Renewal(id, user, permission, admitted));
     return admitted.thenCompose(
         term ->

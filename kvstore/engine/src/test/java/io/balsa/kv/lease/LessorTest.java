@@ -307,9 +307,15 @@ class LessorTest {
     CompletableFuture<Long> first = leadership.confirm();
     CompletableFuture<Long> second = leadership.confirm();
     CompletableFuture<Long> third = leadership.confirm();
-    assertThat(second).isSameAs(third).isNotSameAs(first);
+    var unused = first.thenRun(() -> replica.holdBarriers(true));
     replica.holdBarriers(false);
-    assertThat(first.join()).isEqualTo(second.join()).isEqualTo(log.term);
+    assertThat(first).isCompletedWithValue(log.term);
+    assertThat(second).isNotDone();
+
+    var unusedHold = second.thenRun(() -> replica.holdBarriers(true));
+    replica.holdBarriers(false);
+    assertThat(third).isCompletedWithValue(log.term);
+    assertThat(replica.heldBarriers()).isZero();
   }
 
   @Test

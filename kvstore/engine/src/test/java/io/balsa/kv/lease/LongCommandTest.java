@@ -18,6 +18,7 @@ import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.kv.state.store.HeapStore;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -94,6 +95,20 @@ class LongCommandTest {
     assertThat(renew(8, "")).isCompletedWithValue(10L);
     log.holdApply(false);
     assertThat(denied).isCompletedExceptionally();
+  }
+
+  @Test
+  void answeredRenewalIsForgottenBeforeTheCommandEnds() {
+    beginLongCommand();
+    CompletableFuture<Void> permitted = CompletableFuture.completedFuture(null);
+    Supplier<CompletableFuture<Void>> permission = () -> permitted;
+    WeakReference<?> retained = new WeakReference<>(permission);
+    CompletableFuture<Long> renewal = lessor.renew(7, "", permission);
+    permission = null;
+    advance(1);
+    assertThat(renewal).isCompletedWithValue(10L);
+    System.gc();
+    assertThat(retained.get()).isNull();
   }
 
   @Test
