@@ -26,6 +26,9 @@ final class PermissionChecks {
 
   private final AtomicLong ticks = new AtomicLong();
 
+  /** Whether the read threads have left a check waiting, and have begun none in time since. */
+  private volatile boolean areReadsLate;
+
   private record Check(Runnable body, CompletableFuture<Void> result, long dueTick)
       implements Runnable {
     @Override
@@ -51,9 +54,17 @@ final class PermissionChecks {
   CompletableFuture<Void> run(Runnable body) {
     Check check = new Check(body, new CompletableFuture<>(), ticks.get() + OVERDUE_TICKS);
     try {
-      readThreads.execute(check);
+      readThreads.execute(
+          () -> {
+            areReadsLate = ticks.get() >= check.dueTick();
+            check.run();
+          });
       recent.add(check);
       var unused = check.result().whenComplete((done, failure) -> recent.remove(check));
+      if (areReadsLate) { // With a delay for each check, a stream couldn't renew many leases in
+        // time.
+        var unusedRepetition = applyThread.apply(check);
+      }
     } catch (KvException refused) {
       var unused =
           applyThread
@@ -68,6 +79,7 @@ final class PermissionChecks {
     long now = ticks.incrementAndGet();
     for (Check check : List.copyOf(recent)) {
       if (check.dueTick() <= now && recent.remove(check)) {
+        areReadsLate = true;
         var unused = applyThread.apply(check);
       }
     }
