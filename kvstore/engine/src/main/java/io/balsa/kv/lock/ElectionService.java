@@ -46,6 +46,7 @@ public final class ElectionService {
             request.getLease(), request.getValue(), true, KvError.ELECTION_NOT_LEADER);
     return new LockQueueCall<>(
             new LockQueue(kv.forCaller(call), request.getName()),
+            call,
             hub,
             options,
             grant ->

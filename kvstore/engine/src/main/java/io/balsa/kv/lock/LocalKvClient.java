@@ -21,7 +21,6 @@ import io.balsa.kv.state.ReadView;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
 /**
@@ -109,18 +108,7 @@ public final class LocalKvClient {
         .thenAccept(response -> {});
   }
 
-  /** Reads the state that this member has applied. Runs on a read thread. */
-  <T> CompletableFuture<T> readApplied(Function<ReadView, T> read) {
-    CompletableFuture<T> result = new CompletableFuture<>();
-    parts.reads().read(result, () -> onView(read));
-    return result;
-  }
-
-  <T> CompletableFuture<T> readLinearizable(Function<ReadView, T> read) {
-    return parts.router().readBarrier().thenCompose(passed -> readApplied(read));
-  }
-
-  /** Like {@link #readApplied(Function)}, for the response of a call, which is charged for the memory and the time. */
+  /** Reads the state that this member has applied, on a read thread. The call is charged for the memory and the time. */
   <T> CompletableFuture<T> readApplied(Call call, BiFunction<ReadView, ResultMemory, T> read) {
     CompletableFuture<T> result = new CompletableFuture<>();
     parts
@@ -129,7 +117,11 @@ public final class LocalKvClient {
             call.client(),
             call.memory(),
             result,
-            memory -> onView(view -> read.apply(view, memory)));
+            memory -> {
+              try (ReadView view = parts.state().view()) {
+                return read.apply(view, memory);
+              }
+            });
     return result;
   }
 
@@ -139,12 +131,6 @@ public final class LocalKvClient {
 
   AbandonedCalls abandoned() {
     return parts.abandoned();
-  }
-
-  private <T> T onView(Function<ReadView, T> read) {
-    try (ReadView view = parts.state().view()) {
-      return read.apply(view);
-    }
   }
 
   private <T> CompletableFuture<T> propose(KvCommand.Builder command, Class<T> responseType) {

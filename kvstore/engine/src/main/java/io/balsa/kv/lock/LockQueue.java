@@ -131,10 +131,10 @@ record LockQueue(LocalKvClient kv, ByteString name) {
             .build());
   }
 
-  Position positionOf(LockTicket ticket, ReadView view) {
+  Position positionOf(LockTicket ticket, ReadView view, ResultMemory memory) {
     RangeRequest ownKey = RangeRequest.newBuilder().setKey(ticket.key()).setKeysOnly(true).build();
     boolean exists =
-        view.range(ownKey).getKvsList().stream()
+        view.range(ownKey, memory).getKvsList().stream()
             .anyMatch(kv -> kv.getCreateRevision() == ticket.createRevision());
     RangeRequest previous =
         tickets()
@@ -144,7 +144,7 @@ record LockQueue(LocalKvClient kv, ByteString name) {
             .build();
     return new Position(
         exists,
-        view.range(previous).getKvsList().stream().findFirst().map(KeyValue::getKey),
+        view.range(previous, memory).getKvsList().stream().findFirst().map(KeyValue::getKey),
         view.currentRevision());
   }
 

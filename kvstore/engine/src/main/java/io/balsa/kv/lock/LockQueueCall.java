@@ -3,6 +3,7 @@ package io.balsa.kv.lock;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvException;
+import io.balsa.kv.call.Call;
 import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.command.TicketClaim;
 import io.balsa.kv.watch.WatchHub;
@@ -43,6 +44,7 @@ final class LockQueueCall<T> {
    * revocation fails, the key remains until the lease expires.
    */
   private final LockQueue queue;
+  private final Call call;
   private final WatchHub hub;
   private final Options options;
   private final Function<Grant, T> toResponse;
@@ -78,8 +80,10 @@ final class LockQueueCall<T> {
 
   private record Candidate(LockTicket ticket, long lease, ResponseHeader joinHeader) {}
 
-  LockQueueCall(LockQueue queue, WatchHub hub, Options options, Function<Grant, T> toResponse) {
+  LockQueueCall(
+      LockQueue queue, Call call, WatchHub hub, Options options, Function<Grant, T> toResponse) {
     this.queue = queue;
+    this.call = call;
     this.hub = hub;
     this.options = options;
     this.toResponse = toResponse;
@@ -144,14 +148,20 @@ final class LockQueueCall<T> {
   /** Reads the position from local state, which already contains this ticket and all tickets before it. */
   private void checkPosition(Candidate candidate) {
     then(
-        queue.kv().readApplied(view -> queue.positionOf(candidate.ticket(), view)),
+        queue
+            .kv()
+            .readApplied(
+                call, (view, memory) -> queue.positionOf(candidate.ticket(), view, memory)),
         position -> onPosition(candidate, position, candidate.joinHeader()));
   }
 
   /** Uses a linearizable read, because another member may already have confirmed the release of this ticket. */
   private void recheckPosition(Candidate candidate) {
     then(
-        queue.kv().readLinearizable(view -> queue.positionOf(candidate.ticket(), view)),
+        queue
+            .kv()
+            .readLinearizable(
+                call, (view, memory) -> queue.positionOf(candidate.ticket(), view, memory)),
         position -> onPosition(candidate, position, queue.kv().headerAt(position.revision())));
   }
 

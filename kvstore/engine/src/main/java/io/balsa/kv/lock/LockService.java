@@ -38,6 +38,7 @@ public final class LockService {
         new LockQueueCall.Options(request.getLease(), ByteString.EMPTY, false, KvError.LOCK_LOST);
     return new LockQueueCall<>(
             new LockQueue(kv.forCaller(call), request.getName()),
+            call,
             hub,
             options,
             grant ->

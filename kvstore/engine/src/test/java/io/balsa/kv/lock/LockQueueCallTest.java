@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvException;
+import io.balsa.kv.call.Call;
+import io.balsa.kv.call.Credentials;
 import io.balsa.kv.call.Rpc;
 import io.balsa.kv.call.ScriptedClient;
 import io.balsa.kv.call.TestMember;
@@ -17,14 +19,17 @@ import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseGrantResponse;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RangeRequest;
+import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.proto.command.TicketClaim;
 import io.balsa.kv.proto.election.LeaderRequest;
 import io.balsa.kv.proto.lock.UnlockRequest;
 import io.balsa.kv.request.RequestRouter;
+import io.balsa.kv.rpc.ClientId;
 import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.rpc.CommandResults;
 import io.balsa.kv.rpc.MemoryBudget;
+import io.balsa.kv.rpc.ResponseMemory;
 import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
@@ -40,10 +45,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -331,6 +338,24 @@ final class LockQueueCallTest {
   }
 
   @Test
+  void scanOfALongQueueWaitsLikeOtherLongReads() throws Exception {
+    for (int i = 0; i < 2_000; i++) {
+      propose(
+          KvCommand.newBuilder()
+              .setPut(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("job/k" + i))));
+    }
+    CompletableFuture<Long> otherRead = new CompletableFuture<>();
+    reads.executeLong(new ClientId("other", ""), otherRead::join);
+    try {
+      var unused = call(newLease());
+      awaitReads();
+      assertThat(reads.load().waiting()).isEqualTo(1);
+    } finally {
+      otherRead.complete(0L);
+    }
+  }
+
+  @Test
   void recreatedKeyIsNewTicket() throws Exception {
     LockQueueCall.Grant first = resultOf(call(newLease()));
     long lease = newLease();
@@ -405,7 +430,10 @@ final class LockQueueCallTest {
     observer.ready = true;
     observer.events.onReady();
     // On the only read thread, so that no read uses the manual runtime at the same time.
-    resultOf(kv.readApplied(view -> manual.runUntil(() -> false, Duration.ofMillis(1))));
+    resultOf(
+        kv.readApplied(
+            new UnlimitedCall(),
+            (view, memory) -> manual.runUntil(() -> false, Duration.ofMillis(1))));
     awaitReads();
     assertThat(observer.sent).as("one response for each leader").hasSize(2);
   }
@@ -442,15 +470,52 @@ final class LockQueueCallTest {
   private CompletableFuture<LockQueueCall.Grant> call(LockQueue through, long lease) {
     return new LockQueueCall<>(
             through,
+            new UnlimitedCall(),
             hub,
             new LockQueueCall.Options(lease, ByteString.EMPTY, false, KvError.LOCK_LOST),
             grant -> grant)
         .start();
   }
 
+  private static final class UnlimitedCall implements Call {
+    private final ResponseMemory memory = new ResponseMemory(MemoryBudget.UNLIMITED, 1);
+
+    @Override
+    public @Nullable Caller caller() {
+      return null;
+    }
+
+    @Override
+    public Credentials credentials() {
+      throw new AssertionError("locks don't check permissions themselves");
+    }
+
+    @Override
+    public ClientId client() {
+      return new ClientId("", "");
+    }
+
+    @Override
+    public @Nullable Executor loop() {
+      return null;
+    }
+
+    @Override
+    public ResponseMemory memory() {
+      return memory;
+    }
+
+    @Override
+    public boolean isClosed() {
+      return false;
+    }
+  }
+
   /** Waits until all earlier calls have checked their position. */
   private void awaitReads() throws Exception {
-    assertThat(resultOf(kv.readApplied(ReadView::currentRevision))).isPositive();
+    long revision =
+        resultOf(kv.readApplied(new UnlimitedCall(), (view, memory) -> view.currentRevision()));
+    assertThat(revision).isPositive();
   }
 
   private CompletableFuture<LeaseGrantResponse> grant(LeaseGrantRequest request) {
