@@ -254,8 +254,7 @@ public final class Compactor {
   private long deletedEventBytes(StoreWrites writes) {
     Span history = Tables.log(0, 0, scanTarget);
     try (StoreSnapshot rows = store.snapshot()) {
-      return rows.valueBytes(
-          writes.between(history.fromKey(), history.toKey(), Direction.UP).keySet());
+      return rows.valueBytes(writes.between(history.fromKey(), history.toKey(), Direction.UP));
     }
   }
 

@@ -93,6 +93,25 @@ final class RocksCursor implements StoreCursor {
     return valueBytes < bytesMax ? Arrays.copyOf(start, valueBytes) : start;
   }
 
+  /** Returns the total size of the values with these ascending keys. Must be the only use of a cursor that moves up. */
+  long valueBytes(Iterable<byte[]> keys) {
+    long bytes = 0;
+    byte[] none = new byte[0];
+    byte[] current = none;
+    for (byte[] key : keys) {
+      // Seeking a missing row steps over tombstones, so no seek may go back.
+      if (Arrays.compareUnsigned(current, key) < 0) {
+        rows.seek(key);
+        if (!rows.isValid() && !checkEnd()) {
+          break;
+        }
+        current = rows.key();
+      }
+      bytes += Arrays.equals(current, key) ? rows.value(none) : 0;
+    }
+    return bytes;
+  }
+
   /** Returns the number of tombstones that all cursors of this thread have stepped over. */
   private long skippedByThread() {
     return snapshot.database().db().getPerfContext().getInternalDeleteSkippedCount();

@@ -3,9 +3,9 @@ package io.balsa.kv.state.store;
 import io.balsa.raft.storage.rocksdb.database.RefCount;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
+import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.Holder;
 import org.rocksdb.ReadOptions;
@@ -55,22 +55,21 @@ final class RocksStoreSnapshot implements StoreSnapshot {
     }
   }
 
+  /** An iterator reads each block once for neighbouring rows, whereas each lookup would read it again. */
   @Override
-  public long valueBytes(Collection<byte[]> keys) {
-    retain();
-    try (ReadOptions uncached = new ReadOptions().setSnapshot(snapshot).setFillCache(false)) {
-      byte[] none = new byte[0];
-      long bytes = 0;
-      for (byte[] key : keys) {
-        int size = database.db().get(database.columns().of(key), uncached, key, none);
-        bytes += size == RocksDB.NOT_FOUND ? 0 : size;
-      }
-      return bytes;
-    } catch (RocksDBException e) {
-      throw failure(e);
-    } finally {
-      close();
+  public long valueBytes(SortedMap<byte[], ?> rows) {
+    if (rows.isEmpty()) {
+      return 0;
     }
+    byte[] end = Arrays.copyOf(rows.lastKey(), rows.lastKey().length + 1);
+    long bytes = 0;
+    for (ColumnFamilies.ColumnRange range : database.columns().split(rows.firstKey(), end)) {
+      retain();
+      try (RocksCursor cursor = new RocksCursor(this, range, Direction.UP, false)) {
+        bytes += cursor.valueBytes(rows.keySet());
+      }
+    }
+    return bytes;
   }
 
   private RuntimeException failure(RocksDBException e) {

@@ -1,6 +1,6 @@
 package io.balsa.kv.state.store;
 
-import java.util.Collection;
+import java.util.SortedMap;
 
 /**
  * The rows of a store at one point in time, readable on any thread until the last reference is released. A new snapshot
@@ -19,9 +19,9 @@ public interface StoreSnapshot extends OrderedReader, AutoCloseable {
   /** Adds a reference that must be released with {@link #close}. Returns false if the snapshot is already freed. */
   boolean tryRetain();
 
-  /** Returns the total size of the values of those rows that exist. Adds nothing to the store's cache. */
-  default long valueBytes(Collection<byte[]> keys) {
-    return keys.stream()
+  /** Returns the total size of the stored values with these keys. Adds nothing to the store's cache. */
+  default long valueBytes(SortedMap<byte[], ?> rows) {
+    return rows.keySet().stream()
         .map(this::uncachedGet)
         .mapToLong(row -> row == null ? 0 : row.length)
         .sum();
