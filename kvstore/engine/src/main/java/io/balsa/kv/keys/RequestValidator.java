@@ -56,8 +56,10 @@ public final class RequestValidator {
     txn(request, txnOpsMax);
     TxnWrittenKeys.check(request.getSuccessList());
     TxnWrittenKeys.check(request.getFailureList());
-    int scans = TxnScans.deepestOverlap(request);
-    require(scans <= SCANS_ALWAYS_ALLOWED || scans <= scansMax(request), KvError.TOO_MANY_SCANS);
+    TxnScans scans = new TxnScans(request);
+    require(
+        scans.overlapAtMost(SCANS_ALWAYS_ALLOWED) || scans.overlapAtMost(scansMax(request)),
+        KvError.TOO_MANY_SCANS);
   }
 
   /** A transaction that writes delays all later commands. One that only reads delays other long reads, and can be cancelled. */

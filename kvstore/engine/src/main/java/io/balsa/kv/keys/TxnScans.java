@@ -2,8 +2,11 @@ package io.balsa.kv.keys;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.proto.Compare;
+import io.balsa.kv.proto.DeleteRangeRequest;
+import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.TxnRequest;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -16,29 +19,49 @@ import java.util.TreeMap;
 final class TxnScans {
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();
-  private static final ByteString UNBOUNDED = ByteString.copyFrom(new byte[1]);
 
-  /** The number of ranges that start at a key, minus the number that end there. */
-  private final Map<ByteString, Integer> boundaries = new TreeMap<>(ORDER);
+  /** As an end, it includes all later keys. As a suffix, it forms the next key. */
+  private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
-  private TxnScans() {}
+  private final List<Scan> scans = new ArrayList<>();
 
-  /** Returns the largest number of ranges that have a key in common, in all compares and branches. Single keys don't count. */
-  static int deepestOverlap(TxnRequest txn) {
-    TxnScans scans = new TxnScans();
-    scans.add(txn);
-    int open = 0;
-    int deepest = 0;
-    for (int change : scans.boundaries.values()) {
-      open += change;
-      deepest = Math.max(deepest, open);
+  /** The keys of a compare or an operation, in etcd's notation. */
+  private record Scan(ByteString key, ByteString end) {}
+
+  /** Collects the scans of all compares and branches. */
+  TxnScans(TxnRequest txn) {
+    add(txn);
+  }
+
+  /** Returns whether no key is a part of more scans than this. */
+  boolean overlapAtMost(long scansMax) {
+    if (scans.size() <= scansMax) {
+      return true;
     }
-    return deepest;
+    // The number of scans that start at a key, minus the number that end there.
+    Map<ByteString, Integer> boundaries = new TreeMap<>(ORDER);
+    for (Scan scan : scans) {
+      ByteString end = scan.end().isEmpty() ? scan.key().concat(ZERO) : scan.end();
+      if (scan.end().equals(ZERO)) {
+        boundaries.merge(scan.key(), 1, Integer::sum);
+      } else if (ORDER.compare(scan.key(), end) < 0) {
+        boundaries.merge(scan.key(), 1, Integer::sum);
+        boundaries.merge(end, -1, Integer::sum);
+      }
+    }
+    int open = 0;
+    for (int change : boundaries.values()) {
+      open += change;
+      if (open > scansMax) {
+        return false;
+      }
+    }
+    return true;
   }
 
   private void add(TxnRequest txn) {
     for (Compare compare : txn.getCompareList()) {
-      add(compare.getKey(), compare.getRangeEnd());
+      scans.add(new Scan(compare.getKey(), compare.getRangeEnd()));
     }
     add(txn.getSuccessList());
     add(txn.getFailureList());
@@ -47,22 +70,35 @@ final class TxnScans {
   private void add(List<RequestOp> branch) {
     for (RequestOp op : branch) {
       switch (op.getRequestCase()) {
-        case REQUEST_RANGE ->
-            add(op.getRequestRange().getKey(), op.getRequestRange().getRangeEnd());
-        case REQUEST_DELETE_RANGE ->
-            add(op.getRequestDeleteRange().getKey(), op.getRequestDeleteRange().getRangeEnd());
+        case REQUEST_RANGE -> add(op.getRequestRange());
+        case REQUEST_DELETE_RANGE -> add(op.getRequestDeleteRange());
         case REQUEST_TXN -> add(op.getRequestTxn());
         case REQUEST_PUT, REQUEST_NOT_SET -> {}
       }
     }
   }
 
-  private void add(ByteString key, ByteString end) {
-    if (end.equals(UNBOUNDED)) {
-      boundaries.merge(key, 1, Integer::sum);
-    } else if (!end.isEmpty() && ORDER.compare(key, end) < 0) {
-      boundaries.merge(key, 1, Integer::sum);
-      boundaries.merge(end, -1, Integer::sum);
+  /** A get that returns all that it reads doesn't count, because the memory of the response limits it. */
+  private void add(RangeRequest range) {
+    boolean isFiltered =
+        (range.getMinModRevision()
+                | range.getMaxModRevision()
+                | range.getMinCreateRevision()
+                | range.getMaxCreateRevision())
+            != 0;
+    if (!range.getRangeEnd().isEmpty()
+        || range.getRevision() > 0
+        || range.getKeysOnly()
+        || range.getCountOnly()
+        || isFiltered) {
+      scans.add(new Scan(range.getKey(), range.getRangeEnd()));
+    }
+  }
+
+  /** A single key doesn't count, because only its first deletion reads a value. */
+  private void add(DeleteRangeRequest deletion) {
+    if (!deletion.getRangeEnd().isEmpty()) {
+      scans.add(new Scan(deletion.getKey(), deletion.getRangeEnd()));
     }
   }
 }

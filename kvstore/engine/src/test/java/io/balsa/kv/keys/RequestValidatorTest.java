@@ -133,6 +133,30 @@ final class RequestValidatorTest {
   }
 
   @Test
+  void singleKeyCountsAsScanUnlessItsValueIsReturned() {
+    for (RangeRequest.Builder read :
+        List.of(
+            get("a").toBuilder().setRevision(2),
+            get("a").toBuilder().setCountOnly(true),
+            get("a").toBuilder().setKeysOnly(true),
+            get("a").toBuilder().setMinModRevision(9))) {
+      RequestOp op = RequestOp.newBuilder().setRequestRange(read).build();
+      accepted(() -> check.txn(txn(Collections.nCopies(16, op), List.of(putOp("b")))));
+      rejected(
+          KvError.TOO_MANY_SCANS,
+          () -> check.txn(txn(Collections.nCopies(17, op), List.of(putOp("b")))));
+    }
+    TxnRequest compares =
+        txn(List.of(putOp("b")), List.of()).toBuilder()
+            .addAllCompare(Collections.nCopies(16, exists("a")))
+            .build();
+    accepted(() -> check.txn(compares.toBuilder().addCompare(exists("a\0")).build()));
+    rejected(
+        KvError.TOO_MANY_SCANS,
+        () -> check.txn(compares.toBuilder().addCompare(exists("a")).build()));
+  }
+
+  @Test
   void adjacentAndEmptyRangesDoNotOverlap() {
     List<RequestOp> adjacent =
         IntStream.range(100, 228).mapToObj(i -> deleteOp("k" + i, "k" + (i + 1))).toList();
