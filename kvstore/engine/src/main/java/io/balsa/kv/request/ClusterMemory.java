@@ -6,6 +6,7 @@ import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.model.MemoryPlan.Part;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.peer.MemoryLimits;
+import io.balsa.raft.model.Membership;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -57,11 +58,11 @@ public final class ClusterMemory implements Feature {
   }
 
   public long leaseBytesMax() {
-    return smallest(MemoryLimits::getLeases);
+    return smallestVoter(MemoryLimits::getLeases);
   }
 
   public long userBytesMax() {
-    return smallest(MemoryLimits::getUsers);
+    return smallestVoter(MemoryLimits::getUsers);
   }
 
   public long keyBytesMax() {
@@ -70,6 +71,15 @@ public final class ClusterMemory implements Feature {
 
   public long decodedCommandBytesMax() {
     return smallest(MemoryLimits::getDecodedCommand);
+  }
+
+  /** Ignores other learners. A new member may be too small for what exists, and would then stop all grants. */
+  private long smallestVoter(ToLongFunction<MemoryLimits> part) {
+    Membership members = context.node().status().membership();
+    return smallest(
+        limits ->
+            part.applyAsLong(
+                members.isVoter(new MemberId(limits.getMemberId()).toNodeId()) ? limits : own));
   }
 
   private long smallest(ToLongFunction<MemoryLimits> part) {

@@ -14,6 +14,7 @@ import io.balsa.kv.proto.AuthRoleGetRequest;
 import io.balsa.kv.proto.AuthRoleGrantPermissionRequest;
 import io.balsa.kv.proto.AuthUserAddRequest;
 import io.balsa.kv.proto.AuthenticateRequest;
+import io.balsa.kv.proto.MemberAddRequest;
 import io.balsa.kv.proto.Permission;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RangeRequest;
@@ -24,6 +25,7 @@ import io.balsa.kv.proto.election.CampaignRequest;
 import io.balsa.kv.proto.election.ElectionGrpc;
 import io.balsa.kv.proto.election.LeaderRequest;
 import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.kv.testkit.process.Await;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -255,6 +257,25 @@ final class ClientMemoryTest {
         129,
         KvError.TOO_MANY_ALARMS,
         id -> client.maintenance().alarm(alarm.setMemberID(id).build()));
+  }
+
+  @Test
+  void learnerThatIsTooSmallLimitsNoRolesOfTheOthers() throws Exception {
+    AuthClient client = start(1, "--balsa-memory=128MiB");
+    ClusterMember learner = cluster.newMember();
+    cluster
+        .member(0)
+        .client()
+        .cluster()
+        .memberAdd(
+            MemberAddRequest.newBuilder()
+                .setIsLearner(true)
+                .addPeerURLs(learner.peerUrl())
+                .build());
+    learner.start(ClusterMember.JOIN, SMALLEST);
+    learner.awaitReady();
+
+    IntStream.rangeClosed(1, 20).forEach(number -> client.addRole("r".repeat(10_000) + number));
   }
 
   @Test
