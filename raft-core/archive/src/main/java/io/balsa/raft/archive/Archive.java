@@ -4,6 +4,7 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -108,11 +109,18 @@ public final class Archive {
       if (!other.timeline().history().equals(chosen.timeline().history())
           || (!other.equals(chosen) && other.end().timeMillis() > chosen.startMillis())) {
         throw new IOException(
-            "the timelines %s and %s are unrelated or were written at the same time: specify one"
-                .formatted(other.timeline().id(), chosen.timeline().id()));
+            "the timelines %s and %s are unrelated or were written at the same time (%s, and %s): specify one"
+                .formatted(
+                    other.timeline().id(), chosen.timeline().id(), period(other), period(chosen)));
       }
     }
     return read(chosen.timeline().id());
+  }
+
+  private static String period(TimelineHead head) {
+    return Instant.ofEpochMilli(head.startMillis())
+        + " to "
+        + Instant.ofEpochMilli(head.end().timeMillis());
   }
 
   /**

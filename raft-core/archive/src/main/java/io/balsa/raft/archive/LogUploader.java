@@ -104,13 +104,18 @@ final class LogUploader {
     }
   }
 
+  /** The start is the time of an entry of this term. A restored state is older, and would overlap the parent timeline. */
   private void beginTimeline() {
     session.then(
         READ,
         node.queryApplied(Position::of),
         state -> {
-          startMillis = state.point().timeMillis();
-          skipToOldest(state);
+          if (state.term() < node.status().term()) {
+            pause(this::beginTimeline);
+          } else {
+            startMillis = state.point().timeMillis();
+            skipToOldest(state);
+          }
         },
         this::beginTimeline);
   }
