@@ -27,7 +27,8 @@ public final class AdminCommand {
         set-replicas COUNT          sets the number of voters in each group
         create-group NAME           also: delete-group
         undelete-group NAME [TIME]  brings back the last deleted group, or the one that existed at this time
-        restore-group NAME [TIME]   creates it from the archive, up to a time like 2030-01-31T12:00:00Z
+        restore-group NAME [TIME [TIMELINE]]
+                                    creates it from the archive, up to a time like 2030-01-31T12:00:00Z
         recover [LOST_HOST,...]     recovers groups without a majority; CAN LOSE COMMANDS.
                                     Recovered locks grant nothing for a minute
 
@@ -123,6 +124,8 @@ public final class AdminCommand {
       case "undelete-group/2" -> admin.undeleteGroup(args.get(0), Instant.parse(args.get(1)));
       case "restore-group/1" -> admin.restoreGroup(args.get(0), Instant.MAX);
       case "restore-group/2" -> admin.restoreGroup(args.get(0), Instant.parse(args.get(1)));
+      case "restore-group/3" ->
+          admin.restoreGroup(args.get(0), Instant.parse(args.get(1)), args.get(2));
       case "recover/0", "recover/1" ->
           out.println(
               "recovered: "

@@ -268,8 +268,7 @@ final class AdminService {
     } else if (!request.hasRestoreMillis()) {
       archives.requireEmpty(name);
     }
-    String history =
-        request.hasRestoreMillis() ? archives.history(name, request.getRestoreMillis()) : "";
+    String timeline = request.hasRestoreMillis() ? archives.timeline(request) : "";
     NewGroups groups = newGroups(metadata);
     OptionalLong restoreMillis =
         request.hasRestoreMillis()
@@ -284,7 +283,7 @@ final class AdminService {
               groups
                   .create(name, request.getId(), restoreMillis)
                   .ifPresent(
-                      group -> change.addGroups(group.toBuilder().setRestoreHistory(history)));
+                      group -> change.addGroups(group.toBuilder().setRestoreTimeline(timeline)));
               return "too few hosts have joined";
             });
   }
@@ -327,6 +326,10 @@ final class AdminService {
       throw new IllegalStateException("the data of the group is gone. Restore it from an archive");
     } else if (group.getState() == State.LIVE) {
       return "";
+    } else if (group.getName().equals(ReplicatedLocks.GROUP)
+        && metadata.named(group.getName()).count() > 1) {
+      throw new IllegalStateException(
+          "the locks have had another group, whose holds and tokens this one may lack. Restore or create them instead");
     } else if (metadata.named(group.getName()).anyMatch(other -> other.getState() == State.LIVE)) {
       throw new IllegalStateException(
           "another group has the name "
@@ -355,7 +358,7 @@ final class AdminService {
     names.stream()
         .filter(metadata.hosts()::containsKey)
         .forEach(name -> change.addHosts(metadata.host(name).toBuilder().clearDirectory()));
-    Controller.releaseDeletedGroups(metadata, names::contains, change);
+    Controller.releaseDeletedGroups(metadata.groups().values(), names::contains, change);
     return "";
   }
 

@@ -10,6 +10,7 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.Membership;
+import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupTag;
 import io.balsa.raft.spi.LogStore;
@@ -102,20 +103,28 @@ final class Archives {
     }
   }
 
-  /** Returns the id of the history that a restore to this moment would continue. */
-  String history(String name, long timeMillis) {
-    return read(name, reader(name, timeMillis)::head).timeline().history();
+  /** Returns the id of the timeline that a restore would continue. */
+  String timeline(AdminRequest.Create restore) {
+    String name = restore.getName();
+    Archive archive = require(name);
+    return read(
+        name,
+        () ->
+            (restore.getRestoreTimeline().isEmpty()
+                    ? archive.readAt(restore.getRestoreMillis())
+                    : archive.read(restore.getRestoreTimeline()))
+                .head()
+                .timeline()
+                .id());
   }
 
-  /** Returns the timeline that contains this moment. */
-  private TimelineReader reader(String name, long timeMillis) {
-    Archive archive =
-        of(name)
-            .orElseThrow(
-                () ->
-                    new IllegalStateException(
-                        server.name() + " has no archive; see RaftServer.Builder.archive"));
-    return read(name, () -> archive.through(reads::limit).readAt(timeMillis));
+  private Archive require(String name) {
+    return of(name)
+        .orElseThrow(
+            () ->
+                new IllegalStateException(
+                    server.name() + " has no archive; see RaftServer.Builder.archive"))
+        .through(reads::limit);
   }
 
   /** Fills the empty stores and state machine of a group's first voter. */
@@ -126,13 +135,14 @@ final class Archives {
       LogStore store,
       SnapshotStore snapshots) {
     long millis = group.getRestoreMillis();
-    TimelineReader reader = reader(group.getName(), millis);
-    Timeline parent = read(group.getName(), reader::head).timeline();
-    if (!parent.history().equals(group.getRestoreHistory())) {
+    Archive archive = require(group.getName());
+    if (!read(group.getName(), archive::timelineIds).contains(group.getRestoreTimeline())) {
       throw new InvalidConfigException(
           server.name()
               + " has another archive than the host that accepted the request. Give all hosts the same one");
     }
+    TimelineReader reader = archive.read(group.getRestoreTimeline());
+    Timeline parent = read(group.getName(), reader::head).timeline();
     LogPoint moment = millis == Long.MAX_VALUE ? LogPoint.LATEST : LogPoint.ofTime(millis);
     GroupTag tag =
         GroupTag.newBuilder().setTimeline(parent.id()).setHistory(parent.history()).build();

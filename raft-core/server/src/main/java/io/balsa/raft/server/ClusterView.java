@@ -285,6 +285,17 @@ record ClusterView(
                 lost.add(voter);
               }
             });
+    for (NodeId voter : lost) {
+      if (copies.stream()
+          .anyMatch(
+              copy ->
+                  copy.report().getLeader().equals(voter.value())
+                      && !copy.host().equals(voter.value()))) {
+        return " that answers. The directory of "
+            + voter
+            + " leads it at another address; move it back";
+      }
+    }
     return lost.isEmpty()
         ? ""
         : ". " + lost + " have lost their data. If no majority with data can return, call recover";

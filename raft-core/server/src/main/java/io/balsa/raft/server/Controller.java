@@ -9,6 +9,7 @@ import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -185,15 +186,15 @@ final class Controller {
     }
     // An undeletion or a recovery can also name former hosts, which can't confirm anything.
     releaseDeletedGroups(
-        metadata,
+        metadata.groups().values(),
         host -> !metadata.hosts().containsKey(host) || change.getRemovedHostsList().contains(host),
         change);
   }
 
-  /** Records that these hosts run no replicas of deleted groups. */
+  /** Records that these hosts run no replicas of those groups that are deleted. */
   static void releaseDeletedGroups(
-      Metadata metadata, Predicate<String> hosts, MetadataChange.Builder change) {
-    for (GroupRecord group : metadata.groups().values()) {
+      Collection<GroupRecord> groups, Predicate<String> hosts, MetadataChange.Builder change) {
+    for (GroupRecord group : groups) {
       List<String> holders = new ArrayList<>(group.getHoldersList());
       if (group.getState() != State.LIVE && holders.removeIf(hosts)) {
         change.addGroups(group.toBuilder().clearHolders().addAllHolders(holders));

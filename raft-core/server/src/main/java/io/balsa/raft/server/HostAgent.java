@@ -3,6 +3,7 @@ package io.balsa.raft.server;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftNode;
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeStoppedException;
@@ -19,7 +20,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,10 +41,6 @@ final class HostAgent {
 
   private CompletableFuture<?> proposal = CompletableFuture.completedFuture(null);
 
-  /** The last read barrier of the metadata, and its node. A replayed log shows states that are long past. */
-  private CompletableFuture<?> barrier = CompletableFuture.completedFuture(null);
-
-  private @Nullable RaftNode<Boolean> barrierNode;
   private String lastProblem = "";
 
   HostAgent(ServerContext server, Replicas replicas, Controller controller, RaftRuntime.Lane lane) {
@@ -65,7 +61,12 @@ final class HostAgent {
     isScheduled.set(false);
     try {
       replicas.reopenMetadata();
-      replicas.metadataNode().filter(this::hasCaughtUp).ifPresent(this::reconcile);
+      replicas.finishClosing();
+      replicas.open.values().forEach(replica -> replica.catchUp(this::wake));
+      Replica metadata = replicas.open.get(Metadata.GROUP);
+      if (metadata != null && metadata.hasCaughtUp()) {
+        reconcile(replicas.metadataNode().orElseThrow());
+      }
       lastProblem = "";
     } catch (NodeStoppedException e) {
       log.debug("{}: the host has stopped", server.name(), e);
@@ -75,16 +76,6 @@ final class HostAgent {
       }
       lastProblem = e.toString();
     }
-  }
-
-  private boolean hasCaughtUp(RaftNode<Boolean> node) {
-    if (barrierNode != node || barrier.isCompletedExceptionally()) {
-      barrierNode = node;
-      barrier = node.readBarrier();
-      var unused = barrier.thenRun(this::wake);
-      return false;
-    }
-    return barrier.isDone() && !barrier.isCompletedExceptionally();
   }
 
   private void reconcile(RaftNode<Boolean> node) {
@@ -97,14 +88,21 @@ final class HostAgent {
         follow(group);
       }
       Replica replica = replicas.open.get(group.getId());
-      if (replica != null && replica.isRunning() && group.getState() == State.LIVE) {
+      if (replica != null
+          && replica.isRunning()
+          && !replicas.isClosing(group.getId())
+          && group.getState() == State.LIVE) {
         lead(metadata, group, replica, change);
       }
     }
     if (!proposal.isDone()) {
       return;
     }
-    Controller.releaseDeletedGroups(metadata, server.name()::equals, change);
+    List<GroupRecord> stopped =
+        metadata.groups().values().stream()
+            .filter(group -> !replicas.open.containsKey(group.getId()))
+            .toList();
+    Controller.releaseDeletedGroups(stopped, server.name()::equals, change);
     NodeStatus status = node.status();
     if (metadata.version() == 0 || !recordForgotten(metadata, change)) {
       if (Metadata.isEmpty(change) && status.isLeader()) {
@@ -113,8 +111,22 @@ final class HostAgent {
       register(metadata, status, change);
     }
     if (!Metadata.isEmpty(change) && status.leader().isPresent()) {
-      proposal = node.propose(Protobuf.encode(change)).thenAccept(this::wakeIfCommitted);
+      proposal = node.propose(encodeFirstPart(change)).thenAccept(this::wakeIfCommitted);
     }
+  }
+
+  /** Leaves as many groups to later rounds as the size of a command demands. */
+  private Bytes encodeFirstPart(MetadataChange.Builder change) {
+    Bytes command = Protobuf.encode(change);
+    if (command.size() <= server.settings().config.commandBytesMax()) {
+      return command;
+    } else if (change.getGroupsCount() <= 1) {
+      throw new InvalidConfigException(
+          "the metadata needs a commandBytesMax of at least " + command.size());
+    }
+    List<GroupRecord> half =
+        List.copyOf(change.getGroupsList().subList(0, change.getGroupsCount() / 2));
+    return encodeFirstPart(change.clearGroups().addAllGroups(half));
   }
 
   /** A host that has lost its disk must not open replicas of the wrong kind. */
@@ -139,20 +151,20 @@ final class HostAgent {
     boolean isStored =
         replicas.files.running.containsKey(id) || replicas.files.deleted.containsKey(id);
     Replica replica = replicas.open.get(id);
-    if (group.getState() == State.DELETED && isStored) {
-      replicas.close(id);
-      replicas.files.markDeleted(id, group.getName());
-    } else if (group.getState() == State.PURGED && isStored) {
+    if (group.getState() == State.PURGED && isStored && replica == null) {
       replicas.delete(id);
-    } else if (group.getState() == State.LIVE) {
+    } else if (group.getState() != State.LIVE && isStored) {
+      replicas.closeThen(id, () -> {});
+      // If the state machine blocks, a restart must not open it again.
+      replicas.files.markDeleted(id, group.getName());
+    } else if (group.getState() == State.LIVE && !replicas.isClosing(id)) {
       if (replica != null && replica.isSupersededBy(group)) {
         log.warn(
             "{}: replacing its replica of {}, because the group was recovered without it",
             server.name(),
             group.getName());
         replicas.setAside(id);
-      }
-      if (group.getHoldersList().contains(server.name())) {
+      } else if (group.getHoldersList().contains(server.name())) {
         replicas.ensureOpen(group);
       } else if (isStored && Metadata.isSettled(group)) {
         replicas.deleteIfNotAfter(group);

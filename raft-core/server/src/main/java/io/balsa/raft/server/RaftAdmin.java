@@ -121,11 +121,23 @@ public final class RaftAdmin {
    * @param moment the last moment whose commands are restored; {@link Instant#MAX} for all
    */
   public void restoreGroup(String name, Instant moment) {
+    restoreGroup(name, moment, "");
+  }
+
+  /**
+   * Like {@link #restoreGroup(String, Instant)}, if that has named several timelines. Each recovery and restore begins a timeline,
+   * and the former one continues if its group is undeleted, or still runs on lost hosts.
+   *
+   * @param timeline an id from the error's message; empty for the only one that contains the moment
+   */
+  public void restoreGroup(String name, Instant moment, String timeline) {
     long millis =
         moment.isAfter(Instant.ofEpochMilli(Long.MAX_VALUE))
             ? Long.MAX_VALUE
             : moment.toEpochMilli();
-    execute(AdminRequest.newBuilder().setCreateGroup(create(name).setRestoreMillis(millis)));
+    execute(
+        AdminRequest.newBuilder()
+            .setCreateGroup(create(name).setRestoreMillis(millis).setRestoreTimeline(timeline)));
   }
 
   private AdminRequest.Create.Builder create(String name) {

@@ -183,7 +183,7 @@ public final class RaftServer implements RaftService {
   }
 
   /**
-   * Returns why this host isn't ready, or empty once it has joined, and its replicas vote and have a leader.
+   * Returns why this host isn't ready, or empty once it has joined, and its replicas have caught up, vote and have a leader.
    * For a readiness probe. Doesn't block.
    */
   public Optional<String> whyNotReady() {
@@ -225,7 +225,7 @@ public final class RaftServer implements RaftService {
       lane.shutdown();
       context.host().close();
       lane.close();
-      List.copyOf(replicas.open.keySet()).forEach(replicas::close);
+      replicas.closeAll();
     } catch (RuntimeException | Error e) {
       isClosing.set(false); // Each step can be repeated.
       throw e;

@@ -10,7 +10,9 @@ import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A replica of a group on this host. Thread-safe.
@@ -19,6 +21,7 @@ import java.util.function.Supplier;
  * @param stopped fails with the reason if the replica has failed
  * @param closer stops the replica, and closes its state machine. Blocks; idempotent
  * @param leaderSeenAt the last time at which the replica was known to hear a leader, or else the time of its start
+ * @param barrier the last attempt to catch up with the leader, if any
  */
 record Replica(
     GroupId id,
@@ -26,7 +29,8 @@ record Replica(
     Optional<RaftNode<?>> node,
     CompletableFuture<Void> stopped,
     Runnable closer,
-    AtomicLong leaderSeenAt) {
+    AtomicLong leaderSeenAt,
+    AtomicReference<@Nullable CompletableFuture<?>> barrier) {
   NodeStatus status() {
     return statuses.get();
   }
@@ -37,6 +41,22 @@ record Replica(
 
   boolean isBlank() {
     return status().participation() == Participation.BLANK;
+  }
+
+  /** Returns whether a read barrier has succeeded since the start. Until then, a replayed log shows states that are long past. */
+  boolean hasCaughtUp() {
+    CompletableFuture<?> last = barrier.get();
+    return node.isEmpty() || (last != null && last.isDone() && !last.isCompletedExceptionally());
+  }
+
+  /** Starts a read barrier, unless one is pending or has succeeded. For one thread at a time. */
+  void catchUp(Runnable onCaughtUp) {
+    CompletableFuture<?> last = barrier.get();
+    if (node.isPresent() && isRunning() && (last == null || last.isCompletedExceptionally())) {
+      CompletableFuture<?> next = node.get().readBarrier();
+      barrier.set(next);
+      var unused = next.thenRun(onCaughtUp);
+    }
   }
 
   long epoch() {

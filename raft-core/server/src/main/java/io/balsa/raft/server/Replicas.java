@@ -5,12 +5,15 @@ import io.balsa.raft.OfflineLog;
 import io.balsa.raft.RaftHost;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.RaftWitness;
+import io.balsa.raft.archive.ArchiveException;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.RestoredState;
+import io.balsa.raft.model.Role.Stall;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.session.SessionResult;
@@ -19,6 +22,9 @@ import io.balsa.raft.session.SessionStateMachine.ResultCodec;
 import io.balsa.raft.spi.DurableStateMachine;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.StateMachine;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -42,6 +48,9 @@ final class Replicas {
   /** A replica that has heard no leader for this many election timeouts can be recovered. */
   private static final int LEADERLESS_ELECTIONS = 3;
 
+  private static final int CLOSING_AT_ONCE_MAX = 64;
+  private static final Duration RESTORE_RETRY_PAUSE = Duration.ofSeconds(10);
+
   final ReplicaFiles files;
 
   /** Any thread may read the open replicas, and the reasons why others can't be opened. */
@@ -54,7 +63,14 @@ final class Replicas {
   private final Archives archives;
   private final RaftRuntime.Lane timers;
   private final Listener listener;
+  private final RaftRuntime.Pool closers;
+
+  /** The open replicas that are being closed. */
+  private final Map<Long, Closing> closing = new TreeMap<>();
+
   private volatile Optional<RaftNode<Boolean>> metadataNode = Optional.empty();
+
+  private record Closing(CompletableFuture<Void> closed, Runnable next) {}
 
   interface Listener {
     /** Called before a replica with data starts. */
@@ -81,6 +97,7 @@ final class Replicas {
     this.archives = archives;
     this.timers = timers;
     this.listener = listener;
+    this.closers = server.runtime().pool("balsa-close", CLOSING_AT_ONCE_MAX);
     this.files = new ReplicaFiles(server, lane, this::isHealthy);
   }
 
@@ -118,11 +135,7 @@ final class Replicas {
             || (replica.isRunning()
                 && replica.status().term() == 0
                 && replica.status().membership().voters().isEmpty());
-    // Clients find a replica by its name, so the former group of this name must stop first.
-    if (!isUnused
-        || failures.containsKey(group.getId())
-        || (!files.running.containsKey(group.getId())
-            && files.running.containsValue(group.getName()))) {
+    if (!isUnused || failures.containsKey(group.getId()) || isNameInUse(group)) {
       return;
     }
     Membership first =
@@ -140,10 +153,15 @@ final class Replicas {
     }
   }
 
+  /** Clients find a replica by its name, so the former group of this name must stop first. */
+  private boolean isNameInUse(GroupRecord group) {
+    return !files.running.containsKey(group.getId())
+        && (files.running.containsValue(group.getName())
+            || closing.keySet().stream().map(files.deleted::get).anyMatch(group.getName()::equals));
+  }
+
   private Membership ifFirstVoter(GroupId id, Membership first) {
-    boolean isOwnDirectory =
-        first.directories().getOrDefault(server.settings().self, 0L) == host.identity().directory();
-    return isOwnDirectory && !host.deletedGroups().contains(id) ? first : Membership.NONE;
+    return isOwnVoter(first) && !host.deletedGroups().contains(id) ? first : Membership.NONE;
   }
 
   private boolean tryRestore(GroupRecord group, Membership first) {
@@ -174,7 +192,7 @@ final class Replicas {
     var unused = attempt(group, name, "open", () -> open(GroupId.of(group), name, initial));
   }
 
-  /** A group that can't be opened doesn't stop the others. A full disk is no lasting failure. */
+  /** A group that can't be opened doesn't stop the others. A full disk is no lasting failure, nor is an error of an object store. */
   private boolean attempt(long group, String name, String action, Runnable step) {
     try {
       step.run();
@@ -184,7 +202,11 @@ final class Replicas {
     } catch (RuntimeException | LinkageError e) {
       log.error("{}: can't {} its replica of {} (g{})", server.name(), action, name, group, e);
       if (!StorageException.isShortage(e)) {
-        failures.put(group, "can't " + action + " it: " + e.getMessage());
+        String failure = "can't " + action + " it: " + e.getMessage();
+        failures.put(group, failure);
+        if (e instanceof UncheckedIOException && !(e.getCause() instanceof ArchiveException)) {
+          timers.schedule(RESTORE_RETRY_PAUSE, () -> failures.remove(group, failure));
+        }
       }
       return false;
     }
@@ -245,7 +267,9 @@ final class Replicas {
       Runnable closer) {
     AtomicLong leaderSeenAt = new AtomicLong(server.runtime().nanoTime());
     AtomicBoolean hadLeader = new AtomicBoolean();
-    open.put(id.value(), new Replica(id, statuses, node, stopped, closer, leaderSeenAt));
+    open.put(
+        id.value(),
+        new Replica(id, statuses, node, stopped, closer, leaderSeenAt, new AtomicReference<>()));
     addListener.accept(
         status -> {
           if (hadLeader.getAndSet(status.leader().isPresent())) {
@@ -280,7 +304,14 @@ final class Replicas {
         && replica.isRunning()
         && replica.status().leader().isPresent()
         && !replica.isBlank()
-        && replica.status().committedMembership().isVoter(server.settings().self);
+        && replica.hasCaughtUp()
+        && isOwnVoter(replica.status().committedMembership());
+  }
+
+  private boolean isOwnVoter(Membership members) {
+    NodeId self = server.settings().self;
+    return members.isVoter(self)
+        && members.directories().getOrDefault(self, 0L) == host.identity().directory();
   }
 
   /** Returns whether a group is gone for good, or has arrived at its places, as far as this host can see. */
@@ -291,11 +322,50 @@ final class Replicas {
             && (isReady(group) || !group.getPlacesList().contains(server.name())));
   }
 
-  /** Stops a replica, and keeps its data. */
-  void close(long group) {
+  /**
+   * Stops a replica on another thread, because its state machine may block for good. {@link #finishClosing} then takes the next
+   * step. Has no effect while the replica is being closed.
+   */
+  void closeThen(long group, Runnable next) {
+    Replica replica = open.get(group);
+    if (replica == null) {
+      close(group);
+      next.run();
+    } else if (!isClosing(group)) {
+      CompletableFuture<Void> closed = CompletableFuture.runAsync(replica.closer(), closers);
+      closing.put(group, new Closing(closed, next));
+      var unused = closed.whenComplete((done, failure) -> listener.onStatusChange());
+    }
+  }
+
+  boolean isClosing(long group) {
+    return closing.containsKey(group);
+  }
+
+  void finishClosing() {
+    new TreeMap<>(closing)
+        .forEach(
+            (group, pending) -> {
+              if (pending.closed().isDone()) {
+                close(group);
+                pending.next().run();
+              }
+            });
+  }
+
+  /** Stops a replica, and keeps its data. Waits for its state machine. */
+  private void close(long group) {
+    Optional.ofNullable(closing.remove(group))
+        .map(Closing::closed)
+        .ifPresent(server.runtime()::join);
     Optional.ofNullable(open.get(group)).map(Replica::closer).ifPresent(Runnable::run);
     open.remove(group);
     failures.remove(group);
+  }
+
+  void closeAll() {
+    List.copyOf(open.keySet()).forEach(this::close);
+    closers.close();
   }
 
   /** Deletes a replica that its group no longer needs. */
@@ -308,9 +378,12 @@ final class Replicas {
   /** Deletes a replica whose history a recovery has replaced, and keeps a copy for a while. */
   void setAside(long group) {
     GroupId id = GroupId.of(group);
-    close(group);
-    host.useStores(id, (store, snapshots) -> files.superseded.begin(id, store, snapshots));
-    delete(group);
+    closeThen(
+        group,
+        () -> {
+          host.useStores(id, (store, snapshots) -> files.superseded.begin(id, store, snapshots));
+          delete(group);
+        });
   }
 
   /**
@@ -324,12 +397,15 @@ final class Replicas {
     if (replica != null && isAfter.test(replica.status().membership())) {
       return;
     }
-    close(group.getId());
-    if (!isAfter.test(storedMembership(GroupId.of(group.getId())))) {
-      delete(group.getId());
-    } else if (replica != null) {
-      tryOpen(group.getId(), group.getName(), Membership.NONE);
-    }
+    closeThen(
+        group.getId(),
+        () -> {
+          if (!isAfter.test(storedMembership(GroupId.of(group.getId())))) {
+            delete(group.getId());
+          } else if (replica != null) {
+            tryOpen(group.getId(), group.getName(), Membership.NONE);
+          }
+        });
   }
 
   /** Returns the newest membership in the log of a closed replica. */
@@ -409,7 +485,11 @@ final class Replicas {
 
   private Replica requireLeaderless(long group, long epoch) {
     Replica replica = open.get(group);
-    if (replica == null || !replica.isRunning() || replica.isBlank() || replica.epoch() != epoch) {
+    if (replica == null
+        || !replica.isRunning()
+        || isClosing(group)
+        || replica.isBlank()
+        || replica.epoch() != epoch) {
       throw new IllegalStateException(
           server.name() + " has no running replica of g" + group + " in epoch " + epoch);
     }
@@ -418,6 +498,11 @@ final class Replicas {
         || silence < server.electionTimeouts(LEADERLESS_ELECTIONS).toNanos()) {
       throw new IllegalStateException(
           server.name() + " has recently started, or heard a leader of g" + group);
+    }
+    Optional<Stall> stall = replica.status().stall();
+    if (stall.isPresent()) { // It might never stop.
+      throw new IllegalStateException(
+          "the replica of g" + group + " on " + server.name() + " is stalled: " + stall.get());
     }
     return replica;
   }

@@ -219,6 +219,11 @@ final class Host {
     return former;
   }
 
+  void swapDirectories(Host other) {
+    other.stop(0);
+    var unused = other.mount(mount(other.directory, 0), 0);
+  }
+
   /** Gives the host an empty directory, and returns the former one. */
   @CanIgnoreReturnValue
   Directory empty(long downNanos) {

@@ -120,10 +120,7 @@ final class Mistakes {
                         forAWhile(
                             List.of(host, other),
                             "swap directories",
-                            () -> {
-                              other.stop(0);
-                              var unused = other.mount(host.mount(other.directory, 0), 0);
-                            })));
+                            () -> host.swapDirectories(other))));
   }
 
   private void copyDirectory() {

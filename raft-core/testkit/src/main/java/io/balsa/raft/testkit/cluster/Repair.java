@@ -29,6 +29,8 @@ final class Repair {
       Pattern.compile("replica of (\\S+) on n\\d has stopped: can't restore");
   private static final Pattern MISSING = Pattern.compile("the group (\\S+) doesn't exist yet");
   private static final Pattern STRANGER = Pattern.compile("(n\\d) leads \\S+, but isn't a host");
+  private static final Pattern MISPLACED =
+      Pattern.compile("The directory of (n\\d) leads it at another address");
   private static final Pattern NEEDS_RECOVERY =
       Pattern.compile("has no leader|call recover|is starting|no host of a cluster answers");
   private static final Pattern WITHOUT_DATA =
@@ -123,6 +125,7 @@ final class Repair {
     if (advice.contains("lower the number of replicas")) {
       operator.attempt("replicas 1", admin -> admin.setReplicas(1));
     }
+    matches(MISPLACED, advice).map(site::host).forEach(this::moveDirectoryBack);
     matches(FENCED, advice).forEach(name -> site.host(name).stop(0));
     matches(STOPPED, advice).map(site::host).forEach(this::upgrade);
     matches(UNRESTORABLE, advice).forEach(name -> site.groups.delete(operator, name));
@@ -153,6 +156,15 @@ final class Repair {
     } else if (!site.wanted.contains(host)) {
       site.wanted = Stream.concat(site.wanted.stream(), Stream.of(host)).toList();
       site.hosts.forEach(each -> each.stop(0));
+    }
+  }
+
+  private void moveDirectoryBack(Host home) {
+    for (Host other : center.hosts()) {
+      if (other != home && other.name.equals(home.name) && other.cluster() == site.cluster) {
+        center.note(home, "gets its directory back from " + other);
+        home.swapDirectories(other);
+      }
     }
   }
 

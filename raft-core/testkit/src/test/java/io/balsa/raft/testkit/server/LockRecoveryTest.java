@@ -4,9 +4,11 @@ import static java.time.Duration.ZERO;
 import static java.time.Duration.ofHours;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.server.LockHold;
+import io.balsa.raft.server.RaftAdmin;
 import io.balsa.raft.server.RaftServer;
 import io.balsa.raft.server.ReplicatedLocks;
 import io.balsa.raft.spi.Transport;
@@ -76,6 +78,22 @@ final class LockRecoveryTest {
     server.admin().restoreGroup("balsa.locks", moment);
     cluster.awaitReady("a");
     assertSucceeds(first, server.locks());
+  }
+
+  @Test
+  void locksAreNotUndeletedOnceOthersHaveGrantedHolds(@TempDir Path dir) {
+    cluster.install(builder -> builder.archive(dir), "a");
+    RaftAdmin admin = cluster.server("a").admin();
+    runtime.advance(ofSeconds(5));
+    Instant before = Instant.ofEpochMilli(runtime.currentTimeMillis());
+    admin.deleteGroup("balsa.locks");
+    admin.restoreGroup("balsa.locks", before);
+    cluster.awaitReady("a");
+    assertThat(holdThrough("a").isValid()).isTrue();
+    admin.deleteGroup("balsa.locks");
+
+    assertThatThrownBy(() -> admin.undeleteGroup("balsa.locks", before))
+        .hasMessageContaining("Restore or create");
   }
 
   @Test

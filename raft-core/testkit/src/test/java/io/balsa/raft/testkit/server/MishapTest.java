@@ -3,11 +3,13 @@ package io.balsa.raft.testkit.server;
 import static io.balsa.raft.testkit.server.Servers.FIRST;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.ArchiverConfig;
 import io.balsa.raft.archive.ObjectStore;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.server.RaftServer;
 import io.balsa.raft.testkit.archive.MapStore;
 import io.balsa.raft.testkit.world.LinkSets;
@@ -20,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -31,6 +34,7 @@ final class MishapTest {
   private boolean listsHang;
   private boolean getsHang;
   private int hangingGets;
+  private boolean getsFail;
 
   @AfterEach
   void closeWorld() {
@@ -47,7 +51,9 @@ final class MishapTest {
 
     @Override
     public Optional<Bytes> get(String name) throws IOException {
-      if (getsHang && name.startsWith("snapshots/")) {
+      if (getsFail && name.startsWith("snapshots/")) {
+        throw new IOException("connection reset");
+      } else if (getsHang && name.startsWith("snapshots/")) {
         hangingGets++;
         world.join(new CompletableFuture<Void>());
       }
@@ -118,6 +124,105 @@ final class MishapTest {
     servers.crash("n1");
     servers.start("n1");
     assertThat(servers.add("a", 0)).isEqualTo(7);
+  }
+
+  @Test
+  void restoreOutlastsAFailureOfTheObjectStore() {
+    archiveAndDelete();
+    getsFail = true;
+    servers.admin().restoreGroup("a", Instant.MAX);
+    world.sleep(5 * World.SECOND);
+    getsFail = false;
+    servers.awaitReady();
+    assertThat(servers.add("a", 0)).isEqualTo(1007);
+  }
+
+  @Test
+  void groupIsRestoredAgainAfterARestoreToAnEarlierMoment() {
+    Instant before = archiveAndDelete();
+    FIRST.forEach(host -> servers.disk(host).setFlushNanos(50 * World.MILLI));
+    servers.admin().restoreGroup("a", before);
+    assertThat(servers.add("a", 1)).isEqualTo(1001);
+    deleteOnceArchived();
+
+    servers.admin().restoreGroup("a", Instant.MAX);
+    assertThat(servers.add("a", 0)).isEqualTo(1001);
+  }
+
+  @Test
+  void operatorChoosesAmongTimelinesThatWereWrittenAtTheSameTime() {
+    Instant before = archiveAndDelete();
+    servers.admin().restoreGroup("a", before);
+    deleteOnceArchived();
+    servers.admin().undeleteGroup("a", before);
+    assertThat(servers.add("a", 1)).isEqualTo(1008);
+    deleteOnceArchived();
+
+    Throwable refusal = catchThrowable(() -> servers.admin().restoreGroup("a", Instant.MAX));
+    assertThat(refusal).hasMessageContaining("specify one");
+    String first = refusal.getMessage().replaceFirst(".*the timelines (\\w+) .*", "$1");
+    assertThatThrownBy(() -> servers.admin().restoreGroup("a", Instant.MAX, "unknown"))
+        .hasMessageContaining("timelines/unknown");
+    servers.admin().restoreGroup("a", Instant.MAX, first);
+    assertThat(servers.add("a", 0)).isEqualTo(1008);
+  }
+
+  /** Adds 7 to the group, and returns a moment before that. */
+  private Instant archiveAndDelete() {
+    useArchives();
+    servers.install();
+    world.sleep(5 * World.SECOND);
+    Instant before = Instant.ofEpochMilli(servers.client().runtime().currentTimeMillis());
+    world.sleep(5 * World.SECOND);
+    servers.add("a", 7);
+    deleteOnceArchived();
+    return before;
+  }
+
+  private void deleteOnceArchived() {
+    world.sleep(5 * World.SECOND);
+    servers.admin().deleteGroup("a");
+  }
+
+  @Test
+  void blockedStateMachineStopsNoAdministration() {
+    servers.blockedByNegatives.addAll(FIRST);
+    servers.install();
+    var unused = servers.client().group("a").propose(Bytes.ofLong(-1));
+    world.sleep(5 * World.SECOND);
+    servers.admin().deleteGroup("a");
+
+    servers.admin().createGroup("new");
+    assertThat(servers.add("new", 1)).isEqualTo(1);
+    assertThat(servers.admin().status().pending())
+        .contains("[n1, n2, n3] haven't stopped the deleted group a");
+
+    servers.crash("n1", "n2", "n3"); // The start must not repeat the command.
+    FIRST.forEach(servers::start);
+    servers.awaitReady();
+  }
+
+  @Test
+  void hostIsNotReadyBeforeItsReplicasHaveCaughtUp() {
+    servers.blockedByNegatives.add("n3");
+    servers.install();
+    servers.crash("n3");
+    servers.add("a", -1);
+    RaftServer returned = servers.start("n3");
+
+    assertThat(world.await(() -> returned.whyNotReady().isEmpty(), 20 * World.SECOND)).isFalse();
+  }
+
+  @Test
+  void changeOfManyGroupsFitsIntoSmallCommands() {
+    servers.settings =
+        (host, builder) -> builder.config(RaftConfig.builder().commandBytesMax(1024).build());
+    servers.install();
+    IntStream.range(0, 10).forEach(number -> servers.admin().createGroup("g" + number));
+
+    servers.admin().setReplicas(2);
+
+    servers.awaitReady();
   }
 
   @Test

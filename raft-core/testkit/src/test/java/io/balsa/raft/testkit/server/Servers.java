@@ -36,7 +36,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +55,9 @@ final class Servers {
   BiConsumer<String, RaftServer.Builder> settings = (host, builder) -> {};
   String seeds = "n1=n1,n2=n2,n3=n3";
 
+  /** The hosts on which a command of {@link #GROUPS} with a negative amount never returns. */
+  final Set<String> blockedByNegatives = new TreeSet<>();
+
   private final Map<String, SimDisk> disks = new TreeMap<>();
   private final Map<String, SimProcess> processes = new TreeMap<>();
   private final Map<String, RaftServer> servers = new TreeMap<>();
@@ -61,9 +66,13 @@ final class Servers {
   /** Adds its commands. */
   static final class Counter implements StateMachine<Bytes> {
     private long value;
+    private Runnable onNegative = () -> {};
 
     @Override
     public Bytes apply(EntryId id, Bytes command) {
+      if (command.getLong(0) < 0) {
+        onNegative.run();
+      }
       value += command.getLong(0);
       return Bytes.ofLong(value);
     }
@@ -111,10 +120,18 @@ final class Servers {
             .config(RaftConfig.builder().snapshotEveryEntries(20).keepEntries(5).build())
             .groups((name, directory) -> new Counter())
             .allowAdministration(certificate -> true);
-    GROUPS.forEach(group -> builder.group(group, directory -> new Counter()));
+    GROUPS.forEach(group -> builder.group(group, directory -> counterOn(host)));
     settings.accept(host, builder);
     servers.put(host, world.join(CompletableFuture.supplyAsync(builder::start, process::spawn)));
     return server(host);
+  }
+
+  private Counter counterOn(String host) {
+    Counter counter = new Counter();
+    if (blockedByNegatives.contains(host)) {
+      counter.onNegative = () -> world.join(new CompletableFuture<Void>());
+    }
+    return counter;
   }
 
   RaftServer server(String host) {
