@@ -35,6 +35,7 @@ import io.balsa.raft.archive.TimelineReader;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.EntryId;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -103,10 +104,13 @@ final class BackupCommandTest {
                       .setLeaseCheckpoint(
                           LeaseDeadlines.newBuilder().setTerm(term).addAllLeases(leases)))
               .index();
-      commit(
-          server,
-          KvCommand.newBuilder()
-              .setLeaseExpire(LeaseExpire.newBuilder().setTerm(term).addAllLeases(leases)));
+      EntryId expiry =
+          commit(
+              server,
+              KvCommand.newBuilder()
+                  .setLeaseExpire(LeaseExpire.newBuilder().setTerm(term).addAllLeases(leases)));
+      // The segment with the expiry must end before the last snapshot, which makes it unnecessary.
+      cluster.await(() -> isArchived(expiry));
       commit(server, put(0));
       // A snapshot is only due after a further entry.
       cluster.await(
@@ -320,6 +324,14 @@ final class BackupCommandTest {
 
   private static void awaitSnapshot(Cluster cluster, Path archive, long revision) {
     cluster.await(() -> snapshotRevision(archive) == revision);
+  }
+
+  private static boolean isArchived(EntryId entry) {
+    try {
+      return timeline(original).head().end().index() >= entry.index();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private static long snapshotRevision(Path archive) {
