@@ -57,7 +57,8 @@ final class LockQueueCall<T> {
   /** What to propose if the call gives up; null if it can't have a claim. */
   private @Nullable TicketClaim withdrawal;
 
-  private volatile @Nullable KeyDeletionWaiter deletionWaiter;
+  /** Ends the present step, if that could otherwise outlast the call. */
+  private volatile Runnable cancelStep = () -> {};
 
   /**
    * The parameters of a call.
@@ -148,21 +149,36 @@ final class LockQueueCall<T> {
   /** Reads the position from local state, which already contains this ticket and all tickets before it. */
   private void checkPosition(Candidate candidate) {
     then(
-        queue
-            .kv()
-            .readApplied(
-                call, (view, memory) -> queue.positionOf(candidate.ticket(), view, memory)),
+        untilEnd(
+            queue
+                .kv()
+                .readApplied(
+                    call, (view, memory) -> queue.positionOf(candidate.ticket(), view, memory))),
         position -> onPosition(candidate, position, candidate.joinHeader()));
   }
 
   /** Uses a linearizable read, because another member may already have confirmed the release of this ticket. */
   private void recheckPosition(Candidate candidate) {
     then(
-        queue
-            .kv()
-            .readLinearizable(
-                call, (view, memory) -> queue.positionOf(candidate.ticket(), view, memory)),
+        untilEnd(
+            queue
+                .kv()
+                .readLinearizable(
+                    call, (view, memory) -> queue.positionOf(candidate.ticket(), view, memory))),
         position -> onPosition(candidate, position, queue.kv().headerAt(position.revision())));
+  }
+
+  /** A read that waits for the memory of an ended call would never complete. */
+  private <S> CompletableFuture<S> untilEnd(CompletableFuture<S> read) {
+    cancelAtEnd(() -> read.cancel(false));
+    return read;
+  }
+
+  private void cancelAtEnd(Runnable cancel) {
+    cancelStep = cancel;
+    if (response.isDone()) {
+      cancel.run(); // The call has ended before the field was set.
+    }
   }
 
   private void onPosition(Candidate candidate, LockQueue.Position position, ResponseHeader now) {
@@ -183,12 +199,10 @@ final class LockQueueCall<T> {
    * a release wakes up a single waiter. The call's own key is deleted if its lease expires.
    */
   private void waitForDeletion(Candidate candidate, ByteString previous, long fromRevision) {
+    call.memory().clear();
     KeyDeletionWaiter waiter =
         KeyDeletionWaiter.start(hub, List.of(previous, candidate.ticket().key()), fromRevision);
-    deletionWaiter = waiter;
-    if (response.isDone()) {
-      waiter.cancel(); // The call was cancelled before deletionWaiter was set.
-    }
+    cancelAtEnd(waiter::cancel);
     then(waiter.deletion(), deleted -> recheckPosition(candidate));
   }
 
@@ -196,10 +210,7 @@ final class LockQueueCall<T> {
     if (failure != null) {
       queue.kv().abandoned().add(queue.name().size() + options.value().size(), cleanedUp);
     }
-    KeyDeletionWaiter waiter = deletionWaiter;
-    if (waiter != null) {
-      waiter.cancel();
-    }
+    cancelStep.run();
   }
 
   private <S> void then(CompletableFuture<S> step, Consumer<S> next) {

@@ -82,6 +82,7 @@ final class LockQueueCallTest {
           WatchConfig.DEFAULT,
           revision -> router.header(revision).build(),
           runtime);
+  private final MemoryBudget responses = new MemoryBudget(1 << 20);
   private final AtomicLong lastLease = new AtomicLong();
   private final LocalKvClient kv = clientOf(router);
   private final LockQueue queue = new LockQueue(kv, ByteString.copyFromUtf8("job"));
@@ -356,6 +357,31 @@ final class LockQueueCallTest {
   }
 
   @Test
+  void callCancelledWhileItsReadWaitsForMemoryLeavesNoKey() throws Exception {
+    putLongKey();
+    responses.open().set(responses.bytesMax());
+    CompletableFuture<LockQueueCall.Grant> call = call(newLease());
+    awaitReads();
+    assertThat(keys()).hasSize(2);
+
+    call.cancel(false);
+    await(() -> keys().size() == 1);
+  }
+
+  @Test
+  void waitingCallKeepsNoMemoryOfItsRead() throws Exception {
+    putLongKey();
+    var unused = call(newLease());
+    awaitReads();
+    assertThat(responses.used()).isZero();
+  }
+
+  private void putLongKey() throws Exception {
+    ByteString key = queue.prefix().concat(ByteString.copyFrom(new byte[10_000]));
+    propose(KvCommand.newBuilder().setPut(PutRequest.newBuilder().setKey(key)));
+  }
+
+  @Test
   void recreatedKeyIsNewTicket() throws Exception {
     LockQueueCall.Grant first = resultOf(call(newLease()));
     long lease = newLease();
@@ -432,8 +458,7 @@ final class LockQueueCallTest {
     // On the only read thread, so that no read uses the manual runtime at the same time.
     resultOf(
         kv.readApplied(
-            new UnlimitedCall(),
-            (view, memory) -> manual.runUntil(() -> false, Duration.ofMillis(1))));
+            new TestCall(), (view, memory) -> manual.runUntil(() -> false, Duration.ofMillis(1))));
     awaitReads();
     assertThat(observer.sent).as("one response for each leader").hasSize(2);
   }
@@ -470,15 +495,15 @@ final class LockQueueCallTest {
   private CompletableFuture<LockQueueCall.Grant> call(LockQueue through, long lease) {
     return new LockQueueCall<>(
             through,
-            new UnlimitedCall(),
+            new TestCall(),
             hub,
             new LockQueueCall.Options(lease, ByteString.EMPTY, false, KvError.LOCK_LOST),
             grant -> grant)
         .start();
   }
 
-  private static final class UnlimitedCall implements Call {
-    private final ResponseMemory memory = new ResponseMemory(MemoryBudget.UNLIMITED, 1);
+  private final class TestCall implements Call {
+    private final ResponseMemory memory = new ResponseMemory(responses, 1);
 
     @Override
     public @Nullable Caller caller() {
@@ -514,7 +539,7 @@ final class LockQueueCallTest {
   /** Waits until all earlier calls have checked their position. */
   private void awaitReads() throws Exception {
     long revision =
-        resultOf(kv.readApplied(new UnlimitedCall(), (view, memory) -> view.currentRevision()));
+        resultOf(kv.readApplied(new TestCall(), (view, memory) -> view.currentRevision()));
     assertThat(revision).isPositive();
   }
 
