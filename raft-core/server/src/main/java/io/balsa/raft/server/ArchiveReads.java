@@ -25,6 +25,15 @@ final class ArchiveReads {
   private volatile CompletableFuture<?> overdue = CompletableFuture.completedFuture(null);
   private volatile long overdueAt;
 
+  /** A store has failed, or hasn't answered. Unlike damage or an error of a state machine, this can pass. */
+  static final class UnavailableException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    private UnavailableException(String message) {
+      super(message);
+    }
+  }
+
   ArchiveReads(RaftRuntime runtime) {
     this.runtime = runtime;
     this.pool = runtime.pool("balsa-archive-read", 16);
@@ -63,7 +72,7 @@ final class ArchiveReads {
 
   private <T> T call(Duration timeout, Callable<T> read) throws IOException {
     if (!overdue.isDone() && runtime.nanoTime() - overdueAt < RETRY_NANOS) {
-      throw new IOException("the object store still hasn't answered an earlier request");
+      throw new UnavailableException("the object store still hasn't answered an earlier request");
     }
     CompletableFuture<T> result = new CompletableFuture<>();
     pool.execute(
@@ -79,13 +88,13 @@ final class ArchiveReads {
         return result.join();
       }
     } catch (CompletionException e) {
-      throw e.getCause() instanceof IOException failure ? failure : new IOException(e.getCause());
+      throw new UnavailableException("the object store has failed: " + e.getCause());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
     overdueAt = runtime.nanoTime();
     overdue = result;
-    throw new IOException(
+    throw new UnavailableException(
         closed.isDone()
             ? "the server is closing"
             : "the object store hasn't answered in " + timeout.toSeconds() + " s");

@@ -5,7 +5,6 @@ import io.balsa.raft.OfflineLog;
 import io.balsa.raft.RaftHost;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.RaftWitness;
-import io.balsa.raft.archive.ArchiveException;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
@@ -22,7 +21,6 @@ import io.balsa.raft.session.SessionStateMachine.ResultCodec;
 import io.balsa.raft.spi.DurableStateMachine;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.StateMachine;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -204,7 +202,7 @@ final class Replicas {
       if (!StorageException.isShortage(e)) {
         String failure = "can't " + action + " it: " + e.getMessage();
         failures.put(group, failure);
-        if (e instanceof UncheckedIOException && !(e.getCause() instanceof ArchiveException)) {
+        if (e.getCause() instanceof ArchiveReads.UnavailableException) {
           timers.schedule(RESTORE_RETRY_PAUSE, () -> failures.remove(group, failure));
         }
       }
