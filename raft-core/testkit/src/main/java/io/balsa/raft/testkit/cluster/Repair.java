@@ -136,10 +136,12 @@ final class Repair {
         .filter(name -> site.damage.recoveries > 0) // Only a recovery forgets hosts.
         .map(site::host)
         .forEach(this::add);
-    if (wrong.isEmpty()
-        && site.damage.mayHaveLostMajority
-        && NEEDS_RECOVERY.matcher(advice).find()) {
-      recover();
+    if (wrong.isEmpty() && NEEDS_RECOVERY.matcher(advice).find()) {
+      if (site.damage.mayHaveLostMajority) {
+        recover();
+      } else { // The first step of the documented procedure: start all hosts with their data.
+        site.hosts.stream().filter(host -> host.cluster() == 0).forEach(this::moveDirectoryBack);
+      }
     }
   }
 
