@@ -2,6 +2,7 @@ package io.balsa.raft.archive;
 
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.NodeStoppedException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -49,7 +50,9 @@ final class UploadSession {
                 archiver.onOutcome(action, null);
                 later(Duration.ZERO, () -> next.accept(result));
               } else if (!isStopped) {
-                archiver.onOutcome(action, cause(failure));
+                if (!(cause(failure) instanceof NodeStoppedException)) { // The archiver ends, too.
+                  archiver.onOutcome(action, cause(failure));
+                }
                 later(config.uploadInterval(), retry);
               }
             },

@@ -138,7 +138,7 @@ public final class AdminCommand {
     out.println(
         command.equals("await-ready")
             ? "ready"
-            : "accepted; run await-ready before you stop a host");
+            : "accepted; run await-ready to see it finish, and before you stop a host");
     return 0;
   }
 

@@ -2,6 +2,7 @@ package io.balsa.raft.server;
 
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.archive.Archive;
+import io.balsa.raft.archive.ArchivedObject;
 import io.balsa.raft.archive.Archiver;
 import io.balsa.raft.archive.LogPoint;
 import io.balsa.raft.archive.Timeline;
@@ -20,6 +21,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -107,15 +109,18 @@ final class Archives {
   String timeline(AdminRequest.Create restore) {
     String name = restore.getName();
     Archive archive = require(name);
-    return read(
-        name,
-        () ->
-            (restore.getRestoreTimeline().isEmpty()
-                    ? archive.readAt(restore.getRestoreMillis())
-                    : archive.read(restore.getRestoreTimeline()))
-                .head()
-                .timeline()
-                .id());
+    TimelineReader reader =
+        restore.getRestoreTimeline().isEmpty()
+            ? read(name, () -> archive.readAt(restore.getRestoreMillis()))
+            : archive.read(restore.getRestoreTimeline());
+    List<ArchivedObject> snapshots = read(name, reader::snapshots);
+    if (!snapshots.isEmpty() && snapshots.get(0).last().timeMillis() > restore.getRestoreMillis()) {
+      throw new IllegalStateException(
+          "the archive of %s doesn't reach back that far: its timeline %s can be restored from %s. Nothing was changed"
+              .formatted(
+                  name, reader.id(), Instant.ofEpochMilli(snapshots.get(0).last().timeMillis())));
+    }
+    return read(name, reader::head).timeline().id();
   }
 
   private Archive require(String name) {

@@ -1,6 +1,7 @@
 package io.balsa.raft.server;
 
 import io.balsa.raft.model.HostIdentity;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -25,14 +26,19 @@ public record ClusterStatus(
    * A group, which may be deleted while its data is still kept.
    *
    * @param places the hosts of its wanted voters, beginning with the preferred leader
-   * @param ready the hosts whose replicas have caught up
+   * @param ready the hosts whose replicas have caught up. All hosts have one of the metadata
+   * @param deletedAt the time of the deletion, which {@link RaftAdmin#undeleteGroup(String, Instant)} accepts
    */
   public record Group(
       String name,
       List<String> places,
       List<String> ready,
       Optional<String> leader,
-      boolean isDeleted) {}
+      Optional<Instant> deletedAt) {
+    public boolean isDeleted() {
+      return deletedAt.isPresent();
+    }
+  }
 
   /** Returns whether all hosts have joined, and all groups have caught up at their places. */
   public boolean isReady() {
@@ -55,7 +61,7 @@ public record ClusterStatus(
       groupRows.add(
           List.of(
               group.name,
-              group.isDeleted ? "(deleted)" : group.leader.orElse("-"),
+              group.deletedAt.map(time -> "(deleted " + time + ")").or(group::leader).orElse("-"),
               String.join(",", group.places),
               String.join(",", group.ready)));
     }
@@ -86,13 +92,13 @@ public record ClusterStatus(
         groups.stream()
             .map(
                 group ->
-                    "{\"name\":%s,\"places\":%s,\"ready\":%s,\"leader\":%s,\"isDeleted\":%s}"
+                    "{\"name\":%s,\"places\":%s,\"ready\":%s,\"leader\":%s,\"deletedAt\":%s}"
                         .formatted(
                             quote(group.name),
                             quote(group.places),
                             quote(group.ready),
                             group.leader.map(ClusterStatus::quote).orElse("null"),
-                            group.isDeleted));
+                            group.deletedAt.map(time -> quote(time.toString())).orElse("null")));
     return "{\"cluster\":%s,\"replicas\":%s,\"isReady\":%s,\"pending\":%s,\"hosts\":%s,\"groups\":%s}"
         .formatted(
             quote(HostIdentity.format(cluster)),

@@ -8,6 +8,7 @@ import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
 import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import io.balsa.raft.server.wire.ClusterWire.HostReport;
 import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -372,6 +373,10 @@ record ClusterView(
       }
     }
     return new ClusterStatus.Group(
-        group.getName(), group.getPlacesList(), ready, leader.map(Copy::host), isDeleted);
+        group.getName(),
+        group.getPlacesList(),
+        ready,
+        leader.map(Copy::host),
+        isDeleted ? Optional.of(Instant.ofEpochMilli(group.getDeletedMillis())) : Optional.empty());
   }
 }

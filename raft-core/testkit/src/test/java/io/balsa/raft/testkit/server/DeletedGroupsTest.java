@@ -100,8 +100,8 @@ final class DeletedGroupsTest {
   @Test
   void groupIsUndeletedAfterAnotherHasHadItsName() {
     servers.install();
-    Instant before = Instant.ofEpochMilli(servers.client().runtime().currentTimeMillis());
     servers.admin().deleteGroup("a");
+    Instant before = servers.admin().status().groups().get(0).deletedAt().orElseThrow();
     servers.admin().createGroup("a");
     assertThatThrownBy(() -> servers.admin().undeleteGroup("a"))
         .hasMessageContaining("Delete it first");

@@ -150,6 +150,14 @@ final class MishapTest {
   }
 
   @Test
+  void restoreToAMomentBeforeTheArchiveIsRefused() {
+    archiveAndDelete();
+    assertThatThrownBy(() -> servers.admin().restoreGroup("a", Instant.EPOCH))
+        .hasMessageContaining("doesn't reach back");
+    servers.awaitReady();
+  }
+
+  @Test
   void operatorChoosesAmongTimelinesThatWereWrittenAtTheSameTime() {
     Instant before = archiveAndDelete();
     servers.admin().restoreGroup("a", before);
