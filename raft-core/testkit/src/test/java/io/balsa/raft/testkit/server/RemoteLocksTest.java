@@ -233,6 +233,23 @@ final class RemoteLocksTest {
   }
 
   @Test
+  void grantWhoseResultWasLostReachesItsCaller() {
+    ReplicatedLocks lasting = a.locks.withTtl(Duration.ofHours(1));
+    runtime.join(lasting.acquire("first")).close(); // Opens the session.
+    runtime.advance(ofSeconds(1));
+    a.responses = new CompletableFuture<>();
+    var acquired = lasting.acquire("x");
+    runtime.advance(ofSeconds(70));
+    assertThat(runtime.join(b.locks.tryAcquire("x", ZERO))).isEmpty();
+
+    a.responses.complete(null);
+    runtime.advance(ofSeconds(5));
+    assertThat(acquired).isCompletedWithValueMatching(LockHold::isValid);
+    acquired.join().close();
+    assertThat(runtime.join(b.locks.tryAcquire("x", ofSeconds(1)))).isPresent();
+  }
+
+  @Test
   void lockOutlastsTheSession() {
     LockHold hold = runtime.join(a.locks.acquire("x"));
     for (long id = node().status().lastIndex(); id > 0; id--) {
