@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.balsa.raft.server.JobLeases;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -59,6 +60,17 @@ final class ShedLockStarterTest {
       running.unlock();
       assertThat(lock(jobs, "job")).isPresent();
     }
+  }
+
+  /** Unlike an application, the other tests share the package of the adapters. */
+  @Test
+  void applicationsCanCreateTheAdapters() {
+    assertThat(List.of(RaftLockProvider.class, RaftLockRegistry.class))
+        .allSatisfy(
+            adapter -> {
+              assertThat(adapter).isPublic();
+              assertThat(adapter.getConstructors()).as("public constructors").isNotEmpty();
+            });
   }
 
   @Test
