@@ -133,8 +133,7 @@ record Recovery(ClusterView view, Set<String> lost) {
   }
 
   private static boolean isWitness(Copy copy) {
-    return copy.membership().isWitness(NodeId.of(copy.host()))
-        || copy.membership().voters().isEmpty();
+    return copy.report().getWitness() || copy.membership().voters().isEmpty();
   }
 
   private static boolean isMajority(Set<NodeId> voters, Predicate<NodeId> condition) {

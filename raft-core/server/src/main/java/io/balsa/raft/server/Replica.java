@@ -96,6 +96,7 @@ record Replica(
           NodeStatus status = status();
           return report
               .setBlank(isBlank())
+              .setWitness(node.isEmpty())
               .setRemoved(status.participation() == Participation.REMOVED)
               .setReady(isReady)
               .setLeader(status.leader().map(NodeId::value).orElse(""))

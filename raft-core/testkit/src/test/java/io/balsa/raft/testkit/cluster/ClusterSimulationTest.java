@@ -13,8 +13,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class ClusterSimulationTest {
   private final SeedRunner runner = new ClusterSeeds();
 
+  /** In seed 11100, a witness that its own membership doesn't list has the longest log at a recovery. */
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4})
+  @ValueSource(longs = {1, 2, 3, 11100})
   void seedPasses(long seed) {
     assertThat(runner.run(seed, RunScope.FULL).map(SeedRunner.Finding::story)).isEmpty();
   }
