@@ -219,6 +219,10 @@ final class Administrator {
   private void bootstrapAgain() {
     if (center.oneIn(2) && site.wanted.isEmpty()) {
       site.hasRepeatedBootstrap = true;
+      // The call also reaches a host of the other site that has one of this site's addresses.
+      center.hosts().stream()
+          .filter(host -> site.hosts.stream().anyMatch(own -> own.endpoint.equals(host.address)))
+          .forEach(host -> host.site.hasRepeatedBootstrap = true);
       Client script = new Client(center, site, "script");
       CompletableFuture<String> done =
           CompletableFuture.supplyAsync(
