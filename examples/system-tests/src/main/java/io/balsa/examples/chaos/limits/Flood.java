@@ -20,8 +20,6 @@ import java.util.stream.Stream;
 
 /** Concurrent calls to one member, which may refuse them. Closing drops the connections. For one thread. */
 final class Flood implements AutoCloseable {
-  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(20);
-
   private final Testbed testbed;
   private final List<MemberCalls> connections;
   private final Map<Status.Code, Integer> ended = new ConcurrentHashMap<>();
@@ -29,6 +27,7 @@ final class Flood implements AutoCloseable {
   private final AtomicInteger responses = new AtomicInteger();
   private final Metadata headers = new Metadata();
   private CallOptions options = CallOptions.DEFAULT.withExecutor(Runnable::run);
+  private Duration deadline = Duration.ofSeconds(20);
   private boolean anonymous;
   private boolean reading = true;
   private int calls;
@@ -37,6 +36,10 @@ final class Flood implements AutoCloseable {
     this.testbed = testbed;
     this.connections =
         Stream.generate(() -> testbed.connect(target.member())).limit(connections).toList();
+  }
+
+  void setDeadline(Duration timeout) {
+    deadline = timeout;
   }
 
   void setAnonymous(boolean withoutToken) {
@@ -75,7 +78,7 @@ final class Flood implements AutoCloseable {
     Channel channel = anonymous ? connection.anonymousChannel() : connection.channel();
     ClientCall<Q, R> call =
         channel.newCall(
-            method, options.withDeadlineAfter(CALL_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS));
+            method, options.withDeadlineAfter(deadline.toNanos(), TimeUnit.NANOSECONDS));
     Metadata ownHeaders = new Metadata();
     ownHeaders.merge(headers);
     open.incrementAndGet();
@@ -110,6 +113,10 @@ final class Flood implements AutoCloseable {
   /** Keeps the calls open for some time, unless the member ends them all. */
   void hold(Duration time) {
     var unused = Await.holds(time, () -> open.get() == 0);
+  }
+
+  boolean hasEnded() {
+    return open.get() == 0;
   }
 
   int responses() {

@@ -13,6 +13,7 @@ enum Load {
   JSON(RequestLoads::json, true),
   WATCHES(StreamLoads::watches, true),
   STREAMS(StreamLoads::streams, true),
+  CANCELLATIONS(CancellationLoad::run, true),
   LEASES(TableLoads::leases, false),
   ROLES(TableLoads::roles, false),
   TOKENS(TableLoads::tokens, false);
