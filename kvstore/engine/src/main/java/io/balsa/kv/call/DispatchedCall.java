@@ -29,6 +29,9 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
   private static final Runnable NOTHING = () -> {};
   private static final CallStatus CANCELLED = CallStatus.of(KvError.REQUEST_CANCELED);
 
+  /** The received bytes, the message and the command. */
+  private static final int REQUEST_COPIES = 3;
+
   private final Dispatcher dispatcher;
   private final Rpc rpc;
   private final Access access;
@@ -51,6 +54,12 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
   /** Set if the single request had to wait for memory. Completes when it has been decoded. */
   private volatile @Nullable CompletableFuture<Void> decoding;
 
+  /** The size of the latest request. */
+  private volatile int requestBytes;
+
+  /** The latest step that may go on after the call has ended. */
+  private volatile @Nullable CompletableFuture<?> work;
+
   // Whichever of the two is set second, the thread that sets it checks that the call has a user.
   private volatile boolean isOpen;
   private volatile boolean hasLargeInput;
@@ -61,6 +70,12 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
   // Guarded by this. Null once the event has happened.
   private @Nullable Runnable halfCloseAction = NOTHING;
   private @Nullable List<Runnable> endActions = new ArrayList<>(1);
+
+  /** The memory of the headers and requests. Guarded by this until the call ends. */
+  private final List<MemoryBudget.Reservation> reservations = new ArrayList<>(0);
+
+  /** The requests of a stream, less its responses. Guarded by this. */
+  private long unanswered;
 
   DispatchedCall(Dispatcher dispatcher, Rpc rpc, CallTransport transport) {
     this.dispatcher = dispatcher;
@@ -103,7 +118,27 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
             });
   }
 
-  private void run(Runnable step) {
+  /** Like {@link #after}, for work that keeps this call in memory even if it ends. */
+  void afterWork(CompletableFuture<?> future, Runnable step) {
+    work = future;
+    after(future, step);
+  }
+
+  /** Opens a reservation that lasts as long as the call and its work. */
+  MemoryBudget.Reservation openReservation(MemoryBudget budget) {
+    MemoryBudget.Reservation reservation = budget.open();
+    synchronized (this) {
+      if (endActions != null) {
+        reservations.add(reservation);
+        return reservation;
+      }
+    }
+    reservation.close();
+    return reservation;
+  }
+
+  /** Runs a step unless the call is closed. Fails the call if the step throws. */
+  void run(Runnable step) {
     try {
       if (!isClosed) {
         step.run();
@@ -179,9 +214,8 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
   private MemoryBudget.Reservation decodedMemory() {
     MemoryBudget.Reservation current = decoded;
     if (current == null) {
-      current = dispatcher.memory().decodedRequests().open();
+      current = openReservation(dispatcher.memory().decodedRequests());
       decoded = current;
-      onEnd(current::close);
     }
     return current;
   }
@@ -192,6 +226,12 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
       observer.onRequest(message);
     }
     dispatcher.checkRequest(this, message);
+    requestBytes = encoded.size();
+    if (!rpc.isUnary()) {
+      synchronized (this) {
+        unanswered++;
+      }
+    }
     Consumer<Message> stream = receiver;
     if (stream != null) {
       stream.accept(message);
@@ -255,7 +295,7 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
     if (!response.isDone()) {
       onEnd(() -> response.cancel(false));
     }
-    after(
+    afterWork(
         response,
         () -> {
           send(response.join());
@@ -270,6 +310,7 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
     }
     synchronized (this) {
       if (!isClosed) {
+        unanswered = Math.max(0, unanswered - 1);
         observe(response);
         transport.send(response);
       }
@@ -355,19 +396,44 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
 
   @Override
   public void onEnd() {
-    if (markClosed()) {
+    boolean isCancelled = markClosed();
+    if (isCancelled) {
       report(CANCELLED);
     }
+    CompletableFuture<?> step = work;
+    boolean hasWork = step != null && !step.isDone();
     List<Runnable> actions;
     synchronized (this) {
       actions = endActions;
       endActions = null;
+      hasWork |= isCancelled && unanswered > 0;
+    }
+    if (actions == null) {
+      return;
     }
     request = null; // The transport may keep this object even longer.
     memory.release();
-    if (actions != null) {
-      actions.forEach(Runnable::run);
+    actions.forEach(Runnable::run);
+    if (hasWork) {
+      countAsCancelled();
+    } else {
+      reservations.forEach(MemoryBudget.Reservation::close);
     }
+  }
+
+  /** Takes over the request's memory from the transport, which releases it now. */
+  private void countAsCancelled() {
+    if (requestBytes > EncodedRequest.UNCOUNTED_BYTES) {
+      MemoryBudget.Reservation retained = dispatcher.memory().requests().open();
+      retained.set((long) REQUEST_COPIES * requestBytes);
+      reservations.add(retained);
+    }
+    List<MemoryBudget.Reservation> open = List.copyOf(reservations);
+    var unused =
+        dispatcher
+            .cancelled()
+            .add(rpc)
+            .thenRun(() -> open.forEach(MemoryBudget.Reservation::close));
   }
 
   @Override

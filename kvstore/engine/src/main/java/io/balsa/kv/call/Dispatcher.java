@@ -8,7 +8,6 @@ import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.rpc.CallException;
 import io.balsa.kv.rpc.ClientId;
 import io.balsa.kv.rpc.ClientMemory;
-import io.balsa.kv.rpc.MemoryBudget;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.auth.Permissions;
 import io.balsa.raft.spi.RaftRuntime;
@@ -23,7 +22,7 @@ import java.util.function.Consumer;
  * no method blocks.
  *
  * <pre>
- *   headers         memory for headers, readiness (may wait), leader, learner, token applied (may wait)
+ *   headers         memory for headers, readiness (may wait), leader, learner, cancelled calls and token (may wait)
  *   each request    elements, memory for decoding (may wait), learner, user and permission, rate limit
  *   half-close      user and permission again, before the handler receives a single request
  *   each response   permission, for reads
@@ -37,6 +36,7 @@ public record Dispatcher(
     Handlers handlers,
     ReadinessGate readiness,
     LeaderRequirement leader,
+    CancelledCalls cancelled,
     BooleanSupplier isLearner,
     Authenticator auth,
     Consumer<ClientId> rateLimit,
@@ -53,7 +53,7 @@ public record Dispatcher(
       if (readiness.isOpen() || rpc.has(Rpc.Trait.STATELESS)) {
         admit(call, transport);
       } else {
-        call.after(readiness.hold(rpc, transport), () -> admit(call, transport));
+        call.after(readiness.hold(call, transport), () -> admit(call, transport));
       }
     } catch (RuntimeException refusal) {
       call.fail(refusal);
@@ -64,9 +64,7 @@ public record Dispatcher(
   /** Headers stay in memory until the call ends. */
   private void reserveHeaders(DispatchedCall call, long bytes) {
     if (bytes > EncodedRequest.UNCOUNTED_BYTES && call.acceptsLargeInput()) {
-      MemoryBudget.Reservation headers = memory.headers().open();
-      call.onEnd(headers::close);
-      if (!headers.tryExtend(bytes)) {
+      if (!call.openReservation(memory.headers()).tryExtend(bytes)) {
         throw new CallException(
             Code.RESOURCE_EXHAUSTED,
             "etcdserver: this member has no memory for %d bytes of headers".formatted(bytes));
@@ -82,12 +80,16 @@ public record Dispatcher(
     if (!rpc.has(Rpc.Trait.LEARNER) && !rpc.has(Rpc.Trait.STALE)) {
       requireVoter();
     }
+    cancelled.admit(call, () -> open(call));
+  }
+
+  private void open(DispatchedCall call) {
     Optional<CompletableFuture<Void>> barrier =
-        rpc.access().kind() == Access.Kind.OPEN
+        call.access().kind() == Access.Kind.OPEN
             ? Optional.empty()
             : auth.catchUp(call.credentials());
     if (barrier.isPresent()) {
-      call.after(barrier.get(), call::open);
+      call.afterWork(barrier.get(), call::open);
     } else {
       call.open();
     }

@@ -68,19 +68,25 @@ public final class ReadinessGate {
   }
 
   /** Returns a future that completes when the gate opens, and fails if this takes too long. */
-  CompletableFuture<Void> hold(Rpc rpc, CallTransport transport) {
+  CompletableFuture<Void> hold(DispatchedCall call, CallTransport transport) {
     boolean isGoClient = transport.header(CallTransport.CLIENT_VERSION) != null;
     CompletableFuture<Void> released = new CompletableFuture<>();
     held.add(released);
     if (isOpen) {
       released.complete(null);
     }
-    timer.schedule(
-        Duration.ofMillis(isGoClient ? GO_CLIENT_HOLD_MILLIS : HOLD_MILLIS),
-        () -> released.complete(null));
+    var timeout =
+        timer.schedule(
+            Duration.ofMillis(isGoClient ? GO_CLIENT_HOLD_MILLIS : HOLD_MILLIS),
+            () -> released.complete(null));
+    call.onEnd(
+        () -> {
+          timeout.cancel();
+          held.remove(released);
+        });
     return released
         .thenRun(() -> held.remove(released))
-        .thenRun(() -> requireOpen(isGoClient && !rpc.has(Rpc.Trait.DIAGNOSTIC)));
+        .thenRun(() -> requireOpen(isGoClient && !call.rpc().has(Rpc.Trait.DIAGNOSTIC)));
   }
 
   private void requireOpen(boolean needsRetryText) {

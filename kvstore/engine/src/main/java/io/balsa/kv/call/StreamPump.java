@@ -120,7 +120,7 @@ public final class StreamPump<T> {
         // Also for a cancelled call, whose source the drain must close.
         reads.executeLong(client, this::drain);
       } else {
-        reads.execute(this::drain);
+        reads.execute(source == null ? call.memory().untilReleased(this::drain) : this::drain);
       }
     } catch (KvException rejected) {
       fail(rejected);

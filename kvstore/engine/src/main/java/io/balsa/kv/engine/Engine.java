@@ -8,6 +8,7 @@ import io.balsa.kv.auth.AuthFeature;
 import io.balsa.kv.backup.BackupFeature;
 import io.balsa.kv.backup.StandbyService;
 import io.balsa.kv.call.CallObserver;
+import io.balsa.kv.call.CancelledCalls;
 import io.balsa.kv.call.Dispatcher;
 import io.balsa.kv.call.ElementLimit;
 import io.balsa.kv.call.Handlers;
@@ -233,6 +234,7 @@ public final class Engine {
         handlers,
         gate,
         leader,
+        new CancelledCalls(config.memory().callsMax(), context.router()::readBarrier),
         context::isLearner,
         auth.authenticator(),
         rates::admit,

@@ -26,6 +26,9 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
   /** The heap size of a lease: about 224 bytes in the leader's queue, and a reserve for the growth of its table. */
   public static final int LEASE_BYTES = 256;
 
+  /** The approximate heap size of an open call. */
+  private static final int CALL_BYTES = 4 << 10;
+
   /** The plan of a member with a heap of 512 MiB and the default limit for requests. */
   public static final MemoryPlan DEFAULT = new MemoryPlan(512 * MIB, 1600 << 10);
 
@@ -150,6 +153,11 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
         ("a heap of %s can't hold %s leases and %s of users and roles. The data is intact: start this member"
                 + " with BALSA_HEAP=%sm, and raise --balsa-memory if it is set")
             .formatted(mib(heapBytes), leases, mib(userBytes), jvmBytes / MIB));
+  }
+
+  /** The number of calls that clients may have open. */
+  public int callsMax() {
+    return (int) Math.min(bytes(Part.CALLS) / CALL_BYTES, Integer.MAX_VALUE);
   }
 
   /** The entries that the log keeps for a recovering follower. Their index takes at most a sixteenth of the heap. */

@@ -64,8 +64,17 @@ public final class RequestRouter implements AutoCloseable {
   /**
    * @param requestBytesMax the maximum size of an encoded command
    * @param timeout the maximum duration of a request, including retries
+   * @param proposalsMax the maximum number of proposals without an outcome. During a long command, those of cancelled
+   *     calls would accumulate
    */
-  public record Limits(int requestBytesMax, Duration timeout) {
+  public record Limits(int requestBytesMax, Duration timeout, long proposalsMax) {
+    public Limits(int requestBytesMax, Duration timeout) {
+      this(requestBytesMax, timeout, Long.MAX_VALUE);
+    }
+
+    public Limits withProposalsMax(long count) {
+      return new Limits(requestBytesMax, timeout, count);
+    }
 
     /** Returns etcd's request timeout: 5 s for disk and network, plus two election timeouts to elect a new leader. */
     public static Limits of(int requestBytesMax, Duration electionTimeout) {
@@ -169,6 +178,9 @@ public final class RequestRouter implements AutoCloseable {
       Optional<KvError> refusal, Bytes encoded, Function<KvResult, T> response) {
     if (refusal.isPresent()) {
       return CompletableFuture.failedFuture(refusal.get().exception());
+    }
+    if (pending.sum() >= limits.proposalsMax()) {
+      return CompletableFuture.failedFuture(KvError.TOO_MANY_REQUESTS.exception());
     }
     Proposal<T> proposal = new Proposal<>(encoded, response);
     pending.increment();

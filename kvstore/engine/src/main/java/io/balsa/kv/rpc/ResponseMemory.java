@@ -3,7 +3,9 @@ package io.balsa.kv.rpc;
 import static io.balsa.kv.model.ResultMemory.UNCOUNTED_BYTES;
 
 import io.balsa.kv.model.ResponseTooLargeException;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +30,9 @@ public final class ResponseMemory {
   // second, the thread that sets it closes the reservation. Small responses need no reservation.
   private volatile MemoryBudget.@Nullable Reservation reservation;
   private volatile boolean isReleased;
+
+  /** The latest read that was queued for a thread, until it starts. */
+  private volatile @Nullable AtomicReference<@Nullable Runnable> queuedRead;
 
   /** @param copies how many times the response is in memory at once */
   public ResponseMemory(MemoryBudget budget, int copies) {
@@ -123,13 +128,27 @@ public final class ResponseMemory {
     return copies;
   }
 
+  /** Returns a task that runs the read. The release of this memory empties the task, because a queue may be stuck. */
+  public Runnable untilReleased(Runnable read) {
+    AtomicReference<@Nullable Runnable> holder = new AtomicReference<>(read);
+    queuedRead = holder;
+    if (isReleased) {
+      holder.set(null);
+    }
+    return () -> Optional.ofNullable(holder.getAndSet(null)).ifPresent(Runnable::run);
+  }
+
   boolean isReleased() {
     return isReleased;
   }
 
-  /** Frees the memory, and aborts a long read for it. Thread-safe and idempotent. */
+  /** Frees the memory, aborts a long read for it, and drops one that is queued. Thread-safe and idempotent. */
   public void release() {
     isReleased = true;
+    AtomicReference<@Nullable Runnable> read = queuedRead;
+    if (read != null) {
+      read.set(null);
+    }
     MemoryBudget.Reservation current = reservation;
     if (current != null) {
       current.close();

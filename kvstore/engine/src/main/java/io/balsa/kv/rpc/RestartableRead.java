@@ -69,7 +69,7 @@ final class RestartableRead<T> implements Scheduler.LongRead, ResultMemory {
       if (isLong && owner != null) {
         owner.scheduler().executeLong(owner.client(), this);
       } else {
-        shortReads.execute(this::read);
+        shortReads.execute(memory.untilReleased(this::read));
       }
     } catch (KvException | RejectedExecutionException rejected) {
       answer.completeExceptionally(rejected);
@@ -78,7 +78,7 @@ final class RestartableRead<T> implements Scheduler.LongRead, ResultMemory {
 
   @Override
   public boolean isCancelled() {
-    return answer.isDone();
+    return answer.isDone() || memory.isReleased();
   }
 
   @Override

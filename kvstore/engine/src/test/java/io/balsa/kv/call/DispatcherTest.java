@@ -59,6 +59,56 @@ final class DispatcherTest {
     member.auth = AuthState.of(auth.build());
   }
 
+  private void cancelCalls(Rpc rpc, int count) {
+    for (int i = 0; i < count; i++) {
+      ScriptedClient client = start(rpc);
+      client.events.onRequest(EMPTY);
+      if (rpc.isUnary()) {
+        client.events.onHalfClose();
+      }
+      client.events.onEnd();
+    }
+  }
+
+  @Test
+  void callsWaitWhileTheWorkOfCancelledOnesMayBeWaiting() {
+    member.handlers.unary(Rpc.LEASE_TIME_TO_LIVE, (request, call) -> new CompletableFuture<>());
+    member.readBarrier = new CompletableFuture<>();
+    cancelCalls(Rpc.LEASE_TIME_TO_LIVE, TestMember.CALLS_MAX / 2);
+    ScriptedClient held = start(Rpc.LEASE_TIME_TO_LIVE);
+    ScriptedClient impatient = start(Rpc.LEASE_TIME_TO_LIVE);
+    impatient.events.onEnd();
+    assertThat(held.pulled).hasValue(0);
+    assertThat(start(Rpc.LEASE_KEEP_ALIVE).pulled).as("another RPC").hasValue(2);
+
+    member.readBarrier.completeExceptionally(KvError.TIMEOUT.exception());
+    assertThat(held.pulled).hasValue(2);
+    assertThat(impatient.pulled).hasValue(0);
+  }
+
+  @Test
+  void streamCountsAsCancelledOnlyWithAnUnansweredRequest() {
+    member.readBarrier = new CompletableFuture<>();
+    for (int i = 0; i < TestMember.CALLS_MAX; i++) {
+      start(Rpc.LEASE_KEEP_ALIVE).events.onEnd();
+    }
+    assertThat(start(Rpc.LEASE_KEEP_ALIVE).pulled).hasValue(2);
+    cancelCalls(Rpc.LEASE_KEEP_ALIVE, TestMember.CALLS_MAX / 2);
+    assertThat(start(Rpc.LEASE_KEEP_ALIVE).pulled).hasValue(0);
+  }
+
+  @Test
+  void largeRequestOfCancelledCallStaysReservedUntilLaterBarrierHasPassed() {
+    member.handlers.unary(Rpc.PUT, (request, call) -> new CompletableFuture<>());
+    member.readBarrier = new CompletableFuture<>();
+    ScriptedClient client = start(Rpc.PUT);
+    client.sendOnly(PutRequest.newBuilder().setKey(ByteString.copyFrom(new byte[50_000])).build());
+    client.events.onEnd();
+    assertThat(budget.used()).isGreaterThan(50_000);
+    member.readBarrier.complete(null);
+    assertThat(budget.used()).isZero();
+  }
+
   @Test
   void eachRequestOfStreamIsChecked() {
     ScriptedClient client = start(Rpc.LEASE_KEEP_ALIVE);

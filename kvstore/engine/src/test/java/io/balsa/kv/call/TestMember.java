@@ -21,12 +21,15 @@ import java.util.function.Consumer;
 public final class TestMember implements Authenticator {
   static final Duration ELECTION = Duration.ofSeconds(1);
 
+  static final int CALLS_MAX = 4;
+
   public final Handlers handlers = new Handlers();
   public final Dispatcher dispatcher;
   final ManualRuntime runtime = new ManualRuntime(1);
   final List<CallStatus> outcomes = new CopyOnWriteArrayList<>();
   AuthState auth = AuthState.INITIAL;
   Optional<CompletableFuture<Void>> barrier = Optional.empty();
+  CompletableFuture<Void> readBarrier = CompletableFuture.completedFuture(null);
   private boolean hasLeader = true;
 
   public TestMember() {
@@ -48,6 +51,7 @@ public final class TestMember implements Authenticator {
             handlers,
             gate,
             new LeaderRequirement(() -> hasLeader, ELECTION, timer),
+            new CancelledCalls(CALLS_MAX, () -> readBarrier),
             () -> false,
             this,
             client -> {},

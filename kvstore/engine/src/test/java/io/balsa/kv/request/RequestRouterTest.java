@@ -173,6 +173,20 @@ final class RequestRouterTest {
   }
 
   @Test
+  void cancelledProposalCountsUntilItsOutcomeIsKnown() {
+    router.close();
+    var limits = new RequestRouter.Limits(1 << 20, Duration.ofSeconds(30), 1);
+    router = new RequestRouter(runtime, replica, 1, new MemberId(2), limits);
+    CompletableFuture<Outcome<KvResult>> backlog = new CompletableFuture<>();
+    replica.answers.add(backlog);
+    propose().cancel(false);
+    failsWith(KvError.TOO_MANY_REQUESTS, propose());
+    backlog.complete(committed().join());
+    replica.answers.add(committed());
+    assertThat(propose()).isCompletedWithValue(DONE);
+  }
+
+  @Test
   void closeFailsWaitingAndNewProposals() {
     CompletableFuture<KvResult> waiting = propose();
     router.close();

@@ -282,7 +282,8 @@ public record ServerConfig(
 
   @Override
   public RequestRouter.Limits requestLimits() {
-    return RequestRouter.Limits.of(clientPort.requestBytesMax(), raft.electionTimeout());
+    return RequestRouter.Limits.of(clientPort.requestBytesMax(), raft.electionTimeout())
+        .withProposalsMax(2L * memory.callsMax());
   }
 
   @Override

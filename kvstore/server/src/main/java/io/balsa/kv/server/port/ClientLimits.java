@@ -38,9 +38,6 @@ public record ClientLimits(
   /** The approximate heap size of an open connection. */
   private static final int CONNECTION_BYTES = 8 << 10;
 
-  /** The approximate heap size of an open call. */
-  private static final int CALL_BYTES = 4 << 10;
-
   private static final int EVENT_LOOP_DESCRIPTORS = 3;
 
   private static final int CANCELLATIONS_MAX = 20_000;
@@ -67,7 +64,7 @@ public record ClientLimits(
         messageBytesMax,
         new ConnectionLimit(connections - monitoring, memory, auth),
         new ConnectionLimit(monitoring, memory, auth),
-        (int) Math.min(plan.bytes(Part.CALLS) / CALL_BYTES, Integer.MAX_VALUE),
+        plan.callsMax(),
         CANCELLATIONS_MAX,
         PROGRESS_INTERVAL);
   }
