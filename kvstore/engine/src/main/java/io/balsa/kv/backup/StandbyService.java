@@ -54,7 +54,7 @@ public final class StandbyService implements Feature {
       return propose(command);
     }
     CompletableFuture<Long> newLeases = new CompletableFuture<>();
-    context.scheduler().read(newLeases, () -> countNewLeases(changes));
+    context.scheduler().read(call.memory(), newLeases, () -> countNewLeases(changes));
     return newLeases.thenCompose(count -> admit(command, count * MemoryPlan.LEASE_BYTES));
   }
 

@@ -26,6 +26,11 @@ public interface CallTransport {
   /** Returns the memory that the headers take. */
   long headerBytes();
 
+  /** Returns the memory that this object still refers to after the end of its call, if no other budget counts it. */
+  default long retainedBytes() {
+    return 0;
+  }
+
   /** Asks for further requests, which must not be delivered before {@link Dispatcher#start} has returned. */
   void pull(int requests);
 

@@ -53,8 +53,10 @@ public final class CancelledCalls {
     return true;
   }
 
+  /** Other methods never delay a renewal, which overtakes a long command, or an operator's diagnosis. */
   private boolean hasRoom(Rpc rpc) {
-    return total < allRpcsMax && counts.getOrDefault(rpc, 0) < oneRpcMax;
+    boolean isUrgent = rpc.has(Rpc.Trait.RENEWAL) || rpc == Rpc.STATUS;
+    return (isUrgent || total < allRpcsMax) && counts.getOrDefault(rpc, 0) < oneRpcMax;
   }
 
   private synchronized void forget(DispatchedCall call) {

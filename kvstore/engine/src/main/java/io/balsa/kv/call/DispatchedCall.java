@@ -10,6 +10,7 @@ import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.rpc.CallException;
 import io.balsa.kv.rpc.CallStatus;
 import io.balsa.kv.rpc.ClientId;
+import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.rpc.ClientRejections.Reason;
 import io.balsa.kv.rpc.MemoryBudget;
 import io.balsa.kv.rpc.ResponseMemory;
@@ -403,10 +404,11 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
     CompletableFuture<?> step = work;
     boolean hasWork = step != null && !step.isDone();
     List<Runnable> actions;
+    long waitingRequests;
     synchronized (this) {
       actions = endActions;
       endActions = null;
-      hasWork |= isCancelled && unanswered > 0;
+      waitingRequests = isCancelled || rpc.has(Rpc.Trait.BIDI) ? unanswered : 0;
     }
     if (actions == null) {
       return;
@@ -414,26 +416,33 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
     request = null; // The transport may keep this object even longer.
     memory.release();
     actions.forEach(Runnable::run);
-    if (hasWork) {
-      countAsCancelled();
+    if (hasWork || waitingRequests > 0) {
+      countAsCancelled(waitingRequests);
     } else {
       reservations.forEach(MemoryBudget.Reservation::close);
     }
   }
 
   /** Takes over the request's memory from the transport, which releases it now. */
-  private void countAsCancelled() {
-    if (requestBytes > EncodedRequest.UNCOUNTED_BYTES) {
-      MemoryBudget.Reservation retained = dispatcher.memory().requests().open();
-      retained.set((long) REQUEST_COPIES * requestBytes);
-      reservations.add(retained);
-    }
+  private void countAsCancelled(long waitingRequests) {
+    ClientMemory budgets = dispatcher.memory();
+    retain(budgets.requests(), (long) REQUEST_COPIES * requestBytes + transport.retainedBytes());
+    retain(
+        budgets.responses(), Math.min(waitingRequests, BidiCall.WINDOW) * BidiCall.REQUEST_BYTES);
     List<MemoryBudget.Reservation> open = List.copyOf(reservations);
     var unused =
         dispatcher
             .cancelled()
             .add(rpc)
             .thenRun(() -> open.forEach(MemoryBudget.Reservation::close));
+  }
+
+  private void retain(MemoryBudget budget, long bytes) {
+    if (bytes > EncodedRequest.UNCOUNTED_BYTES) {
+      MemoryBudget.Reservation retained = budget.open();
+      retained.set(bytes);
+      reservations.add(retained);
+    }
   }
 
   @Override

@@ -85,8 +85,7 @@ public final class Engine {
     Scheduler reads =
         Scheduler.ofMember(runtime, parts.processors(), config.quotas().listBytesPerSecondMin());
     resources.add("the read threads", reads::close);
-    this.prefixQuotas =
-        new PrefixQuotas(runtime, config.quotas(), state, reads, parts.memory().rejections());
+    this.prefixQuotas = new PrefixQuotas(runtime, config.quotas(), state, reads, parts.memory());
     resources.add("the quotas of prefixes", prefixQuotas::close);
     RequestRouter router =
         new RequestRouter(

@@ -13,13 +13,10 @@ import java.util.function.Function;
  * flight. Thread-safe.
  */
 final class KeepAliveStream {
-  static final int WINDOW = 128;
+  static final int WINDOW = BidiCall.WINDOW;
 
   /** So many renewals count as part of the call. A larger window needs a reservation. */
   static final int UNCOUNTED_WINDOW = 4;
-
-  /** The heap size of a renewal that waits for the leader. */
-  private static final int RENEWAL_BYTES = 768;
 
   private final BidiCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call;
   private final Function<LeaseKeepAliveRequest, CompletableFuture<LeaseKeepAliveResponse>> renew;
@@ -89,7 +86,8 @@ final class KeepAliveStream {
   }
 
   private boolean tryWiden() {
-    if (window == WINDOW || !call.memory().reservation().tryExtend(2L * window * RENEWAL_BYTES)) {
+    if (window == WINDOW
+        || !call.memory().reservation().tryExtend(2L * window * BidiCall.REQUEST_BYTES)) {
       return false;
     }
     window *= 2;

@@ -14,6 +14,7 @@ import io.balsa.kv.request.Replica;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.request.TryAgainException;
 import io.balsa.kv.rpc.CallException;
+import io.balsa.kv.rpc.ConcurrencyLimit;
 import io.balsa.raft.model.NodeId;
 import java.time.Duration;
 import java.util.Collections;

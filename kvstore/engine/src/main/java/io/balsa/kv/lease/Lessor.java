@@ -8,6 +8,7 @@ import io.balsa.kv.proto.command.LeaseDeadlines;
 import io.balsa.kv.proto.command.LeaseExpire;
 import io.balsa.kv.proto.command.SeenLease;
 import io.balsa.kv.request.Replica;
+import io.balsa.kv.rpc.ConcurrencyLimit;
 import io.balsa.kv.state.ApplyListener;
 import io.balsa.kv.state.KvResult;
 import io.balsa.kv.state.LeaseView;

@@ -9,6 +9,8 @@ import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.MemberDirectory;
 import io.balsa.kv.request.PeerCalls;
 import io.balsa.kv.request.PeerMethod;
+import io.balsa.kv.rpc.MemoryBudget;
+import io.balsa.kv.rpc.ResponseMemory;
 import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.history.HashKv;
@@ -47,7 +49,10 @@ public final class InitialDataCheck {
         PeerMethod.DATA_HASH,
         (request, caller) -> {
           CompletableFuture<HashKVResponse> response = new CompletableFuture<>();
-          thread.read(response, () -> responseOf(state.hashKv(request.getRevision())));
+          thread.read(
+              new ResponseMemory(MemoryBudget.UNLIMITED, 1),
+              response,
+              () -> responseOf(state.hashKv(request.getRevision())));
           return response;
         });
   }

@@ -146,6 +146,7 @@ public final class MaintenanceService implements AutoCloseable {
   private CompletableFuture<HashResponse> hash(HashRequest request, Call call) {
     CompletableFuture<HashResponse> answer = new CompletableFuture<>();
     hashes.read(
+        call.memory(),
         answer,
         () -> HashResponse.newBuilder().setHeader(header()).setHash(state.hashOfRows()).build());
     return answer;
@@ -157,7 +158,7 @@ public final class MaintenanceService implements AutoCloseable {
 
   private CompletableFuture<HashKVResponse> hashKV(HashKVRequest request, Call call) {
     CompletableFuture<HashKVResponse> answer = new CompletableFuture<>();
-    hashes.read(answer, () -> hashKv(request.getRevision()));
+    hashes.read(call.memory(), answer, () -> hashKv(request.getRevision()));
     return answer;
   }
 

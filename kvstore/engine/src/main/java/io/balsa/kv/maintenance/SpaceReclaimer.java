@@ -1,5 +1,7 @@
 package io.balsa.kv.maintenance;
 
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.rpc.ConcurrencyLimit;
 import io.balsa.kv.state.StateSpace;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.StorageException;
@@ -25,6 +27,10 @@ final class SpaceReclaimer {
   private static final int PAUSE_FACTOR = 9;
 
   private static final Duration PAUSE_MAX = Duration.ofMinutes(5);
+
+  /** Limits the calls that wait for a run, which can take minutes. Cancelled ones still count. */
+  private final ConcurrencyLimit waiters =
+      new ConcurrencyLimit(() -> 100, KvError.TOO_MANY_REQUESTS::exception);
 
   private final RaftRuntime runtime;
   private final StateSpace space;
@@ -88,7 +94,7 @@ final class SpaceReclaimer {
     if (queued == null) {
       queued = CompletableFuture.runAsync(this::run, lane);
     }
-    return queued.copy();
+    return waiters.admit(queued::copy).copy();
   }
 
   private void run() {

@@ -10,7 +10,9 @@ import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.proto.command.KvCommandOrBuilder;
 import io.balsa.kv.request.AdmissionControl;
+import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.rpc.ClientRejections;
+import io.balsa.kv.rpc.MemoryBudget;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.auth.CommandAuthorizer;
 import io.balsa.kv.state.history.PublishedState;
@@ -34,6 +36,10 @@ import org.slf4j.LoggerFactory;
 public final class PrefixQuotas implements AdmissionControl, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PrefixQuotas.class);
 
+  /** The heap of a call that waits for an exact check, without its command. */
+  private static final int CHECK_BYTES = 4 << 10;
+
+  private final MemoryBudget waitingChecks;
   private final Map<ByteString, Long> quotas;
   private final RaftRuntime runtime;
   private final KvStateMachine state;
@@ -52,12 +58,13 @@ public final class PrefixQuotas implements AdmissionControl, AutoCloseable {
       QuotaSettings settings,
       KvStateMachine state,
       Executor reads,
-      ClientRejections rejections) {
+      ClientMemory memory) {
     this.quotas = settings.prefixBytes();
     this.runtime = runtime;
     this.state = state;
     this.reads = reads;
-    this.rejections = rejections;
+    this.rejections = memory.rejections();
+    this.waitingChecks = new MemoryBudget(memory.requests().bytesMax());
     this.sizes = new PrefixSizes(runtime, state, quotas.keySet());
     quotas.forEach(
         (prefix, bytes) ->
@@ -81,9 +88,20 @@ public final class PrefixQuotas implements AdmissionControl, AutoCloseable {
       return AdmissionControl.admitted();
     }
     KvCommand built = command.build();
+    // The command stays in the queue of reads even if its call is cancelled.
+    MemoryBudget.Reservation memory = waitingChecks.open();
     try {
-      return CompletableFuture.supplyAsync(() -> checkExactly(built), reads);
+      if (!memory.tryExtend(CHECK_BYTES + 2L * built.getSerializedSize())) {
+        throw KvError.TOO_MANY_REQUESTS.exception();
+      }
+      return CompletableFuture.supplyAsync(
+          () -> {
+            memory.close();
+            return checkExactly(built);
+          },
+          reads);
     } catch (KvException overloaded) {
+      memory.close();
       return CompletableFuture.failedFuture(overloaded);
     }
   }

@@ -118,9 +118,9 @@ public final class Scheduler implements Executor, AutoCloseable {
     }
   }
 
-  /** Completes the future with the outcome of a short read with a small result. Skips the read if the future is done. */
-  public <T> void read(CompletableFuture<T> answer, Supplier<T> read) {
-    readOn(this, new ResponseMemory(MemoryBudget.UNLIMITED, 1), answer, memory -> read.get());
+  /** Completes the future with the outcome of a short read with a small result. Drops the read if the call's memory is released. */
+  public <T> void read(ResponseMemory memory, CompletableFuture<T> answer, Supplier<T> read) {
+    readOn(this, memory, answer, unused -> read.get());
   }
 
   /**

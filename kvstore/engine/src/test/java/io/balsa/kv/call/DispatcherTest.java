@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Calls the dispatcher without gRPC and without threads. */
@@ -95,6 +96,32 @@ final class DispatcherTest {
     assertThat(start(Rpc.LEASE_KEEP_ALIVE).pulled).hasValue(2);
     cancelCalls(Rpc.LEASE_KEEP_ALIVE, TestMember.CALLS_MAX / 2);
     assertThat(start(Rpc.LEASE_KEEP_ALIVE).pulled).hasValue(0);
+  }
+
+  @Test
+  void failedStreamKeepsTheMemoryOfItsUnansweredRequests() {
+    member.readBarrier = new CompletableFuture<>();
+    ScriptedClient client = start(Rpc.LEASE_KEEP_ALIVE);
+    for (int i = 0; i < 100; i++) {
+      client.events.onRequest(EMPTY);
+    }
+    client.events.fail(KvError.REQUEST_TOO_LARGE.exception());
+    client.events.onEnd();
+    assertThat(budget.used()).isEqualTo(100 * BidiCall.REQUEST_BYTES);
+    member.readBarrier.complete(null);
+    assertThat(budget.used()).isZero();
+  }
+
+  @Test
+  void cancelledCallsOfOtherMethodsNeverDelayRenewals() {
+    member.handlers.unary(Rpc.PUT, (request, call) -> new CompletableFuture<>());
+    member.readBarrier = new CompletableFuture<>();
+    List<ScriptedClient> burst =
+        Stream.generate(() -> start(Rpc.PUT)).limit(2 * TestMember.CALLS_MAX).toList();
+    burst.forEach(client -> client.sendOnly(PutRequest.getDefaultInstance()));
+    burst.forEach(client -> client.events.onEnd());
+    assertThat(start(Rpc.HASH).pulled).hasValue(0);
+    assertThat(start(Rpc.LEASE_KEEP_ALIVE).pulled).hasValue(2);
   }
 
   @Test

@@ -7,6 +7,7 @@ import com.google.protobuf.Int32Value;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.rpc.CallStatus;
 import io.balsa.kv.rpc.MemoryBudget;
+import io.balsa.kv.rpc.ResponseMemory;
 import io.balsa.kv.rpc.Scheduler;
 import io.balsa.raft.runtime.ThreadRuntime;
 import java.util.ArrayDeque;
@@ -99,7 +100,7 @@ final class StreamPumpTest {
       assertThat(call.sent.take()).isEqualTo(Int32Value.of(0));
       assertThat(call.sent.take()).isEqualTo(Int32Value.of(1));
       CompletableFuture<Integer> shortRead = new CompletableFuture<>();
-      pool.read(shortRead, () -> 7);
+      pool.read(new ResponseMemory(MemoryBudget.UNLIMITED, 1), shortRead, () -> 7);
       assertThat(shortRead.get(30, TimeUnit.SECONDS)).isEqualTo(7);
       end.complete(null);
       assertThat(call.end.get(30, TimeUnit.SECONDS)).isEqualTo(CallStatus.OK);

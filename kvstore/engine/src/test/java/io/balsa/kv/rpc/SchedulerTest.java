@@ -101,6 +101,7 @@ final class SchedulerTest {
   void failedReadsDontPreventFurtherReads() {
     CompletableFuture<String> failed = new CompletableFuture<>();
     scheduler.read(
+        new ResponseMemory(MemoryBudget.UNLIMITED, 1),
         failed,
         () -> {
           throw new StackOverflowError();

@@ -49,6 +49,8 @@ import org.jspecify.annotations.Nullable;
  * Writes to a disconnected client are ignored.
  */
 public final class HttpExchange {
+  private static final int HEADER_OBJECT_BYTES = 64;
+
   private final Channel channel;
   private final HttpRequest head;
   private final String path;
@@ -88,6 +90,15 @@ public final class HttpExchange {
 
   public HttpMethod method() {
     return head.method();
+  }
+
+  /** Returns the approximate memory of the request. Its target and headers are also kept in decoded form. */
+  long heapBytes() {
+    long text = head.uri().length();
+    for (Map.Entry<String, String> header : head.headers()) {
+      text += header.getKey().length() + header.getValue().length() + HEADER_OBJECT_BYTES;
+    }
+    return body.length + 2 * text;
   }
 
   boolean isGetOrHead() {

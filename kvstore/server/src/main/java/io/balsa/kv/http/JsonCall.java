@@ -45,6 +45,7 @@ abstract class JsonCall implements CallTransport {
   private final Connection connection;
   private final ClientSession session;
   private final Map<String, String> headers;
+  private final long exchangeBytes;
   private final Executor tasks;
   private final AtomicInteger unsentResponses = new AtomicInteger();
   private final Queue<JsonBody> input = new ArrayDeque<>();
@@ -68,6 +69,7 @@ abstract class JsonCall implements CallTransport {
     // A certificate identifies no user here, because browsers present it for every page.
     this.connection = new Connection(exchange.client(), null, null, null, RESPONSE_COPIES);
     this.headers = headers;
+    this.exchangeBytes = exchange.heapBytes();
     this.session = exchange.session();
     this.tasks = MoreExecutors.newSequentialExecutor(gateway.threads());
   }
@@ -273,6 +275,11 @@ abstract class JsonCall implements CallTransport {
   @Override
   public final @Nullable String header(String name) {
     return headers.get(name);
+  }
+
+  @Override
+  public final long retainedBytes() {
+    return exchangeBytes;
   }
 
   /** The HTTP connection has already reserved their memory. */

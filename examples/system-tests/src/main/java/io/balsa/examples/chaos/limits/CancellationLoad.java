@@ -24,7 +24,7 @@ import java.util.List;
 /** Calls whose deadline passes while they wait for long commands. Their work outlives them, and must not accumulate. */
 final class CancellationLoad {
   private static final int KEYS = 100_000;
-  private static final int COMMANDS_MAX = 8;
+  private static final int COMMANDS_MAX = 16;
 
   /** The most ranges of one transaction that may overlap. */
   private static final int RANGES = 16;
@@ -49,11 +49,10 @@ final class CancellationLoad {
 
   static String run(Load.Context context) {
     Draw draw = context.draw();
-    Kind kind = draw.oneOf("kind", Kind.values());
     int commands = draw.size("commands", COMMANDS_MAX);
     ByteString key =
         ByteString.copyFromUtf8(
-            context.prefix() + "k".repeat(draw.size("key-bytes", Load.VALID_KEY_BYTES / 8)));
+            context.prefix() + "k".repeat(draw.size("key-bytes", Load.VALID_KEY_BYTES)));
     NumberedKeys keys = new NumberedKeys(context.prefix() + "visited/", KEYS, 0, 1);
     keys.write(context.testbed(), Load.TXN_OPS, 0);
     context.testbed().expectCommandsOf((long) commands * KEYS);
@@ -63,9 +62,9 @@ final class CancellationLoad {
         slow.call(KVGrpc.getTxnMethod(), longCommand(keys.span()));
       }
       cancelled.setDeadline(DEADLINE);
-      while (!slow.hasEnded()) {
+      for (int i = 0; !slow.hasEnded(); i++) {
         cancelled.drainTo(WINDOW);
-        call(cancelled, kind, key);
+        call(cancelled, Kind.values()[i % Kind.values().length], key);
       }
       return cancelled.toString();
     }

@@ -1,4 +1,4 @@
-package io.balsa.kv.lease;
+package io.balsa.kv.rpc;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -6,18 +6,18 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /** Refuses a call while too many others are in progress. Thread-safe. */
-final class ConcurrencyLimit {
+public final class ConcurrencyLimit {
   private final LongSupplier callsMax;
   private final Supplier<RuntimeException> refusal;
   private final AtomicInteger calls = new AtomicInteger();
 
-  ConcurrencyLimit(LongSupplier callsMax, Supplier<RuntimeException> refusal) {
+  public ConcurrencyLimit(LongSupplier callsMax, Supplier<RuntimeException> refusal) {
     this.callsMax = callsMax;
     this.refusal = refusal;
   }
 
   /** Starts a call, which counts until the returned future is completed or cancelled. */
-  <T> CompletableFuture<T> admit(Supplier<CompletableFuture<T>> call) {
+  public <T> CompletableFuture<T> admit(Supplier<CompletableFuture<T>> call) {
     if (calls.get() >= callsMax.getAsLong()) {
       return CompletableFuture.failedFuture(refusal.get());
     }
