@@ -31,7 +31,7 @@ final class CancellationLoad {
 
   private static final int CONNECTIONS = 16;
   private static final int WINDOW = 200;
-  private static final Duration DEADLINE = Duration.ofMillis(20);
+  private static final Duration DEADLINE = Duration.ofMillis(150);
 
   private enum Kind {
     TIME_TO_LIVE,
