@@ -10,7 +10,6 @@ import org.slf4j.LoggerFactory;
 /** Warns once per term if the time of new entries is far ahead of this node's clock. Used only on the event loop. */
 final class ClockSkewLog {
   private static final Logger log = LoggerFactory.getLogger(ClockSkewLog.class);
-  private static final long AHEAD_MILLIS_MAX = 60_000;
 
   private final HostContext host;
   private final GroupId group;
@@ -27,11 +26,11 @@ final class ClockSkewLog {
     }
     Entry last = batch.entries().get(batch.entries().size() - 1);
     long aheadMillis = last.timeMillis() - host.runtime().currentTimeMillis();
-    if (aheadMillis > AHEAD_MILLIS_MAX && last.term() > warnedTerm) {
+    if (aheadMillis > Entry.SKEW_MILLIS && last.term() > warnedTerm) {
       warnedTerm = last.term();
       log.warn(
           "{}/{}: the log's time {} is {} s ahead of this node's clock. Synchronize the clocks of"
-              + " all members. The log's time stands still until the leader's clock reaches it",
+              + " all members. Until then, entries can't be selected by their time",
           host.self(),
           group,
           Instant.ofEpochMilli(last.timeMillis()),

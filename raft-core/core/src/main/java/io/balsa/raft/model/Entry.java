@@ -5,12 +5,15 @@ import java.util.Objects;
 /**
  * A log entry. The payload is a command or an encoded membership. A no-op has an empty payload.
  *
- * @param timeMillis when the leader appended the entry, in milliseconds since 1970 by its wall clock, but at least the time
- *     of the previous entry. It is the same on all replicas. 0 means unknown, and is what the factories set
+ * @param timeMillis when the leader appended the entry, in milliseconds since 1970 by its wall clock, but not before the
+ *     previous entry, unless that is more than {@link #SKEW_MILLIS} ahead. It is the same on all replicas. 0 means unknown, and is what the factories set
  */
 public record Entry(EntryId id, Kind kind, Bytes payload, long timeMillis) {
   /** The estimated size of an entry without its payload. Limits on the size of entries include this overhead. */
   public static final int OVERHEAD_BYTES = 32;
+
+  /** The largest difference between two leaders' clocks that the log hides. Beyond it, one of the clocks is wrong. */
+  public static final long SKEW_MILLIS = 60_000;
 
   /** The kind of a log entry. */
   public enum Kind {

@@ -336,7 +336,9 @@ final class CoreState {
 
   /** Gives a leader's new entry its time, and appends it. */
   void appendNew(Entry entry) {
-    append(entry.withTime(Math.max(lastTimeMillis, wallClockMillis)));
+    boolean isCorrection = lastTimeMillis - wallClockMillis > Entry.SKEW_MILLIS;
+    append(
+        entry.withTime(isCorrection ? wallClockMillis : Math.max(lastTimeMillis, wallClockMillis)));
   }
 
   /** Appends an entry. If the log already contains entries from this index on, they are replaced. */

@@ -34,8 +34,8 @@ final class EntryTimeTest {
   private static final NodeId A = NodeId.of("a");
   private static final Membership ALONE = Membership.ofVoters(List.of(A));
   private static final EntryId BASE = new EntryId(1, 1);
-  private static final long TOMORROW = System.currentTimeMillis() + Duration.ofDays(1).toMillis();
 
+  private final long soon = System.currentTimeMillis() + Entry.SKEW_MILLIS;
   private final MemoryLogStore log = new MemoryLogStore();
 
   @Test
@@ -47,23 +47,36 @@ final class EntryTimeTest {
   }
 
   @Test
+  void timeReturnsAfterAClockThatWasFarAhead() {
+    long tomorrow = soon + Duration.ofDays(1).toMillis();
+    OfflineLog.restore(
+        log,
+        GROUP,
+        new SnapshotMeta(BASE, new MembershipEntry(BASE, ALONE), tomorrow),
+        0,
+        "restored");
+    long before = System.currentTimeMillis();
+    assertThat(timeOfNextCommand()).isBetween(before, System.currentTimeMillis());
+  }
+
+  @Test
   void timeContinuesFromTheBaseOfAnEmptyLog() {
-    SnapshotMeta base = new SnapshotMeta(BASE, new MembershipEntry(BASE, ALONE), TOMORROW);
+    SnapshotMeta base = new SnapshotMeta(BASE, new MembershipEntry(BASE, ALONE), soon);
     OfflineLog.restore(log, GROUP, base, 0, "restored");
 
-    assertThat(timeOfNextCommand()).isEqualTo(TOMORROW);
+    assertThat(timeOfNextCommand()).isEqualTo(soon);
   }
 
   @Test
   void timeContinuesFromTheLastEntryAfterTheLossOfTheMajority() {
     OfflineLog.bootstrap(log, GROUP, BASE, ALONE);
-    List<Entry> ahead = List.of(Entry.noop(new EntryId(1, 2)).withTime(TOMORROW));
+    List<Entry> ahead = List.of(Entry.noop(new EntryId(1, 2)).withTime(soon));
     log.persist(List.of(new PersistBatch(GROUP, 2, Optional.empty(), Optional.empty(), ahead)));
     var unused =
         OfflineLog.makeOnlyVoter(
             log, new MemorySnapshotStore(), GROUP, A, Optional.of(BASE), Membership::data);
 
-    assertThat(timeOfNextCommand()).isEqualTo(TOMORROW);
+    assertThat(timeOfNextCommand()).isEqualTo(soon);
   }
 
   private long timeOfNextCommand() {

@@ -4,7 +4,7 @@ import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.SnapshotMeta;
 
-/** The time of entries never decreases along a log, and the base of a log keeps the time of its entry. */
+/** The time of entries decreases along a log only to correct a wrong clock, and the base of a log keeps the time of its entry. */
 public final class TimeGrows implements Property {
   private final CommittedLog committed;
 
@@ -22,7 +22,7 @@ public final class TimeGrows implements Property {
     }
     for (Entry entry : batch.entries()) {
       long before = log.entry(entry.index() - 1).map(Entry::timeMillis).orElse(base.timeMillis());
-      if (entry.timeMillis() < before) {
+      if (entry.timeMillis() < before && before - entry.timeMillis() <= Entry.SKEW_MILLIS) {
         throw PropertyViolation.of(
             this, "%s stores %s after the time %d", node.id(), entry, before);
       }
