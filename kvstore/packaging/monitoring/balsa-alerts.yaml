@@ -113,13 +113,13 @@ groups:
           description: "{{ $value | humanizePercentage }} of the quota is in use. Writes that exceed it are rejected."
 
       - alert: BalsaBackupLags
-        expr: max by (job) (balsa_backup_lag_seconds{job=~".*balsa.*"}) > 60 or max by (job) (balsa_backup_failing{job=~".*balsa.*"}) == 1
-        for: 5m
+        expr: max by (job) (balsa_backup_lag_seconds{job=~".*balsa.*"}) > 60 or max by (job) (balsa_backup_failing{job=~".*balsa.*"}) == 1 or max by (job) (balsa_backup_proof_age_seconds{job=~".*balsa.*"}) > 120 or time() - max by (job) (balsa_standby_caught_up_timestamp_seconds{job=~".*balsa.*"} > 0) > 120
+        for: 30s
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.job }}: the backup fails or lags"
-          description: "Writes continue, but the latest ones can't be restored. The leader's log says why."
+          summary: "{{ $labels.job }}: the backup or the standby fails, lags, or has no recent proof"
+          description: "Writes continue, but the latest ones may not be restorable. The members' logs and the console say why."
 
       - alert: BalsaHeapAlmostFull
         expr: jvm_memory_pool_collection_used_bytes{job=~".*balsa.*", pool="Tenured Gen"} / jvm_memory_pool_max_bytes > 0.85

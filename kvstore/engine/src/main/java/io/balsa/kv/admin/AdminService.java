@@ -3,6 +3,7 @@ package io.balsa.kv.admin;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.api.KvError.Code;
 import io.balsa.kv.api.KvException;
 import io.balsa.kv.call.Call;
 import io.balsa.kv.call.Handlers;
@@ -25,8 +26,11 @@ import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.PeerCalls;
 import io.balsa.kv.request.PeerMethod;
+import io.balsa.kv.rpc.CallException;
 import io.balsa.kv.state.ReadView;
 import io.balsa.kv.state.auth.Permissions;
+import io.balsa.raft.archive.LogPoint;
+import io.balsa.raft.archive.LogTimes;
 import io.balsa.raft.model.NodeId;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -127,9 +131,21 @@ final class AdminService {
         (view, access) ->
             RevisionAtResponse.newBuilder()
                 .setHeader(header(view.currentRevision()))
-                .setRevision(view.revisionAt(request.getUnixMs()))
+                .setRevision(findRevision(view, request.getUnixMs()))
                 .build();
     return context.router().readBarrier().thenCompose(passed -> read(call, search));
+  }
+
+  private long findRevision(ReadView view, long timeMillis) {
+    LogTimes.Span span = view.locate(timeMillis, context.runtime().currentTimeMillis());
+    long before = span.before().map(LogPoint::index).orElse(1L);
+    if (!span.isResolved()) {
+      throw new CallException(
+          Code.FAILED_PRECONDITION,
+          "balsa: a member's clock was wrong, so this time lies somewhere between the revisions %d and %d: choose a revision"
+              .formatted(before, span.after().map(LogPoint::index).orElse(view.currentRevision())));
+    }
+    return before;
   }
 
   /** Reads from a view of this member's state, on a thread for reads. */

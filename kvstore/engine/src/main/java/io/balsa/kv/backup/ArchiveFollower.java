@@ -35,6 +35,7 @@ public final class ArchiveFollower {
 
   private final Map<Long, Optional<Long>> batchLeases = new TreeMap<>();
   private AuthState auth;
+  private long lastProofMillis = -1;
 
   /**
    * Replays the timeline through the standby's position. Blocks.
@@ -84,14 +85,34 @@ public final class ArchiveFollower {
    * @throws ArchiveException at a gap or a damaged object, after sending everything before it
    */
   public void poll(long nowMillis) throws IOException {
+    long index = position.getIndex();
+    long proven;
     try {
+      proven = provenMillis();
+      replay.checkForFork();
       replay.advance(Moment.LATEST, this::add);
     } catch (ArchiveException e) {
       events.send();
       throw e;
     }
-    position.setCaughtUpMillis(nowMillis);
+    // An archive that nobody writes looks idle, so only a sign of life counts. The first one may be
+    // old.
+    if (lastProofMillis < 0) {
+      position.setCaughtUpMillis(
+          Math.min(nowMillis, Math.max(proven, position.getCompleteMillis())));
+    } else if (position.getIndex() > index || proven != lastProofMillis) {
+      position.setCaughtUpMillis(nowMillis);
+    }
+    lastProofMillis = proven;
     events.send();
+  }
+
+  private long provenMillis() throws IOException {
+    try {
+      return replay.timeline().head().provenMillis();
+    } catch (ArchiveException e) {
+      return Math.max(0, lastProofMillis); // The replay reports it, after the intact entries.
+    }
   }
 
   /** Adds the effects of an entry. One command shows all of them, even if earlier ones have to stage its events. */

@@ -71,15 +71,18 @@ public final class ArchiveReplay {
   }
 
   /**
-   * Replaces the state with that of a moment. Fails if the timeline doesn't reach the moment's index or revision. The
+   * Replaces the state with that of a moment. Fails if the timeline doesn't reach the moment, or can't place its time. The
    * state has a higher revision if one command has created several.
    */
   public void restore(Moment moment) throws IOException {
-    LogPoint limit =
+    if (moment.isTime()) {
+      restore(Moment.index(ArchivedRevisions.indexAt(timeline, moment.timeMillis())));
+      return;
+    }
+    long limit =
         moment.isRevision()
-            ? LogPoint.ofIndex(
-                ArchivedRevisions.snapshotFor(timeline, moment.revision()).last().index())
-            : new LogPoint(moment.index(), moment.timeMillis());
+            ? ArchivedRevisions.snapshotFor(timeline, moment.revision()).last().index()
+            : moment.index();
     continueAt(timeline.restoreSnapshot(state, limit));
     advance(moment);
     if ((moment.isIndex() || moment.isRevision()) && !hasReached(moment)) {
@@ -100,7 +103,7 @@ public final class ArchiveReplay {
     progress.accept(position);
   }
 
-  /** Continues after {@code restore} to the moment or the timeline's current end. May be repeated, also after an error. */
+  /** Continues after {@code restore} to an index, a revision or the timeline's current end. May be repeated, also after an error. */
   public void advance(Moment moment) throws IOException {
     while (hasEntryThrough(moment)) {
       boolean mayReachRevision =
@@ -124,12 +127,17 @@ public final class ArchiveReplay {
     }
   }
 
+  /** Fails if a copy of the cluster has meanwhile written to the timeline. */
+  void checkForFork() throws IOException {
+    Objects.requireNonNull(cursor, "no snapshot was restored").checkForFork();
+  }
+
   private boolean hasReached(Moment moment) {
     return position.index() >= moment.index() || revision() >= moment.revision();
   }
 
   private static boolean includes(Moment moment, Entry entry) {
-    return entry.index() <= moment.index() && entry.timeMillis() <= moment.timeMillis();
+    return entry.index() <= moment.index();
   }
 
   private boolean hasEntryThrough(Moment moment) throws IOException {

@@ -5,16 +5,16 @@ import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.ArchiveException;
 import io.balsa.raft.archive.ArchivedObject;
 import io.balsa.raft.archive.LogPoint;
+import io.balsa.raft.archive.LogTimes;
+import io.balsa.raft.archive.Ownership;
 import io.balsa.raft.archive.TimelineReader;
 import io.balsa.raft.model.Bytes;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.TreeMap;
 
 /** Finds revisions in an archive by the checkpoints of its snapshots, without a replay. Stateless; the methods block. */
 public final class ArchivedRevisions {
@@ -34,46 +34,68 @@ public final class ArchivedRevisions {
     }
   }
 
-  /** Returns the timeline that was current at a time or revision, and the newest one for other moments. */
+  /** Returns the revision at the end of the object that ends with an entry, if there is one with a checkpoint. */
+  public static Optional<Long> at(TimelineReader timeline, LogPoint point) throws IOException {
+    List<ArchivedObject> objects = new ArrayList<>(timeline.segments(point.index() - 1));
+    objects.addAll(timeline.snapshots());
+    return firstOf(
+        timeline, objects.stream().filter(object -> object.last().equals(point)).toList());
+  }
+
+  /** Describes the end of an object for operators. */
+  public static String describe(TimelineReader timeline, LogPoint point) throws IOException {
+    return "%s (%sindex %d)"
+        .formatted(
+            Instant.ofEpochMilli(point.timeMillis()),
+            at(timeline, point).map(revision -> "revision " + revision + ", ").orElse(""),
+            point.index());
+  }
+
+  /** Returns the last entry through a time. Refuses a time that wrong clocks obscure, or whose changes may be missing. */
+  static long indexAt(TimelineReader timeline, long timeMillis) throws IOException {
+    LogTimes.Span span = timeline.locate(timeMillis);
+    Instant time = Instant.ofEpochMilli(timeMillis);
+    if (!span.isResolved()) {
+      throw new IOException(
+          "a member's clock was wrong, so %s lies somewhere between %s and %s: choose a revision or an index"
+              .formatted(
+                  time,
+                  span.before().isEmpty() ? "the start" : describe(timeline, span.before().get()),
+                  describe(timeline, span.after().orElse(timeline.end()))));
+    } else if (span.after().isEmpty()
+        && span.before().isPresent()
+        && timeMillis
+            > Math.max(span.before().get().timeMillis(), timeline.head().provenMillis())) {
+      throw new IOException(
+          "timeline %s ends at %s, and may lack changes until %s: choose that end, or an earlier moment"
+              .formatted(timeline.id(), describe(timeline, span.before().get()), time));
+    }
+    return timeline.lastIndex(timeMillis, span);
+  }
+
+  /** Returns the timeline that owned the archive at a time or revision, and the present owner for other moments. */
   public static TimelineReader timelineAt(Archive archive, Moment moment) throws IOException {
-    if (!moment.isRevision()) {
-      return archive.readAt(moment.timeMillis());
+    TimelineReader found =
+        moment.isTime() ? archive.readAt(moment.timeMillis()) : archive.readLatest();
+    for (TimelineReader timeline :
+        moment.isRevision() ? timelines(archive) : List.<TimelineReader>of()) {
+      if (firstOf(timeline, timeline.snapshots()).orElse(Long.MAX_VALUE) <= moment.revision()) {
+        found = timeline;
+      }
     }
-    NavigableMap<Long, TimelineReader> byStart = new TreeMap<>();
-    for (TimelineReader timeline : timelines(archive)) {
-      firstOf(timeline, timeline.snapshots()).ifPresent(start -> byStart.put(start, timeline));
-    }
-    var current = byStart.floorEntry(moment.revision());
-    return current == null ? archive.readLatest() : current.getValue();
+    return found;
   }
 
-  /** Returns the timelines in the order of their oldest snapshots, even if their heads are damaged. */
+  /** Returns the timelines except for rehearsals, the oldest first, even if their heads are damaged. */
   public static List<TimelineReader> timelines(Archive archive) throws IOException {
-    Map<String, Long> starts = new TreeMap<>();
-    for (String id : archive.timelineIds()) {
-      starts.put(id, startMillis(archive.read(id)));
+    Ownership ownership = archive.ownership();
+    List<TimelineReader> timelines = new ArrayList<>();
+    for (String id : ownership.timelines()) {
+      if (ownership.role(id) != Ownership.Role.REHEARSAL) {
+        timelines.add(archive.read(id));
+      }
     }
-    return starts.entrySet().stream()
-        .sorted(Map.Entry.comparingByValue())
-        .map(start -> archive.read(start.getKey()))
-        .toList();
-  }
-
-  /** Returns the time of the oldest snapshot; {@link Long#MAX_VALUE} without one. */
-  public static long startMillis(TimelineReader timeline) throws IOException {
-    List<ArchivedObject> snapshots = timeline.snapshots();
-    return snapshots.isEmpty() ? Long.MAX_VALUE : snapshots.get(0).last().timeMillis();
-  }
-
-  /** Returns the time of the last entry; {@link Long#MAX_VALUE} if the head is damaged. */
-  public static long endMillis(TimelineReader timeline) throws IOException {
-    try {
-      LogPoint recorded = timeline.head().end();
-      List<ArchivedObject> later = timeline.segments(recorded.index());
-      return (later.isEmpty() ? recorded : later.get(later.size() - 1).last()).timeMillis();
-    } catch (ArchiveException e) {
-      return Long.MAX_VALUE;
-    }
+    return timelines;
   }
 
   private static Optional<Long> firstOf(TimelineReader timeline, List<ArchivedObject> objects)

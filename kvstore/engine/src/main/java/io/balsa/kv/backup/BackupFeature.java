@@ -1,16 +1,25 @@
 package io.balsa.kv.backup;
 
+import io.balsa.kv.api.KvError.Code;
+import io.balsa.kv.call.Call;
+import io.balsa.kv.call.Handlers;
+import io.balsa.kv.call.Rpc;
 import io.balsa.kv.proto.admin.BackupStatus;
+import io.balsa.kv.proto.admin.ClaimBackupRequest;
+import io.balsa.kv.proto.admin.ClaimBackupResponse;
+import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.proto.command.TimelineRow;
 import io.balsa.kv.proto.command.TimelineStart;
 import io.balsa.kv.request.Feature;
 import io.balsa.kv.request.MemberContext;
+import io.balsa.kv.rpc.CallException;
+import io.balsa.kv.rpc.CommandResults;
 import io.balsa.kv.state.rows.TimelineTable;
 import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.Archiver;
 import io.balsa.raft.archive.Timeline;
-import io.balsa.raft.spi.RaftRuntime.Pool;
+import io.balsa.raft.spi.RaftRuntime;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HexFormat;
@@ -20,116 +29,231 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Gives the cluster a timeline, and archives it while this member is the leader. A standby archives nothing. Thread-safe. */
+/**
+ * Gives the cluster a timeline, records in the state that it is archived, and runs the archiver. A standby archives nothing.
+ * Thread-safe.
+ */
 public final class BackupFeature implements Feature {
   private static final Logger log = LoggerFactory.getLogger(BackupFeature.class);
   private static final Duration WARNING_PAUSE = Duration.ofMinutes(1);
   private static final Duration LAST_UPLOAD_TIMEOUT = Duration.ofSeconds(3);
-  private static final String MISSING_URL =
-      "this cluster's data has an archive, but its leader has no --balsa-backup-url, so new writes"
-          + " have no backup. Set the flag on all members, to the archive's URL or to 'off'";
+  private static final String CLAIM =
+      ". If this cluster should have the archive in its members' flags, run 'balsactl backup claim'";
 
   private final MemberContext member;
   private final BackupConfig config;
+  private final RaftRuntime.Pool consultations;
   private volatile @Nullable Archiver archiver;
 
-  /** The latest proposal of a timeline. Confined to the member's lane for timers. */
+  /** The latest proposal about the timeline. Confined to the member's lane for timers, like the next field. */
   private CompletableFuture<?> proposal = CompletableFuture.completedFuture(null);
+
+  private long nextWarningNanos;
 
   public BackupFeature(MemberContext member, BackupConfig config) {
     this.member = member;
     this.config = config;
+    this.consultations = member.runtime().pool("kv-backup", 1);
+    this.nextWarningNanos = member.runtime().nanoTime();
+  }
+
+  @Override
+  public void serve(Handlers handlers) {
+    handlers.unary(Rpc.CLAIM_BACKUP, this::claim);
   }
 
   @Override
   public void start() {
     config
         .archive()
-        .ifPresentOrElse(
-            this::archiveTo, () -> member.timers().repeat(WARNING_PAUSE, this::warnIfUrlIsMissing));
-  }
-
-  private void archiveTo(Archive archive) {
-    archiver =
-        Archiver.start(
-            member.node(),
-            archive,
-            config.archiver(),
-            this::timeline,
-            () -> Checkpoint.of(member.state()).encode());
-    member.timers().repeat(config.archiver().uploadInterval(), this::ensureTimeline);
-    Pool probes = member.runtime().pool("kv-backup", 1);
-    probes.execute(() -> probe(archive));
-    probes.shutdown();
-  }
-
-  /** Reveals a follower's wrong settings, and loads the archive's client, before an election depends on them. */
-  private void probe(Archive archive) {
-    try {
-      int timelines = archive.timelines().size();
-      log.info("archive: {} is readable (timelines so far: {})", config.url(), timelines);
-    } catch (IOException e) {
-      log.warn(
-          "archive: can't read {}: {}. Check the location, the credentials and the key",
-          config.url(),
-          e.getMessage());
-    }
+        .ifPresent(
+            archive ->
+                archiver =
+                    Archiver.start(
+                        member.node(),
+                        archive,
+                        config.archiver(),
+                        this::target,
+                        () -> Checkpoint.of(member.state()).encode()));
+    member
+        .timers()
+        .repeat(
+            config.url().isEmpty() ? WARNING_PAUSE : config.archiver().uploadInterval(),
+            this::tick);
   }
 
   @Override
   public void onReady() {
-    member.timers().execute(archiver == null ? this::warnIfUrlIsMissing : this::ensureTimeline);
+    member.timers().execute(this::tick);
   }
 
-  private Optional<Timeline> timeline() {
-    TimelineRow row = member.state().timeline();
-    if (!TimelineTable.isCurrent(row, member.clusterId())) {
-      return Optional.empty();
-    }
+  /** Returns the row unless it is from an earlier history. */
+  private Optional<TimelineRow> current() {
+    return Optional.of(member.state().timeline())
+        .filter(row -> TimelineTable.isCurrent(row, member.clusterId()));
+  }
+
+  private Optional<Archiver.Target> target() {
+    return current().filter(row -> !row.getHasDiverged()).map(BackupFeature::target);
+  }
+
+  private static Archiver.Target target(TimelineRow row) {
     Optional<String> parent = Optional.of(row.getParent()).filter(id -> !id.isEmpty());
-    return Optional.of(new Timeline(row.getId(), row.getHistory(), parent, row.getBranchIndex()));
+    Archiver.Mode first = row.getTakesOver() ? Archiver.Mode.TAKE_OVER : Archiver.Mode.BEGIN;
+    return new Archiver.Target(
+        new Timeline(row.getId(), row.getHistory(), parent, row.getBranchIndex()),
+        row.getIsArchived() ? Archiver.Mode.CONTINUE : first);
   }
 
-  private void ensureTimeline() {
-    if (proposal.isDone() && isResponsible() && timeline().isEmpty()) {
-      TimelineStart.Builder start =
-          TimelineStart.newBuilder()
-              .setId(HexFormat.of().toHexDigits(member.runtime().secureRandom().nextLong()))
-              .setClusterId(member.clusterId());
-      proposal = member.router().propose(KvCommand.newBuilder().setTimelineStart(start));
+  private void tick() {
+    if (proposal.isDone()
+        && member.node().status().isLeader()
+        && !isStandby()
+        && !config.url().isEmpty()) {
+      Optional<TimelineRow> row = current();
+      if (row.isPresent()) {
+        record(row.get());
+      } else if (archiver != null) {
+        proposal = begin(KvCommand.newBuilder(), newTimeline());
+      }
+    }
+    long now = member.runtime().nanoTime();
+    if (now >= nextWarningNanos) {
+      Optional.of(status().getError())
+          .filter(error -> error.contains(CLAIM) || wrongSetting().isPresent())
+          .ifPresent(
+              error -> {
+                log.warn("archive: {}", error);
+                nextWarningNanos = now + WARNING_PAUSE.toNanos();
+              });
     }
   }
 
-  private boolean isResponsible() {
-    return member.node().status().isLeader() && !member.state().alarms().isStandby();
-  }
-
-  private boolean isUrlMissing() {
-    return config.url().isEmpty()
-        && isResponsible()
-        && !member.state().timeline().getId().isEmpty();
-  }
-
-  private void warnIfUrlIsMissing() {
-    if (isUrlMissing()) {
-      log.warn("archive: {}", MISSING_URL);
+  /** Replicates what the leader has found out, so that a leader with other settings can't start afresh. */
+  private void record(TimelineRow row) {
+    Optional<Archiver.Status> now =
+        Optional.ofNullable(archiver)
+            .map(Archiver::status)
+            .filter(status -> status.timeline().equals(Optional.of(row.getId())));
+    TimelineStart update =
+        TimelineStart.newBuilder()
+            .setId(row.getId())
+            .setClusterId(member.clusterId())
+            .setIsArchived(now.filter(status -> status.restorable().index() > 0).isPresent())
+            .setHasDiverged(now.filter(Archiver.Status::hasDiverged).isPresent())
+            .setIsOff(config.archive().isEmpty())
+            .build();
+    if (!TimelineTable.updated(row, update).equals(row)) {
+      proposal = member.router().propose(KvCommand.newBuilder().setTimelineStart(update));
     }
+  }
+
+  private TimelineStart.Builder newTimeline() {
+    return TimelineStart.newBuilder()
+        .setId(HexFormat.of().toHexDigits(member.runtime().secureRandom().nextLong()))
+        .setClusterId(member.clusterId())
+        .setIsNew(true);
+  }
+
+  /** The step with which every new history enters the archive. */
+  private CompletableFuture<?> begin(KvCommand.Builder command, TimelineStart.Builder start) {
+    return member
+        .router()
+        .propose(command.setTimelineStart(start))
+        .thenAccept(
+            result -> {
+              var unused = CommandResults.of(result, CommandDone.class);
+              TimelineRow row = member.state().timeline();
+              if (!row.getParent().isEmpty() && !row.getTakesOver()) {
+                config
+                    .archive()
+                    .ifPresent(archive -> consultations.execute(() -> reportLoss(archive, row)));
+              }
+            });
+  }
+
+  private static void reportLoss(Archive archive, TimelineRow row) {
+    try {
+      NewHistory.loss(archive, row.getParent(), row.getBranchIndex())
+          .ifPresent(
+              loss ->
+                  log.warn(
+                      "archive: this cluster continues timeline {} after entry {}, but {}. They remain"
+                          + " restorable with --timeline, and 'balsactl audit' lists them",
+                      row.getParent(),
+                      row.getBranchIndex(),
+                      loss));
+    } catch (IOException e) {
+      log.warn(
+          "archive: can't tell whether this cluster lacks archived changes: {}", e.getMessage());
+    }
+  }
+
+  private CompletableFuture<ClaimBackupResponse> claim(ClaimBackupRequest request, Call call) {
+    if (isStandby() || config.archive().isEmpty()) {
+      throw new CallException(
+          Code.FAILED_PRECONDITION,
+          isStandby()
+              ? "a standby cluster has no archive: promote it first"
+              : "this member has no archive: set --balsa-backup-url on all members first");
+    }
+    TimelineStart.Builder start = newTimeline().setTakesOver(true);
+    return begin(call.command(), start)
+        .thenApply(
+            done ->
+                ClaimBackupResponse.newBuilder()
+                    .setHeader(member.router().header(member.state().events().currentRevision()))
+                    .setTimeline(start.getId())
+                    .build());
+  }
+
+  private boolean isStandby() {
+    return member.state().alarms().isStandby();
+  }
+
+  /** Compares this member's flag with what the cluster has recorded. */
+  private Optional<String> wrongSetting() {
+    Optional<TimelineRow> row = current();
+    boolean isOff = row.filter(TimelineRow::getIsOff).isPresent();
+    if (isStandby() || member.state().timeline().getId().isEmpty()) {
+      return Optional.empty();
+    } else if (config.url().isEmpty() && !isOff) {
+      return Optional.of(
+          "this cluster's data has an archive, but this member has no --balsa-backup-url. Set the flag"
+              + " on all members, to the archive's URL or to 'off'");
+    } else if (row.isPresent() && isOff == config.archive().isPresent()) {
+      return Optional.of(
+          "%s has --balsa-backup-url=off, unlike %s. Give all members the same flag"
+              .formatted(
+                  isOff ? "the leader" : "this member", isOff ? "this member" : "the leader"));
+    }
+    return row.filter(now -> now.getHasDiverged() && !isOff)
+        .map(
+            now ->
+                "timeline %s was also written by a copy of this cluster, or this cluster is the copy"
+                        .formatted(now.getId())
+                    + CLAIM);
   }
 
   public BackupStatus status() {
     BackupStatus.Builder status = BackupStatus.newBuilder();
-    timeline().map(Timeline::id).ifPresent(status::setTimeline);
+    current().map(TimelineRow::getId).ifPresent(status::setTimeline);
     Archiver running = archiver;
-    if (isUrlMissing()) {
-      status.setError(MISSING_URL);
-    } else if (running != null && isResponsible()) {
+    if (running != null) {
       Archiver.Status now = running.status();
       status
           .setArchivedIndex(now.restorable().index())
           .setArchivedUnixMs(now.restorable().timeMillis())
           .setLagMs(now.lag().toMillis())
-          .setError(now.error().orElse(""));
+          .setProofAgeMs(now.proofAge().toMillis())
+          .setError(now.error().map(error -> now.isRefused() ? error + CLAIM : error).orElse(""));
+      boolean isCurrent = now.timeline().equals(Optional.of(status.getTimeline()));
+      status.setIsReached(isCurrent && now.isReached());
+      if (!isCurrent && !status.getTimeline().isEmpty()) {
+        status.clearArchivedIndex().clearArchivedUnixMs().clearError();
+      }
     }
+    wrongSetting().ifPresent(status::setError);
     return status.build();
   }
 
@@ -138,9 +262,10 @@ public final class BackupFeature implements Feature {
   public void close() {
     Archiver running = archiver;
     archiver = null;
+    consultations.shutdown();
     try (running) {
       if (running != null
-          && !member.state().alarms().isStandby()
+          && !isStandby()
           && !member.runtime().await(running.flush(), LAST_UPLOAD_TIMEOUT)) {
         log.warn(
             "archive: stopping before the last writes are archived; the next leader continues");

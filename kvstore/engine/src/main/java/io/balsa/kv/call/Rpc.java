@@ -91,6 +91,7 @@ public enum Rpc {
   LIST_KEYS("balsa.kv.Admin/ListKeys", DEFERRED, "balsa/keys", LIMITED, LEARNER),
   KEY_HISTORY("balsa.kv.Admin/KeyHistory", DEFERRED, "balsa/history", LIMITED, LEARNER),
   REVISION_AT("balsa.kv.Admin/RevisionAt", USER_READ, "balsa/revision", LIMITED),
+  CLAIM_BACKUP("balsa.kv.Admin/ClaimBackup", ROOT, "balsa/claim-backup"),
 
   FOLLOW("balsa.kv.Standby/Follow", ROOT, ""),
 

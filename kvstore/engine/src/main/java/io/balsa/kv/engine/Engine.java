@@ -72,6 +72,7 @@ public final class Engine {
   /** All features, in the order in which they are started. */
   private final List<Feature> features;
 
+  private final BackupFeature backup;
   private final CompletableFuture<Void> ready = new CompletableFuture<>();
 
   /** @param resources receives everything that must be closed before the node, even if this constructor throws */
@@ -115,7 +116,7 @@ public final class Engine {
         new LeaseFeature(context, peers, config.leases(), config.memory(), smallest);
     WatchFeature watches =
         new WatchFeature(context, parts.events(), config.watch(), auth.authenticator());
-    BackupFeature backup = new BackupFeature(context, config.backup());
+    this.backup = new BackupFeature(context, config.backup());
     this.admin =
         new AdminFeature(context, timers, peers, watches, leases, backup, quota.quotaBytes());
     RequestValidator validator = new RequestValidator(config.txnOpsMax(), smallest::keyBytesMax);
@@ -217,6 +218,10 @@ public final class Engine {
     return Stream.concat(
         features.stream().map(Feature::failure),
         Stream.of(context.state().damaged(), context.node().stopped()));
+  }
+
+  public BackupFeature backup() {
+    return backup;
   }
 
   /** Returns the entrance for the calls of clients. Must be called once. */

@@ -11,6 +11,7 @@ import io.balsa.kv.proto.admin.KeyChange;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.range.EncodedPage;
 import io.balsa.kv.state.range.EncodedRange;
+import io.balsa.raft.archive.LogTimes;
 import java.util.List;
 
 /**
@@ -63,8 +64,8 @@ public interface ReadView extends AutoCloseable {
    */
   List<KeyChange> changes(ByteString key, long before, int limit);
 
-  /** Returns the revision that was current at a time. Fails with COMPACTED if the history doesn't tell. */
-  long revisionAt(long unixMillis);
+  /** Returns the revisions on both sides of a time. Fails with COMPACTED if the history doesn't tell. */
+  LogTimes.Span locate(long unixMillis, long nowMillis);
 
   /** Evaluates a read-only transaction. All compares and ranges of the transaction see the same state. */
   TxnResponse txnReadOnly(TxnRequest request, ResultMemory memory);

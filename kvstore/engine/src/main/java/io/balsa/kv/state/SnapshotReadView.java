@@ -22,6 +22,7 @@ import io.balsa.kv.state.range.EncodedRange;
 import io.balsa.kv.state.range.KeyCounter;
 import io.balsa.kv.state.range.RangeQuery;
 import io.balsa.kv.state.txn.TxnEvaluator;
+import io.balsa.raft.archive.LogTimes;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -93,9 +94,9 @@ final class SnapshotReadView implements ReadView {
   }
 
   @Override
-  public long revisionAt(long unixMillis) {
+  public LogTimes.Span locate(long unixMillis, long nowMillis) {
     ensureOpen();
-    return RevisionStamps.revisionAt(unixMillis, reader);
+    return RevisionStamps.locate(unixMillis, nowMillis, reader);
   }
 
   @Override

@@ -67,6 +67,11 @@ public final class StateImporter implements AutoCloseable {
     LeaseTable.store(rows, lease);
   }
 
+  /** Sets the encoded row of the archive's timeline. */
+  public void setTimeline(byte[] row) {
+    rows.put(Tables.TIMELINE, row);
+  }
+
   /** Sets the users and roles. */
   public void setAuth(AuthState auth) {
     AuthTable.store(rows, AuthState.INITIAL, auth);

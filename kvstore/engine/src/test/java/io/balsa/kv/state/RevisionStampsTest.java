@@ -11,14 +11,20 @@ import io.balsa.kv.model.Stamp;
 import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.state.auth.AuthCommandBuilders;
+import io.balsa.raft.archive.LogPoint;
+import io.balsa.raft.archive.LogTimes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RevisionStampsTest {
+  private static final long HOUR = 3_600_000;
+
   private final KvFixture kv = new KvFixture();
 
   @AfterEach
@@ -65,6 +71,19 @@ class RevisionStampsTest {
     assertThat(revisionAt(30)).isEqualTo(5L);
   }
 
+  @ParameterizedTest
+  @ValueSource(longs = {-2 * HOUR, 2 * HOUR, 1000 * HOUR})
+  void onlyTheTimesDuringAWrongClockAreUnresolved(long error) {
+    for (long revision = 2; revision <= 1000; revision++) {
+      boolean isWrong = revision >= 400 && revision < 600;
+      apply(3 * HOUR + 1000 * revision + (isWrong ? error : 0), txn(putOp("k", "")));
+    }
+    assertThat(
+            LongStream.of(2, 398, 500, 600, 999)
+                .mapToObj(second -> revisionAt(3 * HOUR + 1000 * second)))
+        .containsExactly(2L, 398L, "399 to 600", 600L, 999L);
+  }
+
   @Test
   void revisionsFromEtcdHaveNoStamp() {
     apply(10, txn(putOp("a", "1")).setFromEtcd(true).setCaller(AuthCommandBuilders.caller("u", 1)));
@@ -94,7 +113,9 @@ class RevisionStampsTest {
 
   private Object revisionAt(long timeMillis) {
     try (ReadView view = kv.machine.view()) {
-      return view.revisionAt(timeMillis);
+      LogTimes.Span span = view.locate(timeMillis, 10 * HOUR);
+      long before = span.before().map(LogPoint::index).orElse(1L);
+      return span.isResolved() ? before : before + " to " + span.after().orElseThrow().index();
     } catch (KvException refusal) {
       return refusal.error();
     }

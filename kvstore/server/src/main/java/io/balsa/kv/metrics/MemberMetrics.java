@@ -113,8 +113,12 @@ public final class MemberMetrics {
         () -> backup.get().getLagMs() / 1e3);
     gauge(
         "balsa_backup_failing",
-        "Whether this member is the leader and fails to archive.",
+        "Whether this member fails to archive, or would fail as the leader.",
         () -> backup.get().getError().isEmpty() ? 0 : 1);
+    gauge(
+        "balsa_backup_proof_age_seconds",
+        "Time since this member has made or seen a proof that the archive can be restored; 0 without an archive.",
+        () -> backup.get().getProofAgeMs() / 1e3);
     gauge(
         "balsa_backup_archived_index",
         "Last entry that can be restored from the archive; 0 except on the leader.",

@@ -1,5 +1,6 @@
 package io.balsa.kv.server;
 
+import io.balsa.kv.backup.NewHistory;
 import io.balsa.kv.members.BootstrapInfo.Kind;
 import io.balsa.kv.members.MemberList;
 import io.balsa.kv.model.StartupException;
@@ -10,12 +11,15 @@ import io.balsa.kv.server.directory.RepairRecord;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.StateFiles;
 import io.balsa.raft.OfflineLog;
+import io.balsa.raft.archive.Archive;
 import io.balsa.raft.file.FileSnapshotStore;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.MembershipEntry;
+import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.RaftRuntime;
+import java.io.IOException;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -71,6 +75,10 @@ final class ForceNewCluster {
       return;
     }
     if (old.origin().kind() != Kind.FORCING) {
+      config
+          .backup()
+          .archive()
+          .ifPresent(archive -> requireNoLoss(archive, directory, environment));
       log.warn(
           "--force-new-cluster: this member leaves cluster {} and becomes the only member of a new"
               + " cluster. Acknowledged writes that this member hasn't received are lost."
@@ -89,6 +97,39 @@ final class ForceNewCluster {
             + " membership change is log entry {}. Remove the flag before the next start",
         Long.toHexString(clusterId),
         entry.id());
+  }
+
+  /** Refuses to bury writes that the archive has saved. Nothing is changed yet. */
+  private static void requireNoLoss(
+      Archive archive, DataDirectory directory, MemberEnvironment environment) {
+    Optional<String> loss;
+    try (LogStore raftLog = environment.log(directory.log())) {
+      loss =
+          NewHistory.loss(archive, lastEntry(raftLog.open(GroupId.DEFAULT)))
+              .map(
+                  text ->
+                      "this member is behind: "
+                          + text
+                          + ". Use 'balsactl backup restore' to keep them");
+    } catch (IOException e) {
+      loss =
+          Optional.of(
+              "can't tell whether the archive has later changes than this member: "
+                  + e.getMessage());
+    }
+    if (loss.isPresent()) {
+      throw new StartupException(
+          "--force-new-cluster: %s. To continue with this member's data anyway, start it once with --balsa-backup-url=off. Nothing was changed"
+              .formatted(loss.get()));
+    }
+  }
+
+  private static EntryId lastEntry(RestoredState log) {
+    long term =
+        log.termStarts().stream()
+            .mapToLong(EntryId::term)
+            .reduce(log.base().last().term(), Math::max);
+    return new EntryId(term, log.lastIndex());
   }
 
   private static void startWithoutFlag(DataDirectory directory, MemberIdentity old) {

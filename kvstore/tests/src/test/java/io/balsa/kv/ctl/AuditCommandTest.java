@@ -76,18 +76,18 @@ class AuditCommandTest {
       awaitArchived(cluster);
       cluster.stopAll();
 
-      // A member that finds no snapshot takes a second one.
+      // A member that finds no complete snapshot takes a second one.
       ObjectStore objects = ObjectStore.directory(archive);
-      String name = objects.list("snapshots/", "").get(0);
+      String name = objects.list("parts/", "", "").names().get(0);
       Trees.copy(archive, dir.resolve("first"));
       objects.delete(name);
       cluster.startAll();
-      awaitSnapshot(cluster);
+      awaitArchived(cluster);
       cluster.member(0).client().kv().withWaitForReady().put(put("/later").build());
       awaitArchived(cluster);
       cluster.stopAll();
       ObjectStore saved = ObjectStore.directory(dir.resolve("first"));
-      for (String object : saved.list("", "")) {
+      for (String object : saved.list("", "", "").names()) {
         if (objects.get(object).isEmpty()) {
           objects.put(object, saved.get(object).orElseThrow());
         }
@@ -113,7 +113,7 @@ class AuditCommandTest {
     cluster.await(
         () -> {
           try {
-            return !ObjectStore.directory(archive).list("snapshots/", "").isEmpty();
+            return !ObjectStore.directory(archive).list("snapshots/", "", "").names().isEmpty();
           } catch (IOException notYet) {
             return false;
           }
@@ -196,7 +196,8 @@ class AuditCommandTest {
   void gapIsReportedAndSkipped() throws IOException {
     Path damaged = dir.resolve("damaged");
     Trees.copy(archive, damaged);
-    for (String segment : ObjectStore.directory(dir.resolve("first")).list("log/", "")) {
+    for (String segment :
+        ObjectStore.directory(dir.resolve("first")).list("log/", "", "").names()) {
       ObjectStore.directory(damaged).delete(segment);
     }
     Ctl table = audit(damaged, "--prefix=/");

@@ -4,9 +4,6 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -15,6 +12,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
+import java.util.stream.LongStream;
 
 /** The snapshots and log entries of one group in an object store. Thread-safe. Methods block while they read. */
 public final class Archive {
@@ -43,32 +41,16 @@ public final class Archive {
     return new Archive(decorator.apply(store), envelope, readAhead);
   }
 
-  /** Returns all timelines in the order of their start. A parent precedes its children even if its clock was ahead. */
-  public List<TimelineHead> timelines() throws IOException {
-    List<TimelineHead> heads = new ArrayList<>();
-    for (String id : timelineIds()) {
-      heads.add(read(id).head());
-    }
-    heads.sort(Comparator.comparingLong(TimelineHead::startMillis));
-    List<TimelineHead> ordered = new ArrayList<>();
-    while (!heads.isEmpty()) {
-      List<String> waiting = heads.stream().map(head -> head.timeline().id()).toList();
-      TimelineHead next =
-          heads.stream()
-              .filter(head -> head.timeline().parent().filter(waiting::contains).isEmpty())
-              .findFirst()
-              .orElse(heads.get(0));
-      heads.remove(next);
-      ordered.add(next);
-    }
-    return ordered;
+  /** Reads which timeline owns the archive. */
+  public Ownership ownership() throws IOException {
+    return new Ownership(this);
   }
 
   /** Returns the ids of all timelines, also of those whose head is damaged or missing. */
   public SortedSet<String> timelineIds() throws IOException {
     SortedSet<String> ids = new TreeSet<>();
     for (String kind : List.of(ObjectNames.HEADS, ObjectNames.SNAPSHOTS)) {
-      listAll(kind).forEach(name -> ids.add(name.split("/", -1)[1]));
+      Listing.all(store, kind).forEach(name -> ids.add(name.split("/", -1)[1]));
     }
     ids.removeIf(id -> !ObjectNames.ID.matcher(id).matches());
     return ids;
@@ -79,48 +61,31 @@ public final class Archive {
     return new TimelineReader(this, new ObjectNames(timelineId));
   }
 
-  /** Like {@link #readAt}, for the newest timeline. */
+  /** Like {@link #readAt}, for the present owner. */
   public TimelineReader readLatest() throws IOException {
-    return readAt(Long.MAX_VALUE);
+    return read(ownership().lineage().get(0));
   }
 
   /**
-   * Returns a reader for the newest timeline that had started at this time, or else for the first.
+   * Returns a reader for the timeline that owned the archive at this time, or else for the first.
    *
-   * @throws IOException if the archive is empty, or if the choice is ambiguous because another timeline has continued
+   * @throws IOException if the archive is empty, or if it is uncertain which timeline has the latest data
    */
   public TimelineReader readAt(long timeMillis) throws IOException {
-    SortedSet<String> ids = timelineIds();
-    if (ids.isEmpty()) {
-      throw new IOException("the archive is empty: check its location");
-    } else if (ids.size() == 1) {
-      return read(ids.first());
-    }
-    List<TimelineHead> heads;
-    try {
-      heads = timelines();
-    } catch (ArchiveException e) {
-      throw e.withAdvice("; can't choose among the timelines " + ids + ": specify one");
-    }
-    List<TimelineHead> started =
-        heads.stream().filter(head -> head.startMillis() <= timeMillis).toList();
-    TimelineHead chosen = started.isEmpty() ? heads.get(0) : started.get(started.size() - 1);
-    for (TimelineHead other : started) {
-      if (!other.timeline().history().equals(chosen.timeline().history())
-          || (!other.equals(chosen) && other.end().timeMillis() > chosen.startMillis())) {
-        throw new IOException(
-            "the timelines %s and %s are unrelated or were written at the same time (%s, and %s): specify one"
-                .formatted(
-                    other.timeline().id(), chosen.timeline().id(), period(other), period(chosen)));
+    Ownership ownership = ownership();
+    List<String> lineage = ownership.lineage();
+    for (String id : lineage.subList(0, lineage.size() - 1)) {
+      // Any of these times may come from a clock that was ahead.
+      LongStream times =
+          LongStream.concat(
+              ownership.head(id).stream()
+                  .mapToLong(head -> Math.min(head.startMillis(), head.end().timeMillis())),
+              read(id).snapshots().stream().mapToLong(snapshot -> snapshot.last().timeMillis()));
+      if (times.min().orElse(0) <= timeMillis) {
+        return read(id);
       }
     }
-    return read(chosen.timeline().id());
-  }
-
-  private static String period(TimelineHead head) {
-    return Instant.ofEpochMilli(head.startMillis())
-        + " to "
-        + Instant.ofEpochMilli(head.end().timeMillis());
+    return read(lineage.get(lineage.size() - 1));
   }
 
   /**
@@ -148,32 +113,12 @@ public final class Archive {
     return latest + damaged;
   }
 
-  /** Checks that a timeline may be written here, with this key. Returns its head, unless that is missing or damaged. */
-  Optional<TimelineHead> admit(Timeline timeline) throws IOException {
-    boolean exists = hasIntactHead(timeline.id());
-    Optional<TimelineHead> own =
-        exists ? Optional.of(read(timeline.id()).head()) : Optional.empty();
-    for (String id : exists ? List.of(timeline.id()) : timelineIds()) {
-      boolean isRelated = id.equals(timeline.id()) || id.equals(timeline.parent().orElse(""));
-      if (exists || !isRelated || hasIntactHead(id)) {
-        TimelineHead head = exists ? own.orElseThrow() : read(id).head();
-        if (!head.timeline().history().equals(timeline.history())) {
-          throw new ArchiveException(
-              ObjectNames.HEADS + id,
-              "belongs to another cluster's history: restore from this archive, or use an empty location");
-        }
-      }
-    }
-    return own;
-  }
-
-  private boolean hasIntactHead(String id) throws IOException {
-    String name = new ObjectNames(id).head();
-    return store.get(name).filter(object -> Envelope.isIntact(name, object)).isPresent();
-  }
-
   <T> T get(String name, Function<ByteBuffer, T> decoder) throws IOException {
     Bytes object = store.get(name).orElseThrow(() -> new ArchiveException(name, "is missing"));
+    return decode(name, object, decoder);
+  }
+
+  <T> T decode(String name, Bytes object, Function<ByteBuffer, T> decoder) throws IOException {
     try {
       return decoder.apply(envelope.open(name, object).asByteBuffer());
     } catch (RuntimeException e) {
@@ -181,16 +126,10 @@ public final class Archive {
     }
   }
 
-  void put(String name, Bytes body, RandomGenerator secureRandom) throws IOException {
-    store.put(name, envelope.seal(name, body, secureRandom));
-  }
-
-  List<String> listAll(String prefix) throws IOException {
-    List<String> names = new ArrayList<>();
-    String after = "";
-    while (names.addAll(store.list(prefix, after))) {
-      after = names.get(names.size() - 1);
-    }
-    return names;
+  /** Returns the stored bytes. */
+  Bytes put(String name, Bytes body, RandomGenerator secureRandom) throws IOException {
+    Bytes object = envelope.seal(name, body, secureRandom);
+    store.put(name, object);
+    return object;
   }
 }

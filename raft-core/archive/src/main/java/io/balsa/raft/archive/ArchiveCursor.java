@@ -29,6 +29,13 @@ public final class ArchiveCursor {
   /** The last entry that was returned. Its term is 0 if only its index is known. */
   private Position position;
 
+  private LogPoint fork;
+
+  /** The positions at the last two checks for a fork. */
+  private long comparedIndex;
+
+  private long checkedIndex;
+
   /** The group's version in the restored state. */
   private int version;
 
@@ -39,9 +46,13 @@ public final class ArchiveCursor {
    */
   public record Segment(String name, List<Entry> entries, Bytes checkpoint) {}
 
-  ArchiveCursor(TimelineReader reader, Position position) {
+  /** @param fork the last entry that may be read */
+  ArchiveCursor(TimelineReader reader, Position position, LogPoint fork) {
+    this.fork = fork;
     this.reader = reader;
     this.position = position;
+    this.comparedIndex = position.index();
+    this.checkedIndex = position.index();
   }
 
   /** Returns the last entry that was read or restored. After {@link TimelineReader#after}, its time is 0 at first. */
@@ -55,6 +66,7 @@ public final class ArchiveCursor {
    * @throws ArchiveException if the next entry is damaged or missing, also if it was in the last segment
    */
   public Optional<Segment> next() throws IOException {
+    requireNoFork();
     List<ArchiveException> damage = new ArrayList<>();
     Optional<Segment> next = readListed(damage);
     if (next.isPresent()) {
@@ -70,8 +82,9 @@ public final class ArchiveCursor {
     }
     damage.clear();
     long gapEnd = end;
-    List<ArchivedObject> page = reader.segments(position.index());
-    for (; !page.isEmpty(); page = reader.segmentsAfter(page.get(page.size() - 1).name())) {
+    Listing listing = reader.listSegments(position.index());
+    List<ArchivedObject> page = TimelineReader.nextSegments(listing);
+    for (; !page.isEmpty(); page = TimelineReader.nextSegments(listing)) {
       listed.addAll(page);
       next = readListed(damage);
       if (next.isPresent()) {
@@ -93,15 +106,29 @@ public final class ArchiveCursor {
     return next;
   }
 
-  /** Applies the entries within the limit, and returns the last one. The cursor can't be used afterwards. */
-  <R> Position replay(StateMachine<R> machine, LogPoint limit) throws IOException {
+  /** Looks whether another log has shared the timeline since this cursor began, which a reader at its end should do regularly. */
+  public void checkForFork() throws IOException {
+    fork = Forks.find(reader, comparedIndex).orElse(fork);
+    comparedIndex = checkedIndex;
+    checkedIndex = position.index();
+    requireNoFork();
+  }
+
+  private void requireNoFork() throws ArchiveException {
+    if (position.index() >= fork.index()) {
+      throw Forks.error(reader, fork);
+    }
+  }
+
+  /** Applies the entries through an index, and returns the last one. The cursor can't be used afterwards. */
+  <R> Position replay(StateMachine<R> machine, long lastIndex) throws IOException {
     Position applied = position;
-    while (applied.equals(position) && applied.index() < limit.index()) {
+    while (applied.equals(position) && applied.index() < lastIndex) {
       List<Entry> entries = next().map(Segment::entries).orElse(List.of());
-      if (entries.isEmpty() && limit.index() != Long.MAX_VALUE) {
-        throw missing(limit.index()).withRestorable(position());
+      if (entries.isEmpty() && lastIndex != Long.MAX_VALUE) {
+        throw missing(lastIndex).withRestorable(position());
       }
-      entries = entries.stream().takeWhile(entry -> limit.includes(LogPoint.of(entry))).toList();
+      entries = entries.stream().takeWhile(entry -> entry.index() <= lastIndex).toList();
       if (entries.isEmpty()) {
         break;
       }
@@ -135,7 +162,7 @@ public final class ArchiveCursor {
             members.members().stream().collect(Collectors.toMap(id -> id, id -> version)));
   }
 
-  private ArchiveException missing(long lastIndex) {
+  ArchiveException missing(long lastIndex) {
     return new ArchiveException(
         reader.names.prefix(ObjectNames.LOG, lastIndex) + "*",
         "is missing, with the entries " + (position.index() + 1) + " to " + lastIndex);
@@ -172,8 +199,13 @@ public final class ArchiveCursor {
     if (position.term() != 0 && previous.term() != 0 && !previous.equals(position)) {
       throw new ArchiveException(object.name(), "continues another cluster's log");
     }
-    position = last;
-    return new Segment(object.name(), entries.subList(known, entries.size()), body.checkpoint());
+    List<Entry> unread = entries.subList(known, entries.size());
+    if (last.index() > fork.index()) {
+      unread = unread.subList(0, (int) (fork.index() - position.index()));
+    }
+    position = Position.of(unread.get(unread.size() - 1));
+    return new Segment(
+        object.name(), unread, position.equals(last) ? body.checkpoint() : Bytes.EMPTY);
   }
 
   private void readAhead(Executor executor) {

@@ -5,11 +5,15 @@ import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -22,11 +26,17 @@ import org.slf4j.LoggerFactory;
  * <p>The archiver never delays the group or the compaction of its log. If the log has lost entries that the archive
  * lacks, the archive continues with a new snapshot; {@code RaftConfig.keepBytes} makes that rare.
  * Failures are logged, shown by {@link #status}, and retried.
+ *
+ * <p>About once a minute, the leader proves that the archive can be restored, and the other nodes check that they see this
+ * proof. One timeline {@linkplain Ownership owns} an archive. A new one takes over after three minutes of silence of all others,
+ * and stops if one of them is alive.
  */
 public final class Archiver implements AutoCloseable {
   private static final Logger logger = LoggerFactory.getLogger(Archiver.class);
   private static final LogPoint NOTHING = new LogPoint(0, 0);
   private static final int UPLOADS_PER_HANDOVER = 5;
+  private static final int UPLOADS_PER_POLL = 20;
+  static final String OPEN = "write to the archive";
 
   final RaftNode<?> node;
   final Archive archive;
@@ -35,7 +45,7 @@ public final class Archiver implements AutoCloseable {
   final RaftRuntime.Lane lane;
   final RaftRuntime.Pool pool;
 
-  private final Supplier<Optional<Timeline>> timeline;
+  private final Supplier<Optional<Target>> target;
   private final Consumer<NodeStatus> listener;
 
   // The monitor guards the following fields. It is never held during a call of the store.
@@ -47,36 +57,79 @@ public final class Archiver implements AutoCloseable {
   private long sampledNanos;
   private long handoverIndex = -1;
   private long handoverEndNanos;
+  private long provenNanos;
+
+  /** After a refusal, the time of the next attempt. */
+  private long reopenNanos;
+
+  /** The group's timeline, and the same if this node is responsible for it. */
+  private Optional<Timeline> known = Optional.empty();
+
+  private Optional<Timeline> wanted = Optional.empty();
+  private boolean isReached;
+  private @Nullable CompletableFuture<Void> takeover;
+
+  /** The action whose error only an operator can end. */
+  private @Nullable String refusal;
+
+  private boolean hasDiverged;
   private long uploadedBytes;
   private long failures;
   private boolean isClosed;
 
+  /** What a leader does if its location lacks the timeline. */
+  public enum Mode {
+    /** Begins it. It becomes the owner if the other timelines stay silent. */
+    BEGIN,
+    /** Begins it as the owner, because the others are known to have ended. If one continues, both report a conflict. */
+    SUCCEED,
+    /** Begins it as the owner, and fences the other timelines. */
+    TAKE_OVER,
+    /** Refuses, because the group has recorded that the timeline was archived. */
+    CONTINUE
+  }
+
+  /** The timeline that a group archives. */
+  public record Target(Timeline timeline, Mode mode) {}
+
   /**
-   * The state of an archiver. Only the two counters outlast a leadership.
+   * The state of an archiver.
    *
+   * @param timeline the id of the timeline to which the status refers
+   * @param isReached whether this node has written or found that timeline in its location
    * @param isActive whether this node is responsible for the archive
    * @param restorable the latest moment that is known to be restorable; index 0 if there is none
    * @param lag how long a sampled entry has been applied without being restorable; zero if all are restorable
-   * @param error a failure whose repetition hasn't succeeded yet
+   * @param proofAge the time since this node has made or seen a proof, or else since it got its timeline
+   * @param error a failure whose repetition hasn't succeeded yet, or a proof that is too old
+   * @param isRefused whether the error lasts until an operator corrects the location or decides who owns the archive
+   * @param hasDiverged whether the timeline contains another log, so that this group needs a new one
    */
   public record Status(
+      Optional<String> timeline,
+      boolean isReached,
       boolean isActive,
       LogPoint restorable,
       Duration lag,
       long uploadedBytes,
       long failures,
-      Optional<String> error) {}
+      Duration proofAge,
+      Optional<String> error,
+      boolean isRefused,
+      boolean hasDiverged) {}
 
   private Archiver(
       RaftNode<?> node,
       Archive archive,
       ArchiverConfig config,
-      Supplier<Optional<Timeline>> timeline,
+      Supplier<Optional<Target>> target,
       Supplier<Bytes> checkpoint) {
+    this.provenNanos = node.runtime().nanoTime();
+    this.reopenNanos = provenNanos;
     this.node = node;
     this.archive = archive;
     this.config = config;
-    this.timeline = timeline;
+    this.target = target;
     this.checkpoint = checkpoint;
     this.lane = node.runtime().lane("balsa-archive");
     this.pool = node.runtime().pool("balsa-archive-io", 6);
@@ -86,16 +139,20 @@ public final class Archiver implements AutoCloseable {
   /**
    * Starts an archiver, which ends with the node at the latest.
    *
-   * @param timeline is polled on any thread. Nothing is archived while it returns empty
+   * @param target is polled on any thread. Nothing is archived while it returns empty
    * @param checkpoint describes the current state in a few bytes, such as a hash. Called on the apply thread
    */
   public static Archiver start(
       RaftNode<?> node,
       Archive archive,
       ArchiverConfig config,
-      Supplier<Optional<Timeline>> timeline,
+      Supplier<Optional<Target>> target,
       Supplier<Bytes> checkpoint) {
-    Archiver archiver = new Archiver(node, archive, config, timeline, checkpoint);
+    Archiver archiver = new Archiver(node, archive, config, target, checkpoint);
+    ProofWatch watch = new ProofWatch(archiver);
+    Runnable poll = () -> watch.poll(archiver.followed());
+    archiver.lane.execute(poll);
+    archiver.lane.repeat(config.uploadInterval().multipliedBy(UPLOADS_PER_POLL), poll);
     archiver.lane.repeat(config.uploadInterval().dividedBy(2), archiver::supervise);
     node.addListener(archiver.listener);
     var unused = node.stopped().whenComplete((result, failure) -> archiver.close());
@@ -104,9 +161,41 @@ public final class Archiver implements AutoCloseable {
 
   public synchronized Status status() {
     long lag = restorable.index() < sampledIndex ? node.runtime().nanoTime() - sampledNanos : 0;
-    Optional<String> error = errors.values().stream().findFirst();
+    Duration age = Duration.ofNanos(node.runtime().nanoTime() - provenNanos);
+    Optional<String> refused = Optional.ofNullable(refusal).map(errors::get);
+    Optional<String> error = refused.or(() -> errors.values().stream().findFirst());
+    if (error.isEmpty() && age.compareTo(config.proofAgeMax()) > 0) {
+      error =
+          Optional.of(
+              "for %d s, no leader has proven that the archive in this node's location can be restored"
+                  .formatted(age.toSeconds()));
+    }
     return new Status(
-        session != null, restorable, Duration.ofNanos(lag), uploadedBytes, failures, error);
+        known.map(Timeline::id),
+        isReached,
+        wanted.isPresent(),
+        restorable,
+        Duration.ofNanos(lag),
+        uploadedBytes,
+        failures,
+        age,
+        error,
+        refused.isPresent(),
+        hasDiverged);
+  }
+
+  /**
+   * Makes this group's timeline the owner of the archive at once, and stops the archivers of all others. Call it on the leader.
+   * The future fails with an {@link IllegalStateException} if this node doesn't lead, or must not write the timeline.
+   */
+  public synchronized CompletableFuture<Void> takeOver() {
+    CompletableFuture<Void> result =
+        Objects.requireNonNullElseGet(takeover, CompletableFuture::new);
+    takeover = result;
+    endSession();
+    reopenNanos = node.runtime().nanoTime();
+    supervise();
+    return result.copy();
   }
 
   /**
@@ -134,21 +223,29 @@ public final class Archiver implements AutoCloseable {
   private synchronized void supervise() {
     NodeStatus now = node.status();
     boolean isResponsible = !isClosed && isResponsible(now);
-    Optional<Timeline> wanted = isResponsible ? timeline.get() : Optional.empty();
-    if (session != null && !wanted.equals(Optional.of(session.timeline))) {
-      session.stop();
-      session = null;
-      restorable = NOTHING;
+    long nanos = node.runtime().nanoTime();
+    Optional<Timeline> timeline = target.get().map(Target::timeline);
+    provenNanos = timeline.isEmpty() ? nanos : provenNanos;
+    if (!known.equals(timeline) || !wanted.equals(timeline.filter(any -> isResponsible))) {
+      isReached &= known.equals(timeline);
+      known = timeline;
+      wanted = timeline.filter(any -> isResponsible);
+      endSession();
+      errors.keySet().retainAll(List.of(ProofWatch.PROBE));
+      reopenNanos = nanos;
       sampledIndex = 0;
-      errors.clear();
+      hasDiverged = false;
     }
-    if (session == null && wanted.isPresent()) {
+    if (session == null && wanted.isPresent() && !hasDiverged && nanos >= reopenNanos) {
       session = new UploadSession(this, wanted.get());
       lane.execute(new LogUploader(session)::start);
     }
-    if (session != null && restorable.index() >= sampledIndex) {
+    if (wanted.isPresent() && restorable.index() >= sampledIndex) {
       sampledIndex = now.appliedIndex();
-      sampledNanos = node.runtime().nanoTime();
+      sampledNanos = nanos;
+    }
+    if (wanted.isEmpty() || hasDiverged) {
+      endTakeover(wanted.isEmpty() ? "only the leader can take over" : errors.get(OPEN));
     }
     while (!flushes.isEmpty() && Math.max(1, flushes.firstKey()) <= restorable.index()) {
       flushes.pollFirstEntry().getValue().complete(null);
@@ -159,17 +256,83 @@ public final class Archiver implements AutoCloseable {
     }
   }
 
+  private void endSession() {
+    Optional.ofNullable(session).ifPresent(UploadSession::stop);
+    session = null;
+    restorable = NOTHING;
+  }
+
+  private void endTakeover(@Nullable String failure) {
+    CompletableFuture<Void> result = takeover;
+    takeover = null;
+    if (result != null && failure == null) {
+      result.complete(null);
+    } else if (result != null) {
+      result.completeExceptionally(new IllegalStateException(failure));
+    }
+  }
+
   /** A former leader still uploads the entries that it has acknowledged, because its successor may stop, too. */
   private boolean isResponsible(NodeStatus now) {
     long nanos = node.runtime().nanoTime();
     if (now.isLeader() || now.leader().isEmpty()) {
       handoverIndex = -1;
-      return now.isLeader() || session != null;
+      return now.isLeader() || wanted.isPresent();
     } else if (handoverIndex < 0) {
       handoverIndex = now.commitIndex();
       handoverEndNanos = nanos + UPLOADS_PER_HANDOVER * config.uploadInterval().toNanos();
     }
     return session != null && restorable.index() < handoverIndex && nanos < handoverEndNanos;
+  }
+
+  /** Returns the target unless this node archives it. */
+  synchronized Optional<Target> followed() {
+    return target.get().filter(any -> wanted.isEmpty());
+  }
+
+  boolean hasMode(Mode mode) {
+    return target.get().filter(now -> now.mode() == mode).isPresent();
+  }
+
+  synchronized boolean isTakeoverRequested() {
+    return takeover != null;
+  }
+
+  synchronized void onTakenOver() {
+    endTakeover(null);
+  }
+
+  synchronized void onReached(Timeline timeline) {
+    isReached |= known.equals(Optional.of(timeline));
+  }
+
+  synchronized void onProven() {
+    provenNanos = node.runtime().nanoTime();
+  }
+
+  /** Ends a session that must not write. A later one checks again, unless the timeline belongs to another log. */
+  synchronized void onRefused(UploadSession from, RefusedException reason) {
+    if (!from.isStopped()) {
+      endSession();
+      errors.keySet().retainAll(List.of(OPEN, ProofWatch.PROBE));
+      onOutcome(OPEN, reason);
+      endTakeover(reason.getMessage());
+      hasDiverged = reason.hasDiverged;
+      reopenNanos =
+          node.runtime().nanoTime() + UPLOADS_PER_POLL * config.uploadInterval().toNanos();
+    }
+  }
+
+  <T> CompletableFuture<T> blocking(Callable<T> task) {
+    return CompletableFuture.supplyAsync(
+        () -> {
+          try {
+            return task.call();
+          } catch (Exception e) {
+            throw new CompletionException(e);
+          }
+        },
+        pool);
   }
 
   synchronized boolean hasSuccessor() {
@@ -187,6 +350,7 @@ public final class Archiver implements AutoCloseable {
   synchronized void onRestorable(UploadSession from, LogPoint point) {
     if (!from.isStopped()) {
       restorable = point;
+      isReached = true;
       supervise();
     }
   }
@@ -194,11 +358,11 @@ public final class Archiver implements AutoCloseable {
   synchronized void onOutcome(String action, @Nullable Throwable failure) {
     if (failure != null) {
       failures++;
-      String error =
-          "can't "
-              + action
-              + ": "
-              + (failure instanceof ArchiveException ? failure.getMessage() : failure);
+      Throwable cause = UploadSession.cause(failure);
+      boolean isRefusal = cause instanceof RefusedException;
+      boolean isOurs = isRefusal || cause instanceof ArchiveException;
+      String error = "can't " + action + ": " + (isOurs ? cause.getMessage() : cause);
+      refusal = isRefusal ? action : action.equals(refusal) ? null : refusal;
       if (errors.put(action, error) == null) {
         logger.warn("archive: {}; retrying", error);
       }

@@ -2,11 +2,14 @@ package io.balsa.raft.archive;
 
 import io.balsa.raft.model.InvalidConfigException;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 
 /**
  * The settings of an {@link Archiver}. All must be positive.
  *
- * @param uploadInterval how long an applied entry waits for its upload at most, while the store keeps up
+ * @param uploadInterval how long an applied entry waits for its upload at most, while the store keeps up. It must be the same
+ *     in all groups that use an archive, because it also determines the {@link #proofInterval}
  * @param snapshotInterval the time span of the entries after which a new snapshot is uploaded. A large state waits one
  *     interval for each 16th of {@code snapshotLogBytes} in its size, and 24 at most
  * @param snapshotLogBytes the size of the entries after which a new snapshot is uploaded, unless the last one is larger
@@ -24,6 +27,8 @@ public record ArchiverConfig(
       new ArchiverConfig(
           Duration.ofSeconds(1), Duration.ofHours(1), 256 << 20, Duration.ofDays(7), 16 << 20);
 
+  static final int UPLOADS_PER_PROOF = 60;
+
   public ArchiverConfig {
     if (uploadInterval.toMillis() <= 0
         || snapshotInterval.toMillis() <= 0
@@ -37,6 +42,17 @@ public record ArchiverConfig(
   public ArchiverConfig withRetention(Duration value) {
     return new ArchiverConfig(
         uploadInterval, snapshotInterval, snapshotLogBytes, value, bufferBytes);
+  }
+
+  /** Returns the time between two proofs that the archive can be restored: 60 upload intervals, or one snapshot interval. */
+  public Duration proofInterval() {
+    return Collections.min(
+        List.of(uploadInterval.multipliedBy(UPLOADS_PER_PROOF), snapshotInterval));
+  }
+
+  /** Returns the age at which a proof is too old: two minutes by default. */
+  public Duration proofAgeMax() {
+    return uploadInterval.multipliedBy(2 * UPLOADS_PER_PROOF);
   }
 
   int objectBytes() {

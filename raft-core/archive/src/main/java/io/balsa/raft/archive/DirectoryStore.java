@@ -52,10 +52,14 @@ record DirectoryStore(Disk disk, Path root) implements ObjectStore {
   }
 
   @Override
-  public List<String> list(String prefix, String after) throws IOException {
+  public Page list(String prefix, String after, String token) throws IOException {
     List<String> page = new ArrayList<>();
-    collect(prefix.substring(0, prefix.lastIndexOf('/') + 1), prefix, after, page);
-    return page;
+    collect(
+        prefix.substring(0, prefix.lastIndexOf('/') + 1),
+        prefix,
+        token.isEmpty() ? after : token,
+        page);
+    return new Page(page, page.size() < PAGE_NAMES ? "" : page.get(page.size() - 1));
   }
 
   private void collect(String directory, String prefix, String after, List<String> page)

@@ -4,8 +4,8 @@ import io.balsa.raft.model.Entry;
 import java.time.Instant;
 
 /**
- * The index and {@linkplain Entry#timeMillis time} of an entry. As the limit of a restore, it includes the entries that
- * exceed neither.
+ * The index and {@linkplain Entry#timeMillis time} of an entry. As the limit of a restore, its index counts, or
+ * else its time.
  */
 public record LogPoint(long index, long timeMillis) {
   /** The limit that includes all entries. */
@@ -21,10 +21,6 @@ public record LogPoint(long index, long timeMillis) {
 
   public static LogPoint of(Entry entry) {
     return new LogPoint(entry.index(), entry.timeMillis());
-  }
-
-  public boolean includes(LogPoint other) {
-    return other.index <= index && other.timeMillis <= timeMillis;
   }
 
   @Override

@@ -28,7 +28,7 @@ final class LogUploader {
 
   private final UploadSession session;
   private final RaftNode<?> node;
-  private final SnapshotSchedule snapshots;
+  private final ProofLoop proofs;
 
   /** The uploads in order. The first is in progress. */
   private final Queue<Upload> queue = new ArrayDeque<>();
@@ -42,8 +42,10 @@ final class LogUploader {
   private long dueNanos;
   private long startMillis;
 
-  /** Whether the head contradicts this log. It is remembered, because a compaction removes the evidence. */
-  private volatile boolean isOtherLog;
+  /** The proof in the latest head that this session has written. */
+  private long writtenProofMillis;
+
+  private boolean isHeartbeatDue;
 
   /**
    * A segment. Without a body, only the head moves to {@code last}.
@@ -58,13 +60,20 @@ final class LogUploader {
   LogUploader(UploadSession session) {
     this.session = session;
     this.node = session.node;
-    this.snapshots = new SnapshotSchedule(session);
+    this.proofs = new ProofLoop(session, this::writeHeartbeat);
   }
 
   void start() {
-    var admitted = session.blocking(() -> session.archiver.archive.admit(session.timeline));
-    session.then(
-        "open the archive", admitted.thenCompose(this::compareWithLog), this::resume, this::start);
+    var opened = session.blocking(session::open).thenCompose(this::compareWithLog);
+    session.then(Archiver.OPEN, opened.thenCompose(this::claim), this::resume, this::start);
+  }
+
+  private CompletableFuture<Optional<TimelineHead>> claim(Optional<TimelineHead> head) {
+    return session.blocking(
+        () -> {
+          session.claim();
+          return head;
+        });
   }
 
   /** After a read barrier, this node has applied every entry that any leader of this log has archived. */
@@ -79,15 +88,15 @@ final class LogUploader {
         .thenCompose(applied -> read(Math.min(applied, end.index())))
         .thenApply(
             log -> {
-              isOtherLog |=
+              boolean isOtherLog =
                   log.isEmpty()
                       ? end.index() > node.status().appliedIndex()
                       : !Position.of(log.get(0)).equals(end);
               if (isOtherLog) {
                 String problem =
-                    "describes another log: a new or restored cluster needs a new timeline or an empty location";
-                throw new CompletionException(
-                    new ArchiveException(session.reader.names.head(), problem));
+                    "timeline %s continues another log, up to %s: this cluster or that one was started from a copied disk. It needs a new timeline"
+                        .formatted(session.timeline.id(), end.point());
+                throw new CompletionException(new RefusedException(problem, true));
               }
               return head;
             });
@@ -99,7 +108,9 @@ final class LogUploader {
     } else {
       startMillis = head.get().startMillis();
       sealed = new Position(head.get().endTerm(), head.get().end());
-      snapshots.onUploaded(sealed.point(), /* followsGap= */ true);
+      writtenProofMillis = head.get().provenMillis();
+      session.provenMillis = writtenProofMillis;
+      proofs.onUploaded(sealed.point(), /* followsGap= */ true);
       poll();
     }
   }
@@ -193,8 +204,13 @@ final class LogUploader {
                     : CompletableFuture.failedFuture(e));
   }
 
+  /** A step of the clock ends a segment, so that the names of the segments show it. */
   private void append(Entry entry) {
-    if (openBytes + entry.sizeBytes() > session.config.objectBytes()) {
+    boolean isStep =
+        !open.isEmpty()
+            && Math.abs(entry.timeMillis() - open.get(open.size() - 1).timeMillis())
+                > Entry.SKEW_MILLIS;
+    if (isStep || openBytes + entry.sizeBytes() > session.config.objectBytes()) {
       seal(Bytes.EMPTY);
     }
     open.add(entry);
@@ -238,9 +254,23 @@ final class LogUploader {
   }
 
   private void enqueue(Position last, Bytes body) {
-    queue.add(new Upload(sealed.index() + 1, last, body, body.isEmpty() || sealed.term() == 0));
-    queuedBytes += body.size();
+    long firstIndex = sealed.index() + 1;
+    boolean followsGap = body.isEmpty() || sealed.term() == 0;
     sealed = last;
+    enqueue(new Upload(firstIndex, last, body, followsGap));
+  }
+
+  /** Every upload writes the head, so only an idle group needs one for this purpose. */
+  private void writeHeartbeat() {
+    isHeartbeatDue = !queue.isEmpty();
+    if (queue.isEmpty() && sealed.term() != 0) {
+      enqueue(new Upload(sealed.index() + 1, sealed, Bytes.EMPTY, false));
+    }
+  }
+
+  private void enqueue(Upload upload) {
+    queue.add(upload);
+    queuedBytes += upload.body().size();
     if (queue.size() == 1) {
       uploadFirst();
     }
@@ -248,33 +278,50 @@ final class LogUploader {
 
   private void uploadFirst() {
     Upload upload = queue.element();
+    long provenMillis = session.provenMillis;
+    isHeartbeatDue = false;
     session.then(
         "upload the log",
-        session.blocking(() -> put(upload)),
+        session.blocking(() -> put(upload, provenMillis)),
         last -> {
           queuedBytes -= queue.remove().body().size();
-          snapshots.onUploaded(last, upload.followsGap());
+          if (provenMillis != writtenProofMillis) {
+            writtenProofMillis = provenMillis;
+            session.archiver.onProven();
+          }
           if (!queue.isEmpty()) {
             uploadFirst();
+          } else if (isHeartbeatDue) {
+            writeHeartbeat();
           }
+          proofs.onUploaded(last, upload.followsGap());
         },
         this::uploadFirst);
   }
 
   /** Runs on the pool. */
-  private LogPoint put(Upload upload) throws IOException {
+  private LogPoint put(Upload upload, long provenMillis) throws IOException {
     ObjectNames names = session.reader.names;
     LogPoint last = upload.last().point();
     Bytes body = upload.body();
     if (!body.isEmpty()) {
-      session.put(names.of(ObjectNames.LOG, upload.firstIndex(), last, body.size()), body);
+      session.putVerified(names.of(ObjectNames.LOG, upload.firstIndex(), last, body.size()), body);
     }
-    TimelineHead head = new TimelineHead(session.timeline, startMillis, last, upload.last().term());
-    session.put(names.head(), ObjectCodec.encode(head));
+    long beat = node.runtime().secureRandom().nextLong();
+    TimelineHead head =
+        new TimelineHead(
+            session.timeline,
+            node.identity().cluster(),
+            startMillis,
+            last,
+            upload.last().term(),
+            beat,
+            provenMillis);
+    var unused = session.put(names.head(), ObjectCodec.encode(head));
     return last;
   }
 
   private void pause(Runnable next) {
-    session.later(session.config.uploadInterval().dividedBy(READS_PER_UPLOAD), next);
+    var unused = session.later(session.config.uploadInterval().dividedBy(READS_PER_UPLOAD), next);
   }
 }

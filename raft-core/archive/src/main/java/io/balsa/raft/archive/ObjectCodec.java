@@ -10,11 +10,17 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /** The bodies of objects: sequences of numbers of 8 bytes, and of byte strings with a length of 4 bytes. */
 final class ObjectCodec {
   /** Consecutive entries after {@code previous}, at least one. */
-  record SegmentBody(Position previous, List<Entry> entries, Bytes checkpoint) {}
+  record SegmentBody(Position previous, List<Entry> entries, Bytes checkpoint) {
+    Optional<Position> position(long index) {
+      return entries.stream().filter(entry -> entry.index() == index).map(Position::of).findFirst();
+    }
+  }
 
   /** A snapshot whose parts have the names {@code partPrefix + 0} and so on. */
   record Manifest(SnapshotMeta meta, String partPrefix, long parts, Bytes checkpoint) {}
@@ -24,15 +30,31 @@ final class ObjectCodec {
   static Bytes encode(TimelineHead head) {
     Timeline timeline = head.timeline();
     Writer out = new Writer().put(timeline.id()).put(timeline.history());
-    out.put(timeline.parent().orElse("")).put(timeline.branchIndex()).put(head.startMillis());
-    return out.put(head.end()).put(head.endTerm()).finish();
+    out.put(timeline.parent().orElse("")).put(timeline.branchIndex()).put(head.cluster());
+    out.put(head.startMillis()).put(head.end()).put(head.endTerm());
+    return out.put(head.beat()).put(head.provenMillis()).finish();
   }
 
   static TimelineHead head(ByteBuffer in) {
     Timeline timeline =
         new Timeline(
             text(in), text(in), Optional.of(text(in)).filter(id -> !id.isEmpty()), in.getLong());
-    return new TimelineHead(timeline, in.getLong(), point(in), in.getLong());
+    return new TimelineHead(
+        timeline, in.getLong(), in.getLong(), point(in), in.getLong(), in.getLong(), in.getLong());
+  }
+
+  static Bytes encode(SortedMap<String, Long> beats) {
+    Writer out = new Writer();
+    beats.forEach((timeline, beat) -> out.put(timeline).put(beat));
+    return out.finish();
+  }
+
+  static SortedMap<String, Long> beats(ByteBuffer in) {
+    SortedMap<String, Long> beats = new TreeMap<>();
+    while (in.hasRemaining()) {
+      beats.put(text(in), in.getLong());
+    }
+    return beats;
   }
 
   static Bytes encode(SegmentBody segment) {

@@ -1,6 +1,8 @@
 package io.balsa.raft.archive;
 
+import java.util.Collection;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -12,6 +14,8 @@ import java.util.regex.Pattern;
  * timelines/ID                         the head
  * log/ID/LAST-FIRST-TIME-SIZE          a segment; slashes in LAST keep directories small
  * snapshots/ID/LAST-0-TIME-SIZE        a snapshot's manifest, written after its parts
+ * forks/ID/LAST-0-TIME-0               marks that two logs have written the entries after LAST
+ * claims/EPOCH-KIND-ID                 a {@link Claim}
  * parts/ID/LAST-UPLOAD/NUMBER          a part of a snapshot
  * </pre>
  */
@@ -19,6 +23,7 @@ record ObjectNames(String id) {
   static final String HEADS = "timelines/";
   static final String SNAPSHOTS = "snapshots/";
   static final String LOG = "log/";
+  static final String FORKS = "forks/";
   static final String PARTS = "parts/";
   static final Pattern ID = Pattern.compile("[\\w-]{1,64}");
 
@@ -57,8 +62,12 @@ record ObjectNames(String id) {
         .formatted(prefix(kind, last.index()), firstIndex, last.timeMillis(), sizeBytes);
   }
 
-  /** Returns empty for a stray file, such as a temporary one. */
-  static Optional<ArchivedObject> parse(String name) {
+  /** Omits stray files, such as temporary ones. */
+  static List<ArchivedObject> parse(Collection<String> names) {
+    return names.stream().flatMap(name -> parse(name).stream()).toList();
+  }
+
+  private static Optional<ArchivedObject> parse(String name) {
     Matcher match = OBJECT.matcher(name);
     if (!match.matches()) {
       return Optional.empty();

@@ -26,8 +26,19 @@ public interface ObjectStore {
   /** Returns an object, or empty if it doesn't exist. */
   Optional<Bytes> get(String name) throws IOException;
 
-  /** Returns the first names, in order, that have the prefix and follow {@code after}. Empty only if there are none. */
-  List<String> list(String prefix, String after) throws IOException;
+  /**
+   * A part of a listing, which may be empty.
+   *
+   * @param next the token for the following page; empty at the end. A store without tokens uses the last name
+   */
+  record Page(List<String> names, String next) {}
+
+  /**
+   * Lists the names that have the prefix and follow {@code after}, in ascending order.
+   *
+   * @param token empty for the first page, and otherwise from the previous page of the same listing
+   */
+  Page list(String prefix, String after, String token) throws IOException;
 
   /** Deletes an object, if it exists. */
   void delete(String name) throws IOException;

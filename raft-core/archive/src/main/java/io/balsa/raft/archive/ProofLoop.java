@@ -1,19 +1,27 @@
 package io.balsa.raft.archive;
 
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.spi.RaftRuntime;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when to upload and delete snapshots. It judges by the store's listing, so it also repairs an archive that has
- * lost objects. Confined to the archiver's lane, except for the methods that call the store.
+ * Proves about once a minute that the archive could restore the group, and records this in the head. It judges by the store's
+ * listing, so a new snapshot also repairs an archive that has lost objects. Confined to the archiver's lane, except for the
+ * methods that call the store.
  */
-final class SnapshotSchedule {
-  private static final int UPLOADS_PER_CHECK = 60;
-  private static final int INTERVALS_MAX = 24;
+final class ProofLoop {
+  private static final String OWN = "own the archive";
+  private static final int RETRIES_PER_PROOF = 4;
 
   private final UploadSession session;
   private final ArchiverConfig config;
+  private final Retention retention;
+  private final Runnable heartbeat;
+
   private LogPoint uploaded = new LogPoint(0, 0);
 
   /** The end of the latest gap in the uploaded log, or the entry at which this session began. */
@@ -22,10 +30,19 @@ final class SnapshotSchedule {
   /** An entry that the store could restore at the latest check, or -1. */
   private long checkedIndex = -1;
 
-  private long checkNanos;
+  /** The ends of the log at the last two checks. A copy of the group writes only until its own next check. */
+  private LogPoint lastEnd = uploaded;
+
+  private LogPoint earlierEnd = uploaded;
+
+  /** A proof that waits for the upload of its entry. */
+  private Optional<LogPoint> pending = Optional.empty();
+
+  private RaftRuntime.@Nullable Timer timer;
   private int failures;
   private boolean isChecking;
-  private boolean isDeleting;
+  private boolean isCheckDue;
+  private boolean isUploading;
 
   private enum Need {
     NONE,
@@ -33,127 +50,185 @@ final class SnapshotSchedule {
     MISSING
   }
 
-  SnapshotSchedule(UploadSession session) {
+  /** @param lastIndex the last entry of any object */
+  private record Finding(Need need, long lastIndex, Optional<String> conflict) {}
+
+  /** @param heartbeat writes the head soon */
+  ProofLoop(UploadSession session, Runnable heartbeat) {
     this.session = session;
     this.config = session.config;
+    this.retention = new Retention(session);
+    this.heartbeat = heartbeat;
   }
 
   void onUploaded(LogPoint last, boolean followsGap) {
     uploaded = last;
-    gapIndex = followsGap ? last.index() : gapIndex;
-    update();
+    if (followsGap) {
+      gapIndex = last.index();
+      lastEnd = lastEnd.index() == 0 ? last : lastEnd;
+      check();
+    }
+    report();
   }
 
-  private void update() {
-    boolean isRestorable = checkedIndex >= gapIndex;
-    if (isRestorable) {
-      session.archiver.onRestorable(session, uploaded);
+  /** A proof says that all entries that were committed at its time can be restored. */
+  private void report() {
+    if (checkedIndex < gapIndex) {
+      return;
     }
-    if (!isChecking && (!isRestorable || session.node.runtime().nanoTime() >= checkNanos)) {
-      isChecking = true;
+    session.archiver.onRestorable(session, uploaded);
+    if (pending.isPresent() && pending.get().index() <= uploaded.index()) {
+      session.provenMillis = pending.get().timeMillis();
+      pending = Optional.empty();
+      heartbeat.run();
+    }
+  }
+
+  private void checkAfter(Duration pause) {
+    Optional.ofNullable(timer).ifPresent(RaftRuntime.Timer::cancel);
+    timer = session.later(pause, this::check);
+  }
+
+  private void check() {
+    isCheckDue = isChecking;
+    if (isChecking) {
+      return;
+    }
+    isChecking = true;
+    checkAfter(config.proofInterval());
+    LogPoint end = uploaded;
+    LogPoint safe = lastEnd;
+    long comparedIndex = earlierEnd.index();
+    session.then(
+        "check the archive",
+        session.blocking(() -> inspect(end, safe, comparedIndex)),
+        finding -> onInspected(end, finding),
+        () -> {
+          isChecking = false;
+          check();
+        });
+  }
+
+  private void onInspected(LogPoint end, Finding finding) {
+    session.archiver.onOutcome(OWN, finding.conflict().map(RefusedException::new).orElse(null));
+    checkedIndex = finding.need() == Need.MISSING ? -1 : end.index();
+    pending = pending.filter(proof -> checkedIndex >= 0);
+    report();
+    if (finding.need() != Need.NONE && !isUploading) {
+      isUploading = true;
+      session.then("upload a snapshot", session.uploadSnapshot(), this::onSnapshot, this::backOff);
+    }
+    if (finding.need() != Need.MISSING) {
+      retention.run();
+    }
+    long millis = session.node.runtime().currentTimeMillis();
+    var committed =
+        session
+            .node
+            .readIndex(session.archiver.lane)
+            .thenApply(Optional::of)
+            .exceptionally(e -> Optional.empty());
+    session.then(
+        "confirm the leadership",
+        committed,
+        index -> onConfirmed(end, finding, index, millis),
+        () -> {});
+  }
+
+  /** A node without a majority writes no heartbeat, because it can't tell what the group has committed. */
+  private void onConfirmed(LogPoint end, Finding finding, Optional<Long> committed, long millis) {
+    if (committed.isEmpty()) {
+      checkAfter(config.proofInterval().dividedBy(RETRIES_PER_PROOF));
+    } else if (finding.lastIndex() > committed.get()) {
+      markFork();
+      return;
+    } else {
+      earlierEnd = lastEnd;
+      lastEnd = end;
+      // An older proof that still waits keeps its place, or slow uploads would never prove
+      // anything.
+      pending =
+          pending.or(
+              () ->
+                  Optional.of(new LogPoint(committed.get(), millis))
+                      .filter(proof -> checkedIndex >= 0));
+      report();
+      if (pending.isPresent() || checkedIndex < 0) {
+        heartbeat.run(); // Even without a proof, this timeline is alive.
+      }
+    }
+    isChecking = false;
+    if (isCheckDue) {
       check();
     }
   }
 
-  private void check() {
-    LogPoint end = uploaded;
+  private void markFork() {
+    LogPoint safe = lastEnd;
     session.then(
-        "list the archive",
-        session.blocking(() -> inspect(end)),
-        need -> {
-          checkedIndex = need == Need.MISSING ? -1 : end.index();
-          update();
-          var snapshot =
-              need == Need.NONE ? CompletableFuture.completedFuture(end) : session.uploadSnapshot();
-          session.then("upload a snapshot", snapshot, this::onChecked, this::backOff);
-        },
-        this::check);
+        "check the archive", session.blocking(() -> refuseFork(safe)), never -> {}, this::markFork);
+  }
+
+  private void onSnapshot(LogPoint point) {
+    failures = 0;
+    isUploading = false;
+    check();
   }
 
   private void backOff() {
-    int pauses = Math.min(failures++, UPLOADS_PER_CHECK);
-    session.later(config.uploadInterval().multipliedBy(pauses), this::check);
+    int pauses = Math.min(++failures, ArchiverConfig.UPLOADS_PER_PROOF);
+    var unused =
+        session.later(
+            config.uploadInterval().multipliedBy(pauses),
+            () -> {
+              isUploading = false;
+              check();
+            });
   }
 
-  private void onChecked(LogPoint restorable) {
-    long pause = config.uploadInterval().toNanos() * UPLOADS_PER_CHECK;
-    checkNanos =
-        session.node.runtime().nanoTime() + Math.min(pause, config.snapshotInterval().toNanos());
-    checkedIndex = restorable.index();
-    failures = 0;
-    isChecking = false;
-    update();
-    if (!isDeleting) {
-      isDeleting = true;
-      delete();
+  private Finding inspect(LogPoint end, LogPoint safe, long comparedIndex) throws IOException {
+    TimelineReader reader = session.reader;
+    session.requireLocation();
+    Optional<String> conflict = session.claimant.check(session.archiver.archive.ownership());
+    List<ArchivedObject> snapshots = reader.snapshots();
+    Optional<ArchivedObject> newest = snapshots.stream().reduce((older, newer) -> newer);
+    long base = newest.map(snapshot -> snapshot.last().index()).orElse(0L);
+    Optional<LogPoint> fork = Forks.find(reader, comparedIndex == 0 ? base : comparedIndex);
+    if (fork.isPresent()) {
+      return refuseFork(fork.get().index() < safe.index() ? fork.get() : safe);
     }
+    List<ArchivedObject> runs = reader.runs(base);
+    long lastIndex = runs.stream().mapToLong(run -> run.last().index()).max().orElse(base);
+    return new Finding(
+        newest.isEmpty() ? Need.MISSING : need(newest.get(), runs, end), lastIndex, conflict);
   }
 
-  private void delete() {
-    session.then(
-        "delete expired objects",
-        session.blocking(this::deleteExpired),
-        cutoff -> isDeleting = false,
-        () -> session.later(config.uploadInterval().multipliedBy(UPLOADS_PER_CHECK), this::delete));
+  /** Leaves a marker for readers and for the other writer, and always throws. */
+  private Finding refuseFork(LogPoint safe) throws IOException {
+    session.putVerified(session.reader.names.of(ObjectNames.FORKS, 0, safe, 0), Bytes.EMPTY);
+    throw UploadSession.forked(safe);
   }
 
-  private Need inspect(LogPoint end) throws IOException {
-    List<ArchivedObject> snapshots = session.reader.snapshots();
-    if (snapshots.isEmpty()) {
-      return Need.MISSING;
-    }
-    ArchivedObject newest = snapshots.get(snapshots.size() - 1);
-    List<ArchivedObject> runs = session.reader.runs(newest.last().index());
+  private Need need(ArchivedObject newest, List<ArchivedObject> runs, LogPoint end)
+      throws IOException {
     if (TimelineReader.reach(newest.last(), runs).index() < end.index()
         || !session.reader.isComplete(newest)) {
       return Need.MISSING;
     }
     long logBytes = runs.stream().mapToLong(ArchivedObject::sizeBytes).sum();
-    long ageMillis = end.timeMillis() - newest.last().timeMillis();
+    // After a wrong clock, the age can be negative. A snapshot with a correct time is then due.
+    long ageMillis =
+        end.index() > newest.last().index()
+            ? Math.abs(end.timeMillis() - newest.last().timeMillis())
+            : 0;
     boolean isLong = logBytes >= Math.max(config.snapshotLogBytes(), newest.sizeBytes());
     long intervals =
-        Math.max(1, Math.min(INTERVALS_MAX, 16 * newest.sizeBytes() / config.snapshotLogBytes()));
-    return isLong || ageMillis / intervals >= config.snapshotInterval().toMillis()
-        ? Need.DUE
-        : Need.NONE;
-  }
-
-  /**
-   * Deletes what no moment after the cutoff needs, and returns the cutoff. Ages count from the second newest snapshot,
-   * and without overlong pauses between snapshots, so that a clock that jumps ahead doesn't expire the archive.
-   */
-  private long deleteExpired() throws IOException {
-    List<ArchivedObject> own = session.reader.snapshots();
-    long now = own.size() < 2 ? 0 : own.get(own.size() - 2).last().timeMillis();
-    long cutoff =
-        Math.min(now, session.node.runtime().currentTimeMillis()) - config.retention().toMillis();
-    long pauseMax = INTERVALS_MAX * config.snapshotInterval().toMillis();
-    for (int i = own.size() - 2; i > 0 && own.get(i).last().timeMillis() > cutoff; i--) {
-      long pause = own.get(i).last().timeMillis() - own.get(i - 1).last().timeMillis();
-      cutoff -= Math.max(0, pause - pauseMax);
-    }
-    deleteExpired(session.reader, cutoff);
-    for (TimelineHead head : session.archiver.archive.timelines()) {
-      Timeline other = head.timeline();
-      // A timeline that is still being written has its own archiver and retention.
-      if (other.history().equals(session.timeline.history()) && head.end().timeMillis() < cutoff) {
-        deleteExpired(session.archiver.archive.read(other.id()), cutoff);
-      }
-    }
-    return cutoff;
-  }
-
-  /** Deletes all that precedes the last snapshot before the cutoff, including the parts of abandoned uploads. */
-  private void deleteExpired(TimelineReader reader, long cutoff) throws IOException {
-    List<ArchivedObject> snapshots = reader.snapshots();
-    for (int i = snapshots.size() - 1; i >= 0; i--) {
-      LogPoint base = snapshots.get(i).last();
-      if (base.timeMillis() <= cutoff && reader.isComplete(snapshots.get(i))) {
-        for (String kind : List.of(ObjectNames.SNAPSHOTS, ObjectNames.PARTS, ObjectNames.LOG)) {
-          session.deleteBefore(reader.names.prefix(kind), reader.names.prefix(kind, base.index()));
-        }
-        return;
-      }
-    }
+        Math.max(
+            1,
+            Math.min(Retention.INTERVALS_MAX, 16 * newest.sizeBytes() / config.snapshotLogBytes()));
+    // The next check would be further from the right time than this one.
+    long dueMillis =
+        config.snapshotInterval().minus(config.proofInterval().dividedBy(2)).toMillis();
+    return isLong || ageMillis / intervals >= dueMillis ? Need.DUE : Need.NONE;
   }
 }

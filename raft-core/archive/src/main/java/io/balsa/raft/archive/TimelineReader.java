@@ -3,6 +3,7 @@ package io.balsa.raft.archive;
 import io.balsa.raft.OfflineLog;
 import io.balsa.raft.archive.ObjectCodec.Manifest;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Membership;
@@ -14,12 +15,16 @@ import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.SnapshotStore;
 import io.balsa.raft.spi.StateMachine;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.LongFunction;
+import java.util.stream.LongStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,33 +54,63 @@ public final class TimelineReader {
     return archive.get(names.head(), ObjectCodec::head);
   }
 
+  /** Returns the head, unless it is missing or damaged. Fails if the key is wrong. */
+  Optional<TimelineHead> intactHead() throws IOException {
+    Optional<Bytes> object =
+        archive.store.get(names.head()).filter(found -> Envelope.isIntact(names.head(), found));
+    return object.isEmpty()
+        ? Optional.empty()
+        : Optional.of(archive.decode(names.head(), object.get(), ObjectCodec::head));
+  }
+
+  /** Returns the last entry that was uploaded, even if it can't be restored. */
+  public LogPoint end() throws IOException {
+    LogPoint recorded = intactHead().map(TimelineHead::end).orElse(new LogPoint(0, 0));
+    return runs(recorded.index()).stream()
+        .map(ArchivedObject::last)
+        .reduce(recorded, (earlier, later) -> later);
+  }
+
   /** Lists the snapshots, the oldest first. */
   public List<ArchivedObject> snapshots() throws IOException {
-    return parse(archive.listAll(names.prefix(ObjectNames.SNAPSHOTS)));
+    return list(ObjectNames.SNAPSHOTS);
+  }
+
+  List<ArchivedObject> list(String kind) throws IOException {
+    return ObjectNames.parse(Listing.all(archive.store, names.prefix(kind)));
   }
 
   /** Lists the first segments that end after an index, in the order of their ends. Segments can overlap. */
   public List<ArchivedObject> segments(long afterIndex) throws IOException {
-    return segmentsAfter(names.prefix(ObjectNames.LOG, afterIndex + 1));
+    return nextSegments(listSegments(afterIndex));
   }
 
-  List<ArchivedObject> segmentsAfter(String name) throws IOException {
-    List<String> page = archive.store.list(names.prefix(ObjectNames.LOG), name);
-    List<ArchivedObject> segments = parse(page);
-    return segments.isEmpty() && !page.isEmpty()
-        ? segmentsAfter(page.get(page.size() - 1))
-        : segments;
+  Listing listSegments(long afterIndex) {
+    return new Listing(
+        archive.store,
+        names.prefix(ObjectNames.LOG),
+        names.prefix(ObjectNames.LOG, afterIndex + 1));
   }
 
-  /** Returns the restorable moments in order. Reads only names, so it notices no damage. */
+  /** Returns no segments only at the end of the listing. */
+  static List<ArchivedObject> nextSegments(Listing listing) throws IOException {
+    List<String> page = listing.next();
+    List<ArchivedObject> segments = ObjectNames.parse(page);
+    return segments.isEmpty() && !page.isEmpty() ? nextSegments(listing) : segments;
+  }
+
+  /** Returns the restorable moments in order. Notices missing and contradicting objects, but reads too few to notice damage. */
   public List<Interval> intervals() throws IOException {
+    List<ArchivedObject> snapshots = snapshots();
     List<ArchivedObject> runs = runs(0);
+    LogPoint fork = Forks.find(this, 0).orElse(LogPoint.LATEST);
     List<Interval> intervals = new ArrayList<>();
     long covered = -1;
-    for (ArchivedObject snapshot : snapshots()) {
-      if (snapshot.last().index() > covered) {
+    for (ArchivedObject snapshot : snapshots) {
+      long first = snapshot.last().index();
+      if (first > covered && first <= fork.index() && isComplete(snapshot)) {
         LogPoint last = reach(snapshot.last(), runs);
-        intervals.add(new Interval(snapshot.last(), last));
+        intervals.add(new Interval(snapshot.last(), last.index() > fork.index() ? fork : last));
         covered = last.index();
       }
     }
@@ -85,8 +120,8 @@ public final class TimelineReader {
   /** Merges the segments after an index into runs without gaps. */
   List<ArchivedObject> runs(long afterIndex) throws IOException {
     Deque<ArchivedObject> runs = new ArrayDeque<>();
-    List<ArchivedObject> page = segments(afterIndex);
-    for (; !page.isEmpty(); page = segmentsAfter(runs.getLast().name())) {
+    Listing listing = listSegments(afterIndex);
+    for (var page = nextSegments(listing); !page.isEmpty(); page = nextSegments(listing)) {
       for (ArchivedObject segment : page) {
         long first = segment.firstIndex();
         long size = segment.sizeBytes();
@@ -98,6 +133,63 @@ public final class TimelineReader {
       }
     }
     return List.copyOf(runs);
+  }
+
+  /** Returns the ends of the objects on both sides of a time. Lists the whole timeline. */
+  public LogTimes.Span locate(long timeMillis) throws IOException {
+    List<LogPoint> points = new ArrayList<>();
+    snapshots().forEach(snapshot -> points.add(snapshot.last()));
+    Listing listing = listSegments(0);
+    for (var page = nextSegments(listing); !page.isEmpty(); page = nextSegments(listing)) {
+      page.forEach(segment -> points.add(segment.last()));
+    }
+    Optional<TimelineHead> head = intactHead();
+    // Its end reveals missing last segments.
+    head.ifPresent(found -> points.add(found.end()));
+    points.sort(Comparator.comparingLong(LogPoint::index));
+    long lastMillis = points.isEmpty() ? 0 : points.get(points.size() - 1).timeMillis();
+    long nowMillis = Math.max(lastMillis, head.map(TimelineHead::provenMillis).orElse(0L));
+    return LogTimes.locate(points, timeMillis, nowMillis);
+  }
+
+  /**
+   * Returns the index of the last entry within a limit; {@link Long#MAX_VALUE} for {@link LogPoint#LATEST}.
+   *
+   * @throws IOException also if a leader's clock was wrong at the limit's time, or that time precedes the timeline
+   */
+  public long lastIndex(LogPoint limit) throws IOException {
+    if (limit.index() != Long.MAX_VALUE || limit.equals(LogPoint.LATEST)) {
+      return limit.index();
+    }
+    return lastIndex(limit.timeMillis(), locate(limit.timeMillis()));
+  }
+
+  /** Like {@link #lastIndex(LogPoint)}, for a time that was already {@linkplain #locate located}. */
+  public long lastIndex(long timeMillis, LogTimes.Span span) throws IOException {
+    if (!span.isResolved()) {
+      throw new IOException(
+          "timeline %s can't place %s, because a leader's clock was wrong: it lies between %s and %s"
+              .formatted(
+                  id(),
+                  Instant.ofEpochMilli(timeMillis),
+                  span.before().map(LogPoint::toString).orElse("its start"),
+                  span.after().map(LogPoint::toString).orElse("its end")));
+    } else if (span.before().isEmpty()) {
+      throw noSnapshot(snapshots());
+    }
+    long last = span.before().get().index();
+    long end = span.after().map(LogPoint::index).orElse(last);
+    ArchiveCursor cursor =
+        new ArchiveCursor(this, new Position(0, span.before().get()), LogPoint.LATEST);
+    while (last < end - 1) {
+      for (Entry entry : cursor.next().orElseThrow(() -> cursor.missing(end)).entries()) {
+        if (entry.timeMillis() > timeMillis) {
+          return last;
+        }
+        last = entry.index();
+      }
+    }
+    return last;
   }
 
   /** Returns the end of the last segment, if that is intact and ends after the index. */
@@ -135,51 +227,74 @@ public final class TimelineReader {
   }
 
   /** Returns a cursor for a state that already contains this timeline's entries up to the index. */
-  public ArchiveCursor after(long index) {
-    return new ArchiveCursor(this, new Position(0, new LogPoint(index, 0)));
+  public ArchiveCursor after(long index) throws IOException {
+    return new ArchiveCursor(
+        this, new Position(0, new LogPoint(index, 0)), fork(snapshots(), index));
+  }
+
+  /** Returns the last entry before a fork; {@link LogPoint#LATEST} if there is none. A snapshot can follow an unmarked one. */
+  private LogPoint fork(List<ArchivedObject> snapshots, long index) throws IOException {
+    long[] bases =
+        snapshots.stream()
+            .mapToLong(base -> base.last().index())
+            .filter(base -> base <= index)
+            .toArray();
+    return Forks.find(this, bases.length < 2 ? 0 : bases[bases.length - 2]).orElse(LogPoint.LATEST);
   }
 
   /** Restores a snapshot, and returns a cursor for the entries after it. */
   public ArchiveCursor restoreSnapshot(StateMachine<?> machine, ArchivedObject snapshot)
       throws IOException {
+    LogPoint fork = fork(snapshots(), snapshot.last().index());
+    if (snapshot.last().index() > fork.index()) {
+      throw Forks.error(this, fork);
+    }
     Manifest manifest = manifest(snapshot);
-    ArchiveCursor cursor = new ArchiveCursor(this, Position.of(manifest.meta()));
+    ArchiveCursor cursor = new ArchiveCursor(this, Position.of(manifest.meta()), fork);
     cursor.raiseVersion(machine, manifest.meta().membership().membership());
     new SnapshotDownload(archive, manifest).restore(machine);
     return cursor;
   }
 
-  /** Restores the newest intact snapshot within the limit. Logs a warning for each damaged one. */
-  public ArchiveCursor restoreSnapshot(StateMachine<?> machine, LogPoint limit) throws IOException {
+  /** Restores the newest intact snapshot up to an index. Logs a warning for each damaged one. */
+  public ArchiveCursor restoreSnapshot(StateMachine<?> machine, long lastIndex) throws IOException {
     List<ArchivedObject> snapshots = snapshots();
     List<ArchiveException> damage = new ArrayList<>();
     for (int i = snapshots.size() - 1; i >= 0; i--) {
       try {
-        if (limit.includes(snapshots.get(i).last())) {
+        if (snapshots.get(i).last().index() <= lastIndex) {
           ArchiveCursor cursor = restoreSnapshot(machine, snapshots.get(i));
           damage.forEach(e -> logger.warn("{}; using an older snapshot", e.getMessage()));
           return cursor;
         }
       } catch (ArchiveException e) {
+        if (e.restorable().isPresent()) {
+          throw e;
+        }
         damage.add(e);
       }
     }
+    throw damage.isEmpty() ? noSnapshot(snapshots) : damage.get(0).withRestorable(null);
+  }
+
+  private ArchiveException noSnapshot(List<ArchivedObject> later) {
     String wanted = names.prefix(ObjectNames.SNAPSHOTS) + "*";
-    damage.add(
-        snapshots.isEmpty()
+    return (later.isEmpty()
             ? new ArchiveException(wanted, "is missing: the timeline has no snapshot")
-            : ArchiveException.tooEarly(wanted, id(), snapshots.get(0).last()));
-    throw damage.get(0).withRestorable(null);
+            : ArchiveException.tooEarly(wanted, id(), later.get(0).last()))
+        .withRestorable(null);
   }
 
   /**
    * Restores the state after the last entry within the limit, and returns this entry.
    *
    * @throws ArchiveException if a necessary object is damaged or missing, or if the archive ends before the limit's index
+   * @throws IOException also if a leader's clock was wrong at the limit's time
    * @throws io.balsa.raft.model.InvalidConfigException if the state machine is older than the archived group
    */
   public LogPoint restore(StateMachine<?> machine, LogPoint limit) throws IOException {
-    return restoreSnapshot(machine, limit).replay(machine, limit).point();
+    long lastIndex = lastIndex(limit);
+    return restoreSnapshot(machine, lastIndex).replay(machine, lastIndex).point();
   }
 
   /**
@@ -207,8 +322,9 @@ public final class TimelineReader {
           group + ": the log or the state isn't empty. Restore into a new directory");
     }
     long epoch = archive.latestEpochBefore(newTimeline);
-    ArchiveCursor cursor = restoreSnapshot(machine, limit);
-    Position last = cursor.replay(machine, limit);
+    long lastIndex = lastIndex(limit);
+    ArchiveCursor cursor = restoreSnapshot(machine, lastIndex);
+    Position last = cursor.replay(machine, lastIndex);
     EntryId id = new EntryId(last.term(), last.index());
     SnapshotMeta meta =
         new SnapshotMeta(
@@ -231,7 +347,9 @@ public final class TimelineReader {
   boolean isComplete(ArchivedObject snapshot) throws IOException {
     try {
       Manifest manifest = manifest(snapshot);
-      return archive.listAll(manifest.partPrefix()).size() >= manifest.parts();
+      Set<String> parts = Listing.all(archive.store, manifest.partPrefix());
+      return LongStream.range(0, manifest.parts())
+          .allMatch(part -> parts.contains(manifest.partPrefix() + part));
     } catch (ArchiveException e) {
       return false;
     }
@@ -239,9 +357,5 @@ public final class TimelineReader {
 
   private Manifest manifest(ArchivedObject snapshot) throws IOException {
     return archive.get(snapshot.name(), ObjectCodec::manifest);
-  }
-
-  private static List<ArchivedObject> parse(List<String> names) {
-    return names.stream().flatMap(name -> ObjectNames.parse(name).stream()).toList();
   }
 }

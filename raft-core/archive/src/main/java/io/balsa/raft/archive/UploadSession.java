@@ -3,6 +3,7 @@ package io.balsa.raft.archive;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeStoppedException;
+import io.balsa.raft.spi.RaftRuntime;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -21,6 +22,11 @@ final class UploadSession {
   final Timeline timeline;
   final TimelineReader reader;
 
+  final Claimant claimant;
+
+  /** The time of the latest proof, for the next head. */
+  volatile long provenMillis;
+
   private volatile boolean isStopped;
   private volatile @Nullable SnapshotUpload upload;
 
@@ -30,6 +36,62 @@ final class UploadSession {
     this.config = archiver.config;
     this.timeline = timeline;
     this.reader = archiver.archive.read(timeline.id());
+    this.claimant = new Claimant(this);
+  }
+
+  /** Checks that the timeline belongs in this location, and returns its head unless that is missing or damaged. Blocks. */
+  Optional<TimelineHead> open() throws IOException {
+    requireLocation();
+    Ownership all = archiver.archive.ownership();
+    for (String id : all.timelines()) {
+      if (all.head(id)
+          .filter(head -> !head.timeline().history().equals(timeline.history()))
+          .isPresent()) {
+        throw new RefusedException(
+            "it contains another cluster's history, in timeline %s: restore from it, or use an empty location"
+                .formatted(id));
+      }
+    }
+    Optional<LogPoint> fork = Forks.marked(reader);
+    if (fork.isPresent()) {
+      throw forked(fork.get());
+    }
+    return all.head(timeline.id());
+  }
+
+  /** Claims the archive before the first write. Blocks. */
+  void claim() throws IOException {
+    Ownership now = archiver.archive.ownership();
+    boolean isNew =
+        now.claimOf(timeline.id()).isEmpty() && !now.timelines().contains(timeline.id());
+    if (archiver.isTakeoverRequested() || (isNew && archiver.hasMode(Archiver.Mode.TAKE_OVER))) {
+      claimant.takeOver(now);
+      archiver.onTakenOver();
+    } else {
+      var unused = claimant.check(now); // The first proof reports a conflict.
+    }
+  }
+
+  /** Refuses a location that lacks the timeline, such as the directory below a missing mount. Blocks. */
+  void requireLocation() throws IOException {
+    if (archiver.hasMode(Archiver.Mode.CONTINUE)) {
+      requirePresent(reader);
+    }
+  }
+
+  static void requirePresent(TimelineReader reader) throws IOException {
+    if (reader.snapshots().isEmpty()) {
+      throw new RefusedException(
+          "this node's location lacks timeline %s, which the cluster has archived. Check the location and its mount"
+              .formatted(reader.id()));
+    }
+  }
+
+  static RefusedException forked(LogPoint fork) {
+    return new RefusedException(
+        "a copy of this cluster has written to the same timeline after %s. Stop the copy"
+            .formatted(fork),
+        true);
   }
 
   boolean isStopped() {
@@ -48,42 +110,37 @@ final class UploadSession {
             (result, failure) -> {
               if (!isStopped && failure == null) {
                 archiver.onOutcome(action, null);
-                later(Duration.ZERO, () -> next.accept(result));
+                archiver.lane.execute(unlessStopped(() -> next.accept(result)));
+              } else if (!isStopped && cause(failure) instanceof RefusedException refusal) {
+                archiver.onRefused(this, refusal);
               } else if (!isStopped) {
                 if (!(cause(failure) instanceof NodeStoppedException)) { // The archiver ends, too.
-                  archiver.onOutcome(action, cause(failure));
+                  archiver.onOutcome(action, failure);
                 }
-                later(config.uploadInterval(), retry);
+                var unusedTimer = later(config.uploadInterval(), retry);
               }
             },
             archiver.lane);
   }
 
-  void later(Duration delay, Runnable task) {
-    Runnable guarded =
-        () -> {
-          if (!isStopped) {
-            task.run();
-          }
-        };
-    if (delay.isZero()) {
-      archiver.lane.execute(guarded);
-    } else {
-      archiver.lane.schedule(delay, guarded);
-    }
+  RaftRuntime.Timer later(Duration delay, Runnable task) {
+    return archiver.lane.schedule(delay, unlessStopped(task));
+  }
+
+  private Runnable unlessStopped(Runnable task) {
+    return () -> {
+      if (!isStopped) {
+        task.run();
+      }
+    };
   }
 
   <T> CompletableFuture<T> blocking(Callable<T> task) {
-    return CompletableFuture.supplyAsync(
+    return archiver.blocking(
         () -> {
-          try {
-            checkRunning();
-            return task.call();
-          } catch (Exception e) {
-            throw new CompletionException(e);
-          }
-        },
-        archiver.pool);
+          checkRunning();
+          return task.call();
+        });
   }
 
   /** Captures and uploads the current state. Only one call may be in progress. */
@@ -95,23 +152,34 @@ final class UploadSession {
         .whenComplete((point, failure) -> next.release());
   }
 
-  void put(String name, Bytes body) throws IOException {
+  Bytes put(String name, Bytes body) throws IOException {
     checkRunning();
-    archiver.archive.put(name, body, node.runtime().secureRandom());
+    Bytes object = archiver.archive.put(name, body, node.runtime().secureRandom());
     archiver.onUploaded(body.size());
+    return object;
+  }
+
+  /** Writes an object that a restore may need, and reads it back while it can still be written again. */
+  void putVerified(String name, Bytes body) throws IOException {
+    Bytes object = put(name, body);
+    Optional<Bytes> stored = archiver.archive.store.get(name);
+    // Another leader may have written the same object, with another nonce.
+    if (stored.filter(found -> found.equals(object) || Envelope.isIntact(name, found)).isEmpty()) {
+      archiver.archive.store.delete(name); // Its name would claim that it can be restored.
+      throw new ArchiveException(name, "differs from what was just written: the store is faulty");
+    }
   }
 
   /** Deletes the objects with the prefix whose names precede {@code end}. */
   void deleteBefore(String prefix, String end) throws IOException {
-    ObjectStore store = archiver.archive.store;
-    List<String> page = store.list(prefix, "");
-    for (; !page.isEmpty(); page = store.list(prefix, page.get(page.size() - 1))) {
+    Listing listing = new Listing(archiver.archive.store, prefix, "");
+    for (List<String> page = listing.next(); !page.isEmpty(); page = listing.next()) {
       for (String name : page) {
         if (name.compareTo(end) >= 0) {
           return;
         }
         checkRunning();
-        store.delete(name);
+        archiver.archive.store.delete(name);
       }
     }
   }

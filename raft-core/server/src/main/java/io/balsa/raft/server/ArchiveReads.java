@@ -5,7 +5,6 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.spi.RaftRuntime;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -48,8 +47,8 @@ final class ArchiveReads {
       }
 
       @Override
-      public List<String> list(String prefix, String after) throws IOException {
-        return call(LIST_TIMEOUT, () -> store.list(prefix, after));
+      public Page list(String prefix, String after, String token) throws IOException {
+        return call(LIST_TIMEOUT, () -> store.list(prefix, after, token));
       }
 
       @Override

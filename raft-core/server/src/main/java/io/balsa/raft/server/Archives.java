@@ -5,6 +5,8 @@ import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.ArchivedObject;
 import io.balsa.raft.archive.Archiver;
 import io.balsa.raft.archive.LogPoint;
+import io.balsa.raft.archive.LogTimes;
+import io.balsa.raft.archive.Ownership;
 import io.balsa.raft.archive.Timeline;
 import io.balsa.raft.archive.TimelineReader;
 import io.balsa.raft.model.Bytes;
@@ -63,7 +65,7 @@ final class Archives {
                       node,
                       archive,
                       server.settings().archiverConfig,
-                      () -> GroupTags.timeline(node.status().membership()),
+                      () -> GroupTags.target(node.status().membership()),
                       () -> Bytes.EMPTY);
               archivers.put(name, archiver);
               var unused =
@@ -114,7 +116,15 @@ final class Archives {
             ? read(name, () -> archive.readAt(restore.getRestoreMillis()))
             : archive.read(restore.getRestoreTimeline());
     List<ArchivedObject> snapshots = read(name, reader::snapshots);
-    if (!snapshots.isEmpty() && snapshots.get(0).last().timeMillis() > restore.getRestoreMillis()) {
+    LogTimes.Span span = read(name, () -> reader.locate(restore.getRestoreMillis()));
+    boolean isEarly =
+        span.after().isPresent()
+            && span.isResolved()
+            && !snapshots.isEmpty()
+            && span.after().get().index() <= snapshots.get(0).last().index();
+    if (!span.isResolved() && restore.getRestoreMillis() != Long.MAX_VALUE) {
+      var unused = read(name, () -> reader.lastIndex(restore.getRestoreMillis(), span)); // Throws.
+    } else if (isEarly) {
       throw new IllegalStateException(
           "the archive of %s doesn't reach back that far: its timeline %s can be restored from %s. Nothing was changed"
               .formatted(
@@ -134,6 +144,7 @@ final class Archives {
 
   /** Fills the empty stores and state machine of a group's first voter. */
   void restore(
+      long cluster,
       GroupRecord group,
       Membership first,
       StateMachine<?> machine,
@@ -151,6 +162,7 @@ final class Archives {
     LogPoint moment = millis == Long.MAX_VALUE ? LogPoint.LATEST : LogPoint.ofTime(millis);
     GroupTag tag =
         GroupTag.newBuilder().setTimeline(parent.id()).setHistory(parent.history()).build();
+    boolean isOwn = read(group.getName(), () -> isWrittenOnlyBy(cluster, archive.ownership()));
     LogPoint restored =
         read(
             group.getName(),
@@ -164,13 +176,27 @@ final class Archives {
                     GroupId.of(group.getId()),
                     index ->
                         first.withData(
-                            GroupTags.data(GroupTags.branch(tag, group.getTimeline(), index)))));
+                            GroupTags.data(
+                                GroupTags.branch(tag, group.getTimeline(), index).toBuilder()
+                                    .setSucceeds(isOwn)
+                                    .build()))));
     log.info(
         "{}: restored {} to entry {} of {}",
         server.name(),
         group.getName(),
         restored.index(),
         Instant.ofEpochMilli(restored.timeMillis()));
+  }
+
+  private static boolean isWrittenOnlyBy(long cluster, Ownership archive) throws IOException {
+    for (String id : archive.timelines()) {
+      boolean mayLive =
+          List.of(Ownership.Role.OWNER, Ownership.Role.CANDIDATE).contains(archive.role(id));
+      if (mayLive && archive.head(id).filter(head -> head.cluster() == cluster).isEmpty()) {
+        return false;
+      }
+    }
+    return true;
   }
 
   private interface Read<T> {

@@ -1,5 +1,6 @@
 package io.balsa.raft.server;
 
+import io.balsa.raft.archive.Archiver;
 import io.balsa.raft.archive.Timeline;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Membership;
@@ -20,13 +21,15 @@ final class GroupTags {
   }
 
   /** Returns the timeline, or empty if the membership is still unknown. */
-  static Optional<Timeline> timeline(Membership membership) {
+  static Optional<Archiver.Target> target(Membership membership) {
     GroupTag tag = of(membership);
     Optional<String> parent = Optional.of(tag.getParent()).filter(id -> !id.isEmpty());
     return tag.getTimeline().isEmpty()
         ? Optional.empty()
         : Optional.of(
-            new Timeline(tag.getTimeline(), tag.getHistory(), parent, tag.getBranchIndex()));
+            new Archiver.Target(
+                new Timeline(tag.getTimeline(), tag.getHistory(), parent, tag.getBranchIndex()),
+                tag.getSucceeds() ? Archiver.Mode.SUCCEED : Archiver.Mode.BEGIN));
   }
 
   /** Returns the tag of a group that continues another timeline after the entry {@code index}. */
@@ -35,6 +38,7 @@ final class GroupTags {
         .setTimeline(timeline)
         .setParent(parent.getTimeline())
         .setBranchIndex(index)
+        .clearSucceeds()
         .build();
   }
 }

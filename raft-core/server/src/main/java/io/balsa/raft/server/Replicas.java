@@ -181,7 +181,14 @@ final class Replicas {
                     withMachine(
                         group.getId(),
                         group.getName(),
-                        machine -> archives.restore(group, first, machine, store, snapshots));
+                        machine ->
+                            archives.restore(
+                                host.identity().cluster(),
+                                group,
+                                first,
+                                machine,
+                                store,
+                                snapshots));
                   }
                 }));
   }

@@ -1,7 +1,6 @@
 package io.balsa.kv.ctl.audit;
 
 import io.balsa.kv.backup.ArchiveReplay;
-import io.balsa.kv.backup.ArchivedRevisions;
 import io.balsa.kv.backup.Moment;
 import io.balsa.kv.ctl.backup.ArchiveOptions;
 import io.balsa.kv.ctl.backup.MomentConverter;
@@ -12,6 +11,7 @@ import io.balsa.kv.model.KeyRange;
 import io.balsa.raft.archive.ArchiveException;
 import io.balsa.raft.archive.ArchivedObject;
 import io.balsa.raft.archive.LogPoint;
+import io.balsa.raft.archive.LogTimes;
 import io.balsa.raft.archive.TimelineReader;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Membership;
@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -86,39 +87,80 @@ public final class AuditCommand implements Callable<Integer> {
   private void list(ArchiveReplay replay) throws IOException {
     TimelineReader timeline = replay.timeline();
     List<ArchivedObject> snapshots = timeline.snapshots();
-    long end = ArchivedRevisions.endMillis(timeline);
-    String start = Change.time(ArchivedRevisions.startMillis(timeline));
-    note("timeline %s is archived from %s to %s".formatted(timeline.id(), start, Change.time(end)));
-    if (end < since.timeMillis()) {
+    LogPoint end = timeline.end();
+    String start =
+        snapshots.isEmpty() ? "nowhere" : Change.time(snapshots.get(0).last().timeMillis());
+    note(
+        "timeline %s is archived from %s to %s"
+            .formatted(timeline.id(), start, Change.time(end.timeMillis())));
+    LogTimes.Span first = timeline.locate(since.timeMillis() - 1);
+    LogTimes.Span last =
+        until.isTime()
+            ? timeline.locate(until.timeMillis())
+            : new LogTimes.Span(Optional.of(end), Optional.empty(), true);
+    long fromIndex = first.before().map(LogPoint::index).orElse(0L);
+    long lastIndex = last.after().map(LogPoint::index).orElse(Long.MAX_VALUE);
+    if (first.isResolved() && first.after().isEmpty() && first.before().isPresent()) {
       return;
     }
-    if (since.timeMillis() <= ArchivedRevisions.startMillis(timeline)) {
+    if (snapshots.isEmpty() || fromIndex < snapshots.get(0).last().index()) {
       note("changes up to its oldest snapshot, of %s, can't be listed".formatted(start));
     }
-    hasGaps |= snapshots.isEmpty() && end > 0;
+    if (!last.isResolved() || (!first.isResolved() && since.timeMillis() > 0)) {
+      note(
+          "a member's clock was wrong, so the list includes all changes that may belong to the period");
+    }
+    hasGaps |= snapshots.isEmpty();
+    LongPredicate isInPeriod =
+        time -> {
+          long index = replay.position().index();
+          return reaches(first, index, time >= since.timeMillis())
+              && !passes(last, index, time > until.timeMillis());
+        };
     Optional<ArchivedObject> next =
         snapshots.stream()
-            .reduce((best, later) -> later.last().timeMillis() < since.timeMillis() ? later : best);
-    while (next.isPresent() && next.get().last().timeMillis() <= until.timeMillis()) {
+            .reduce((best, later) -> later.last().index() <= fromIndex ? later : best);
+    while (next.isPresent() && next.get().last().index() < lastIndex) {
       ArchivedObject snapshot = next.get();
       try {
         replay.restore(snapshot);
         Membership members = timeline.meta(snapshot).membership().membership();
-        replay.advance(until, new EntryEffects(replay.state(), members, keys(), this::select));
+        replay.advance(
+            Moment.index(lastIndex),
+            new EntryEffects(
+                replay.state(),
+                members,
+                keys(),
+                (time, user) -> isInPeriod.test(time) ? select(time, user) : Optional.empty()));
         return;
       } catch (ArchiveException gap) {
         hasGaps = true;
-        LogPoint last =
+        LogPoint reached =
             replay.position().index() > snapshot.last().index()
                 ? replay.position()
                 : snapshot.last();
-        next = snapshots.stream().filter(later -> later.last().index() > last.index()).findFirst();
-        String resumed = Change.time(next.map(later -> later.last().timeMillis()).orElse(end));
+        next =
+            snapshots.stream().filter(later -> later.last().index() > reached.index()).findFirst();
+        String resumed = Change.time(next.map(ArchivedObject::last).orElse(end).timeMillis());
         note(
             "gap: changes from %s to %s are unknown: %s"
-                .formatted(Change.time(last.timeMillis()), resumed, gap.getMessage()));
+                .formatted(Change.time(reached.timeMillis()), resumed, gap.getMessage()));
       }
     }
+  }
+
+  /** Returns whether an entry may follow a time. Its own time decides only between the points of a resolved span. */
+  private static boolean reaches(LogTimes.Span span, long index, boolean isLater) {
+    return span.before().filter(point -> index <= point.index()).isEmpty()
+        && (!span.isResolved() || passes(span, index, isLater));
+  }
+
+  /** Returns whether an entry certainly follows a time. */
+  private static boolean passes(LogTimes.Span span, long index, boolean isLater) {
+    return span.after().filter(point -> index >= point.index()).isPresent()
+        || (span.isResolved()
+            && isLater
+            && span.before().filter(point -> index <= point.index()).isEmpty());
   }
 
   private Optional<KeyRange> keys() {
@@ -126,7 +168,7 @@ public final class AuditCommand implements Callable<Integer> {
   }
 
   private Optional<Consumer<Change>> select(long timeMillis, String user) {
-    if (timeMillis < since.timeMillis() || !by.orElse(user).equals(user)) {
+    if (!by.orElse(user).equals(user)) {
       return Optional.empty();
     }
     return Optional.of(

@@ -9,6 +9,7 @@ import io.balsa.kv.server.config.JvmHeap;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.LogPoint;
+import io.balsa.raft.archive.Ownership;
 import io.balsa.raft.archive.TimelineReader;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -73,16 +74,41 @@ public final class ArchiveOptions {
     if (timeline.isEmpty() && moment.isIndex() && open(command).timelineIds().size() > 1) {
       throw new IOException("each timeline has its own indexes: also set --timeline");
     }
-    return timeline.isPresent()
-        ? open(command).read(timeline.get())
-        : ArchivedRevisions.timelineAt(open(command), moment);
+    try {
+      return timeline.isPresent()
+          ? open(command).read(timeline.get())
+          : ArchivedRevisions.timelineAt(open(command), moment);
+    } catch (Ownership.AmbiguousException e) {
+      throw new IOException(
+          e.getMessage() + " with --timeline. 'balsactl backup status' shows their roles", e);
+    }
   }
 
-  /** Returns the timeline of {@code --timeline}, or else all, the oldest first. */
+  /** Returns the timeline of {@code --timeline}, or else all but rehearsals, the oldest first. */
   public List<TimelineReader> timelines(CommandSpec command) throws IOException {
     List<TimelineReader> all =
         timeline.isEmpty() ? ArchivedRevisions.timelines(open(command)) : List.of();
     return all.isEmpty() ? List.of(timeline(command, Moment.LATEST)) : all;
+  }
+
+  /** Returns whether {@code --timeline} permits a timeline. */
+  boolean includes(String id) {
+    return timeline.orElse(id).equals(id);
+  }
+
+  /** Prints why a restore of the latest state wouldn't give a cluster's recent data, if so. A named timeline may have ended. */
+  boolean checkHealth(CommandSpec command) {
+    Optional<String> complaint;
+    try {
+      complaint =
+          timeline.isPresent()
+              ? Optional.empty()
+              : ArchiveHealth.complaint(open(command).readLatest());
+    } catch (IOException e) {
+      complaint = Optional.of("a restore would fail: " + e.getMessage());
+    }
+    complaint.ifPresent(command.commandLine().getErr()::println);
+    return complaint.isEmpty();
   }
 
   /** Returns the timeline of {@code --timeline}, or else the given one. */

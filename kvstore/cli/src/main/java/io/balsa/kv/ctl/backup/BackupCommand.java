@@ -6,11 +6,12 @@ import picocli.CommandLine.HelpCommand;
 /** {@code balsactl backup}. */
 @Command(
     name = "backup",
-    description = "Shows, verifies and restores the continuous archive of a cluster.",
+    description = "Shows, verifies, restores and claims the continuous archive of a cluster.",
     subcommands = {
       BackupStatusCommand.class,
       BackupVerifyCommand.class,
       BackupRestoreCommand.class,
+      BackupClaimCommand.class,
       HelpCommand.class
     })
 public final class BackupCommand {}

@@ -3,6 +3,7 @@ package io.balsa.kv.ctl.backup;
 import io.balsa.kv.backup.ArchivedState;
 import io.balsa.kv.backup.Checkpoint;
 import io.balsa.kv.backup.Moment;
+import io.balsa.kv.backup.NewHistory;
 import io.balsa.kv.ctl.client.Invocation;
 import io.balsa.kv.ctl.client.StopSignal;
 import io.balsa.kv.ctl.output.CtlException;
@@ -11,6 +12,7 @@ import io.balsa.kv.ctl.snapshot.RestoreOptions;
 import io.balsa.kv.server.MemberEnvironment;
 import io.balsa.kv.server.MemberRestorer;
 import io.balsa.kv.server.config.Tuning;
+import io.balsa.raft.archive.TimelineHead;
 import io.balsa.raft.archive.TimelineReader;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -69,6 +71,10 @@ final class BackupRestoreCommand implements Callable<Integer> {
     MemberRestorer.Options options = member.toOptions(false);
     Path target = restorer.check(options);
     TimelineReader timeline = archive.timeline(command, moment);
+    PrintWriter err = command.commandLine().getErr();
+    ArchiveHealth.complaint(timeline)
+        .filter(any -> moment.equals(Moment.LATEST))
+        .ifPresent(text -> err.println("warning: " + text));
     ArchivedState state =
         new ArchivedState(archive.open(command), timeline, moment, archive.progress(command));
     Optional<MemberRestorer.Result> restored = Optional.empty();
@@ -78,8 +84,28 @@ final class BackupRestoreCommand implements Callable<Integer> {
       Invocation.of(command).atEnd(new StopSignal(Thread.currentThread()::interrupt)::close);
       restored = Optional.of(restorer.run(state, options));
     }
+    if (!output.isJson()) {
+      describe(timeline, state.reached().checkpoint().index());
+    }
     print(timeline.id(), state.reached(), options.bump(state.defaultBump()), target, restored);
     return 0;
+  }
+
+  /** Says whose data this is, and what it lacks. */
+  private void describe(TimelineReader timeline, long index) throws IOException {
+    PrintWriter out = command.commandLine().getOut();
+    Optional<TimelineHead> head = archive.open(command).ownership().head(timeline.id());
+    out.printf(
+        "Restored from timeline %s%s, %s%n",
+        timeline.id(),
+        head.flatMap(found -> found.timeline().parent())
+            .map(parent -> ", which continues " + parent)
+            .orElse(""),
+        head.flatMap(ArchiveHealth::proofAge)
+            .map(age -> "last proven " + age.toSeconds() + " s ago")
+            .orElse("which was never proven"));
+    NewHistory.loss(archive.open(command), timeline.id(), index)
+        .ifPresent(loss -> out.println("Not included: " + loss));
   }
 
   private Moment moment() {

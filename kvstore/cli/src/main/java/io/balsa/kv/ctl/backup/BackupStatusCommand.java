@@ -1,26 +1,29 @@
 package io.balsa.kv.ctl.backup;
 
-import com.google.common.collect.Iterables;
 import io.balsa.kv.backup.ArchivedRevisions;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.output.Output;
-import io.balsa.raft.archive.ArchiveException;
-import io.balsa.raft.archive.ArchivedObject;
-import io.balsa.raft.archive.LogPoint;
+import io.balsa.raft.archive.Ownership;
+import io.balsa.raft.archive.TimelineHead;
 import io.balsa.raft.archive.TimelineReader;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
 /** {@code balsactl backup status}. */
-@Command(name = "status", description = "Shows the periods that can be restored, the oldest first.")
+@Command(
+    name = "status",
+    description =
+        "Shows the periods that can be restored, the oldest first. Fails if the last proof is old.")
 final class BackupStatusCommand implements Callable<Integer> {
   @Mixin private ArchiveOptions archive = new ArchiveOptions();
   @Mixin private Output output = new Output();
@@ -29,25 +32,41 @@ final class BackupStatusCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     List<List<?>> rows = new ArrayList<>();
-    int exitCode = 0;
-    for (TimelineReader timeline : archive.timelines(command)) {
-      String parent = null;
-      try {
-        parent = timeline.head().timeline().parent().orElse(null);
-      } catch (ArchiveException e) {
-        command.commandLine().getErr().println(e.getMessage());
-        exitCode = CtlException.FAILED;
+    var unused = archive.timelines(command); // Fails if there are none.
+    Ownership ownership = archive.open(command).ownership();
+    boolean isHealthy = archive.checkHealth(command);
+    for (String id : ownership.timelines().stream().filter(archive::includes).toList()) {
+      TimelineReader timeline = archive.open(command).read(id);
+      Optional<TimelineHead> head = ownership.head(id);
+      if (head.isEmpty()) {
+        command
+            .commandLine()
+            .getErr()
+            .println("archive object timelines/" + id + " is damaged or missing");
+        isHealthy = false;
       }
-      List<ArchivedObject> snapshots = timeline.snapshots();
-      for (var period : timeline.intervals()) {
+      List<TimelineReader.Interval> periods = timeline.intervals();
+      for (var period : periods) {
         rows.add(
             Arrays.asList(
-                timeline.id(),
+                id,
+                ownership.role(id).name().toLowerCase(Locale.ROOT),
                 ArchiveOptions.time(period.first()),
                 ArchiveOptions.time(period.last()),
-                revision(timeline, snapshots, period.first()),
-                revision(timeline, snapshots, period.last()),
-                parent));
+                ArchivedRevisions.at(timeline, period.first()).orElse(null),
+                ArchivedRevisions.at(timeline, period.last()).orElse(null),
+                head.flatMap(ArchiveHealth::proofAge).map(Duration::toSeconds).orElse(null),
+                head.flatMap(found -> found.timeline().parent()).orElse(null)));
+      }
+      long reached = periods.isEmpty() ? 0 : periods.get(periods.size() - 1).last().index();
+      if (ownership.role(id) == Ownership.Role.OWNER
+          && head.filter(found -> found.end().index() > reached).isPresent()) {
+        command
+            .commandLine()
+            .getErr()
+            .println(
+                "the latest changes of timeline " + id + " can't be restored: 'verify' says why");
+        isHealthy = false;
       }
     }
     if (rows.isEmpty()) {
@@ -55,19 +74,16 @@ final class BackupStatusCommand implements Callable<Integer> {
     }
     output.print(
         command.commandLine().getOut(),
-        List.of("timeline", "from", "to", "firstRevision", "lastRevision", "parent"),
+        List.of(
+            "timeline",
+            "role",
+            "from",
+            "to",
+            "firstRevision",
+            "lastRevision",
+            "proofAgeSeconds",
+            "parent"),
         rows);
-    return exitCode;
-  }
-
-  private static @Nullable Long revision(
-      TimelineReader timeline, List<ArchivedObject> snapshots, LogPoint point) throws IOException {
-    for (ArchivedObject object :
-        Iterables.concat(snapshots, timeline.segments(point.index() - 1))) {
-      if (object.last().equals(point)) {
-        return ArchivedRevisions.of(timeline, object).orElse(null);
-      }
-    }
-    return null;
+    return isHealthy ? 0 : CtlException.FAILED;
   }
 }

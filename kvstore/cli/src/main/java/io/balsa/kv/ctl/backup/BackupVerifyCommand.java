@@ -1,7 +1,6 @@
 package io.balsa.kv.ctl.backup;
 
 import io.balsa.kv.backup.ArchiveReplay;
-import io.balsa.kv.backup.ArchivedRevisions;
 import io.balsa.kv.backup.Checkpoint;
 import io.balsa.kv.backup.Moment;
 import io.balsa.kv.ctl.output.CtlException;
@@ -10,6 +9,7 @@ import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.history.HashKv;
 import io.balsa.raft.archive.ArchivedObject;
 import io.balsa.raft.archive.LogPoint;
+import io.balsa.raft.archive.LogTimes;
 import io.balsa.raft.archive.TimelineReader;
 import java.io.IOException;
 import java.time.Duration;
@@ -29,7 +29,8 @@ import picocli.CommandLine.Spec;
 /** {@code balsactl backup verify}. */
 @Command(
     name = "verify",
-    description = "Replays an archive from each snapshot to the next, and compares the hashes.")
+    description =
+        "Replays an archive from each snapshot to the next, and compares the hashes. Also fails if the last proof is old.")
 final class BackupVerifyCommand implements Callable<Integer> {
   @Option(
       names = "--since",
@@ -55,12 +56,19 @@ final class BackupVerifyCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     long sinceMillis = since.map(age -> Instant.now().minus(age).toEpochMilli()).orElse(0L);
     List<TimelineReader> timelines = archive.timelines(command);
+    hasFailed = !archive.checkHealth(command);
     KvStateMachine state = archive.scratchState(command);
     for (int i = 0; i < timelines.size(); i++) {
+      TimelineReader timeline = timelines.get(i);
+      LogTimes.Span start = timeline.locate(sinceMillis);
+      boolean hasEnded =
+          start.isResolved() && start.before().isPresent() && start.after().isEmpty();
       if (i == timelines.size() - 1
-          || ArchivedRevisions.endMillis(timelines.get(i)) >= sinceMillis
-          || ArchivedRevisions.startMillis(timelines.get(i + 1)) >= sinceMillis) {
-        verify(new ArchiveReplay(timelines.get(i), state, archive.progress(command)), sinceMillis);
+          || !hasEnded
+          || timelines.get(i + 1).locate(sinceMillis).before().isEmpty()) {
+        verify(
+            new ArchiveReplay(timeline, state, archive.progress(command)),
+            start.before().map(LogPoint::index).orElse(0L));
       }
     }
     output.print(
@@ -70,7 +78,7 @@ final class BackupVerifyCommand implements Callable<Integer> {
     return hasFailed ? CtlException.FAILED : 0;
   }
 
-  private void verify(ArchiveReplay replay, long sinceMillis) throws IOException {
+  private void verify(ArchiveReplay replay, long sinceIndex) throws IOException {
     String id = replay.timeline().id();
     List<ArchivedObject> snapshots = replay.timeline().snapshots();
     if (snapshots.isEmpty()) {
@@ -80,7 +88,7 @@ final class BackupVerifyCommand implements Callable<Integer> {
     for (int i = 0; i < snapshots.size(); i++) {
       ArchivedObject snapshot = snapshots.get(i);
       LogPoint next = i + 1 < snapshots.size() ? snapshots.get(i + 1).last() : LogPoint.LATEST;
-      if (next.timeMillis() < sinceMillis) {
+      if (next.index() <= sinceIndex) {
         continue;
       }
       String from = ArchiveOptions.time(snapshot.last());

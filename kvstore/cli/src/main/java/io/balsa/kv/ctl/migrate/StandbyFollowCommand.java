@@ -5,6 +5,7 @@ import io.balsa.kv.backup.ArchiveReplay;
 import io.balsa.kv.backup.ArchivedRevisions;
 import io.balsa.kv.backup.FollowedBatch;
 import io.balsa.kv.backup.Moment;
+import io.balsa.kv.ctl.backup.ArchiveHealth;
 import io.balsa.kv.ctl.backup.ArchiveOptions;
 import io.balsa.kv.ctl.client.Endpoint;
 import io.balsa.kv.ctl.client.Pause;
@@ -86,7 +87,11 @@ final class StandbyFollowCommand implements Callable<Integer> {
         follower.poll(System.currentTimeMillis());
         if (polls % POLLS_PER_REPORT == 0) {
           timeline(archive, standby);
-          say("The standby cluster is up to date with the archive at " + replay);
+          String state = "The standby cluster is up to date with the archive at " + replay;
+          say(
+              ArchiveHealth.complaint(replay.timeline())
+                  .map(text -> "Warning: " + text)
+                  .orElse(state));
         }
       } catch (ArchiveException | InterruptedIOException e) {
         throw e;

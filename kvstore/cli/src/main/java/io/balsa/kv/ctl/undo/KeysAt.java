@@ -6,7 +6,6 @@ import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.backup.ArchiveReplay;
 import io.balsa.kv.backup.Moment;
 import io.balsa.kv.client.StoreClient;
-import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RangeStreamResponse;
@@ -42,10 +41,6 @@ record KeysAt(long revision, Iterable<KeyValue> keys) {
 
   static KeysAt inArchive(ArchiveReplay replay, KeySpan span, Moment moment) throws IOException {
     replay.restore(moment);
-    if (moment.isTime() && replay.timeline().segments(replay.position().index()).isEmpty()) {
-      throw new CtlException(
-          "the archive ends at " + replay + ": choose this revision or an earlier moment");
-    }
     long revision = Math.min(moment.revision(), replay.revision());
     Function<ByteString, List<KeyValue>> pageFrom =
         key -> {

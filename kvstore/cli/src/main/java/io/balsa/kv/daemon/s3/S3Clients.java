@@ -16,6 +16,7 @@ import javax.net.ssl.TrustManagerFactory;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.SdkClientException;
+import software.amazon.awssdk.http.urlconnection.ProxyConfiguration;
 import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.regions.providers.AwsProfileRegionProvider;
@@ -35,8 +36,17 @@ final class S3Clients {
   private S3Clients() {}
 
   static S3Client create(S3Location location) {
+    Optional<URI> endpoint =
+        location
+            .endpoint()
+            .or(() -> variable("AWS_ENDPOINT_URL_S3").map(URI::create))
+            .or(() -> variable("AWS_ENDPOINT_URL").map(URI::create));
+    String aws =
+        "https://s3.%samazonaws.com"
+            .formatted(location.region().map(name -> name + ".").orElse(""));
     UrlConnectionHttpClient.Builder http =
         UrlConnectionHttpClient.builder()
+            .proxyConfiguration(proxy(endpoint.orElse(URI.create(aws))))
             .connectionTimeout(CONNECT_TIMEOUT)
             .socketTimeout(READ_TIMEOUT);
     variable("AWS_CA_BUNDLE")
@@ -50,14 +60,33 @@ final class S3Clients {
             .serviceConfiguration(
                 s3 -> s3.chunkedEncodingEnabled(false).expectContinueEnabled(false))
             .overrideConfiguration(calls -> calls.apiCallTimeout(CALL_TIMEOUT));
-    location
-        .endpoint()
-        .or(() -> variable("AWS_ENDPOINT_URL_S3").map(URI::create))
-        .or(() -> variable("AWS_ENDPOINT_URL").map(URI::create))
-        .ifPresent(
-            url -> client.endpointOverride(url).forcePathStyle(true).region(regionOutsideAws()));
+    endpoint.ifPresent(
+        url -> client.endpointOverride(url).forcePathStyle(true).region(regionOutsideAws()));
     location.region().map(Region::of).ifPresent(client::region);
     return client.build();
+  }
+
+  /** Without a variable, the JVM's properties for the target's scheme apply. */
+  private static ProxyConfiguration proxy(URI target) {
+    ProxyConfiguration.Builder proxy =
+        ProxyConfiguration.builder()
+            .useEnvironmentVariablesValues(false)
+            .useSystemPropertyValues(false);
+    Proxies.choose(target, System.getenv())
+        .ifPresent(
+            url -> {
+              if (url.getHost() == null
+                  || url.getUserInfo() != null
+                  || !url.getScheme().equals("http")) {
+                throw SdkClientException.create(
+                    "the proxy for %s must be http://HOST:PORT, without a user"
+                        .formatted(target.getScheme()));
+              }
+              proxy.endpoint(
+                  URI.create(
+                      "http://" + url.getHost() + ":" + (url.getPort() < 0 ? 80 : url.getPort())));
+            });
+    return proxy.build();
   }
 
   private static Region regionOutsideAws() {

@@ -5,7 +5,8 @@ import io.balsa.raft.model.Bytes;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.util.List;
+import java.io.InputStream;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +15,11 @@ import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.http.AbortableInputStream;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
+import software.amazon.awssdk.services.s3.model.S3Object;
+import software.amazon.awssdk.utils.Md5Utils;
 
 /** The objects below a prefix in an S3 bucket. Needs no closing, because idle connections time out. Thread-safe. */
 public final class S3ObjectStore implements ObjectStore {
@@ -36,8 +41,15 @@ public final class S3ObjectStore implements ObjectStore {
             () -> content.readWith(ByteArrayInputStream::new),
             content.size(),
             "application/octet-stream");
+    // Buckets with Object Lock require this header. It also keeps a damaged upload from being
+    // stored.
+    InputStream bytes = content.readWith(ByteArrayInputStream::new);
+    String md5 = Md5Utils.md5AsBase64(bytes);
     var unused =
-        call("write", name, s3 -> s3.putObject(put -> put.bucket(bucket).key(key(name)), body));
+        call(
+            "write",
+            name,
+            s3 -> s3.putObject(put -> put.bucket(bucket).key(key(name)).contentMD5(md5), body));
   }
 
   @Override
@@ -65,23 +77,30 @@ public final class S3ObjectStore implements ObjectStore {
     return Bytes.wrap(content);
   }
 
+  /** Omits the markers of folders. */
   @Override
-  public List<String> list(String prefix, String after) throws IOException {
-    String start = after.isEmpty() ? null : key(after);
-    return call("list", prefix, s3 -> firstPage(s3, key(prefix), start));
-  }
-
-  /** Skips empty pages, which S3 returns for long runs of deleted objects, and the markers of folders. */
-  private List<String> firstPage(S3Client s3, String prefix, @Nullable String start) {
-    return s3
-        .listObjectsV2Paginator(list -> list.bucket(bucket).prefix(prefix).startAfter(start))
-        .stream()
-        .map(page -> page.contents().stream().filter(object -> !object.key().endsWith("/")))
-        .map(
-            page -> page.map(object -> object.key().substring(location.prefix().length())).toList())
-        .filter(names -> !names.isEmpty())
-        .findFirst()
-        .orElse(List.of());
+  public Page list(String prefix, String after, String token) throws IOException {
+    ListObjectsV2Request request =
+        ListObjectsV2Request.builder()
+            .bucket(bucket)
+            .prefix(key(prefix))
+            .startAfter(after.isEmpty() || !token.isEmpty() ? null : key(after))
+            .continuationToken(token.isEmpty() ? null : token)
+            .build();
+    ListObjectsV2Response page = call("list", prefix, s3 -> s3.listObjectsV2(request));
+    boolean hasMore = Boolean.TRUE.equals(page.isTruncated());
+    String next = hasMore ? Objects.toString(page.nextContinuationToken(), "") : "";
+    if (hasMore && next.isEmpty()) {
+      throw new IOException(
+          "can't list %s%s: a truncated page has no continuation token".formatted(this, prefix));
+    }
+    return new Page(
+        page.contents().stream()
+            .map(S3Object::key)
+            .filter(key -> key.startsWith(location.prefix()) && !key.endsWith("/"))
+            .map(key -> key.substring(location.prefix().length()))
+            .toList(),
+        next);
   }
 
   @Override

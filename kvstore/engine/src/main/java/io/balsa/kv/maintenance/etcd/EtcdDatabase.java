@@ -201,6 +201,12 @@ public final class EtcdDatabase {
     return version == null ? "" : new String(version, StandardCharsets.UTF_8);
   }
 
+  /** Returns the row of the archive's timeline, unless etcd has continued the database. */
+  Optional<byte[]> readTimeline() throws IOException {
+    return Optional.ofNullable(
+        isWrittenByEtcd() ? null : value(EtcdSchema.META, EtcdSchema.TIMELINE));
+  }
+
   /** Returns false for the files of {@link EtcdExport}. Only they have a storage version, but no cluster version. */
   public boolean isWrittenByEtcd() throws IOException {
     return value(EtcdSchema.META, EtcdSchema.STORAGE_VERSION) == null

@@ -21,6 +21,7 @@ import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.kv.state.rows.LeaseTable;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.Tables.Span;
+import io.balsa.kv.state.rows.TimelineTable;
 import io.balsa.kv.state.store.OrderedReader.Direction;
 import io.balsa.kv.state.store.StoreCursor;
 import java.io.IOException;
@@ -216,6 +217,8 @@ public final class EtcdExport {
     if (removed >= 0) {
       entries.add(entry(EtcdSchema.FINISHED_COMPACTION, revision(removed)));
     }
+    TimelineTable.ended(state.snapshot(), state.state().applied().index())
+        .ifPresent(row -> entries.add(entry(EtcdSchema.TIMELINE, row)));
     return sorted(EtcdSchema.META, entries);
   }
 

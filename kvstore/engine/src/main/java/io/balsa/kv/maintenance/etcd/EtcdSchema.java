@@ -41,6 +41,10 @@ public final class EtcdSchema {
   public static final String TERM = "term";
   public static final String SCHEDULED_COMPACTION = "scheduledCompactRev";
   public static final String FINISHED_COMPACTION = "finishedCompactRev";
+
+  /** Balsa's own key, which etcd ignores. It lets a restored cluster continue its archive. */
+  static final String TIMELINE = "balsaTimeline";
+
   public static final String STORAGE_VERSION = "storageVersion";
   public static final String CLUSTER_VERSION = "clusterVersion";
   public static final String DOWNGRADE = "downgrade";

@@ -174,6 +174,7 @@ public final class EtcdSnapshot implements SavedState {
       reading(
           () -> {
             try (StateImporter state = StateImporter.create(directory, config)) {
+              database.readTimeline().ifPresent(state::setTimeline);
               EtcdImport.run(database, state, progress);
             }
             return directory;

@@ -53,12 +53,16 @@ public final class CommandAuthorizer {
           ROLE_REVOKE_PERMISSION,
           FOLLOWED_CHANGES ->
           permissions(command, auth).requireRoot();
+      case TIMELINE_START -> {
+        if (command.getTimelineStart().getTakesOver()) {
+          permissions(command, auth).requireRoot();
+        }
+      }
       // Members propose the following commands themselves. Clients can't send them.
       case LEASE_EXPIRE,
           LEASE_CHECKPOINT,
           MEMBER_REMOVED,
           SPACE_REPORT,
-          TIMELINE_START,
           AUTO_ALARM,
           AUTO_COMPACTION,
           TOKEN_ISSUE,

@@ -7,10 +7,19 @@ import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.Tables.Span;
 import io.balsa.kv.state.store.OrderedReader.Direction;
 import io.balsa.kv.state.store.StoreCursor;
+import io.balsa.raft.archive.LogPoint;
+import io.balsa.raft.archive.LogTimes;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /** Reads the times and users of revisions from their events. Stateless. */
 public final class RevisionStamps {
+  private static final int SAMPLES = 256;
+
   private record Stamped(long revision, Stamp stamp) {}
 
   private RevisionStamps() {}
@@ -19,27 +28,51 @@ public final class RevisionStamps {
     return first(revision, revision, reader).map(Stamped::stamp).orElse(Stamp.NONE);
   }
 
-  /** Finds the last revision up to a time by binary search. Fails with COMPACTED unless its stamp proves the result. */
-  public static long revisionAt(long timeMillis, MvccReader reader) {
+  /**
+   * Finds the revisions on both sides of a time, by ever finer samples, because wrong clocks rule out a binary search. Fails
+   * with COMPACTED unless stamps prove the result.
+   *
+   * @return points whose indexes are revisions. Without a point before the time, the store was still empty
+   */
+  public static LogTimes.Span locate(long timeMillis, long nowMillis, MvccReader reader) {
+    NavigableMap<Long, Long> times = new TreeMap<>();
+    // For each sampled revision, the lowest one that leads to it. No event lies between them.
+    Map<Long, Long> soughtFrom = new HashMap<>();
     long low = Math.max(1, reader.compacted());
     long high = reader.revision();
-    long found = 1;
-    boolean isProven = low == 1;
-    while (low <= high) {
-      long middle = (low + high) >>> 1;
-      Stamped next = first(middle, high, reader).orElse(null);
-      if (next == null || next.stamp().timeMillis() > Math.max(0, timeMillis)) {
-        high = middle - 1;
-      } else {
-        found = next.revision();
-        isProven = next.stamp().timeMillis() != 0;
-        low = found + 1;
+    while (true) {
+      long step = Math.max(0, high - low) / SAMPLES + 1;
+      for (long at = high; at >= low; at = at == low ? low - 1 : Math.max(low, at - step)) {
+        Optional<Stamped> next = first(at, reader.revision(), reader);
+        next.ifPresent(found -> times.put(found.revision(), found.stamp().timeMillis()));
+        soughtFrom.merge(next.map(Stamped::revision).orElse(Long.MAX_VALUE), at, Math::min);
       }
+      LogTimes.Span span = LogTimes.locate(stamped(times), timeMillis, nowMillis);
+      long after = span.after().map(LogPoint::index).orElse(Long.MAX_VALUE);
+      long before = span.before().map(LogPoint::index).orElse(0L);
+      long unstamped =
+          times.headMap(after).entrySet().stream()
+              .filter(time -> time.getValue() == 0)
+              .mapToLong(Map.Entry::getKey)
+              .max()
+              .orElse(0);
+      long width = high - low;
+      low = Math.max(low, Math.max(before, unstamped) + 1);
+      high = Math.min(high, soughtFrom.getOrDefault(after, high + 1) - 1);
+      if (step > 1 && high - low <= width / 2) {
+        continue;
+      } else if (unstamped > before || (before == 0 && reader.compacted() > 1)) {
+        throw KvError.COMPACTED.exception();
+      }
+      return new LogTimes.Span(span.before(), span.after(), span.isResolved() && step == 1);
     }
-    if (!isProven) {
-      throw KvError.COMPACTED.exception();
-    }
-    return found;
+  }
+
+  private static List<LogPoint> stamped(NavigableMap<Long, Long> times) {
+    return times.entrySet().stream()
+        .filter(time -> time.getValue() != 0)
+        .map(time -> new LogPoint(time.getKey(), time.getValue()))
+        .toList();
   }
 
   /** Returns the first revision of a range that has an event. A restore can skip revisions. */

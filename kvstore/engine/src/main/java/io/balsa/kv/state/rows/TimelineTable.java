@@ -33,11 +33,18 @@ public final class TimelineTable {
   /** Applies the command at a log index. The first of several commands wins. */
   public static void start(BatchOverlay rows, TimelineStart start, long index) {
     TimelineRow old = load(rows);
-    if (isCurrent(old, start.getClusterId())) {
+    boolean isCurrent = isCurrent(old, start.getClusterId());
+    if (isCurrent && old.getId().equals(start.getId())) {
+      rows.put(Tables.TIMELINE, updated(old, start).toByteArray());
+      return;
+    } else if (!start.getIsNew() || (isCurrent && !start.getTakesOver())) {
       return;
     }
     TimelineRow.Builder next =
-        TimelineRow.newBuilder().setId(start.getId()).setClusterId(start.getClusterId());
+        TimelineRow.newBuilder()
+            .setId(start.getId())
+            .setClusterId(start.getClusterId())
+            .setTakesOver(start.getTakesOver());
     if (old.getId().isEmpty()) {
       next.setHistory(start.getId());
     } else {
@@ -49,12 +56,23 @@ public final class TimelineTable {
     rows.put(Tables.TIMELINE, next.build().toByteArray());
   }
 
+  public static TimelineRow updated(TimelineRow row, TimelineStart update) {
+    return row.toBuilder()
+        .setIsArchived(row.getIsArchived() || update.getIsArchived())
+        .setHasDiverged(row.getHasDiverged() || update.getHasDiverged())
+        .setIsOff(update.getIsOff())
+        .build();
+  }
+
   /** Makes a restored state leave its timeline after an entry, unless it has already left it. */
   public static void end(OrderedReader rows, long index, StoreWrites writes) {
+    ended(rows, index).ifPresent(row -> writes.put(Tables.TIMELINE, row));
+  }
+
+  /** Returns the row that {@link #end} would write; empty if the state was never archived. */
+  public static Optional<byte[]> ended(OrderedReader rows, long index) {
     TimelineRow old = load(rows);
-    if (old.getEndIndex() == 0) {
-      endedAt(old, index).ifPresent(row -> writes.put(Tables.TIMELINE, row));
-    }
+    return endedAt(old, old.getEndIndex() == 0 ? index : old.getEndIndex());
   }
 
   /** Records that a standby has followed its source's timeline through an entry. */

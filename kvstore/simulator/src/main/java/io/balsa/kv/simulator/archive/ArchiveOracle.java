@@ -13,10 +13,14 @@ import io.balsa.kv.state.ReadView;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.archive.Archive;
+import io.balsa.raft.archive.ArchiverConfig;
 import io.balsa.raft.archive.LogPoint;
+import io.balsa.raft.archive.Ownership;
 import io.balsa.raft.archive.TimelineReader;
 import io.balsa.raft.archive.TimelineReader.Interval;
+import io.balsa.raft.model.Entry;
 import io.balsa.raft.testkit.world.SimProcess;
+import io.balsa.raft.testkit.world.World;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -39,6 +43,12 @@ final class ArchiveOracle {
   private final Map<String, List<Interval>> offered = new HashMap<>();
   final SimObjectStore bucket;
   final Archive archive;
+  final ArchiverConfig config;
+
+  /** Whether a copy of the cluster may have written entries that the original hasn't noticed yet. */
+  private boolean isContested;
+
+  private boolean hasBeenContested;
 
   /** By the fastest clock, the moments before this time have expired. */
   private long cutoffMillis;
@@ -57,6 +67,37 @@ final class ArchiveOracle {
     this.retentionMillis = retentionMillis;
     this.bucket = new SimObjectStore(run, this::onCall);
     this.archive = new Archive(bucket, Optional.empty());
+    this.config = run.machines().archiverConfig();
+  }
+
+  /** Returns whether the seed has made the archiver's minutes so short that a run can wait for several of them. */
+  boolean isQuick() {
+    return config.uploadInterval().toMillis() <= 100;
+  }
+
+  void setContested(boolean mayBe) {
+    isContested = mayBe;
+    hasBeenContested = true;
+  }
+
+  /** Returns the timeline that a restore without options uses; empty if it refuses. */
+  Optional<String> latest() {
+    try {
+      return Optional.of(archive.readLatest().id());
+    } catch (IOException refusal) {
+      return Optional.empty();
+    }
+  }
+
+  /** Blocks until the cluster's present state is offered. */
+  void awaitArchived(Site site) {
+    long index = site.recording().lastIndex();
+    run.awaitNone(() -> lag(site.recording(), index).map(lag -> lag + "; " + site.error()));
+  }
+
+  /** Requires that a restore without options would use the cluster's timeline, or refuse to choose. */
+  void checkLatest(Site site) {
+    compare(PromiseOracle.PROPERTY, latest().orElse(site.timeline()), site.timeline());
   }
 
   private void onCall(SimProcess caller) {
@@ -98,6 +139,14 @@ final class ArchiveOracle {
     if (!id.isEmpty()) {
       timelines.putIfAbsent(id, cluster);
     }
+    Step step = cluster.at(cluster.lastIndex());
+    long nowMillis = SimProcess.EPOCH_MILLIS + run.now() / World.MILLI;
+    run.check(
+        !step.isTimely() || step.timeMillis() - nowMillis <= Entry.SKEW_MILLIS,
+        "TimeRecovers",
+        "a leader with the right time of %d has appended %s",
+        nowMillis,
+        step);
   }
 
   /** Returns the intervals as of the last check. */
@@ -116,12 +165,14 @@ final class ArchiveOracle {
 
   /** Returns whether the entries after this one may be missing for a good reason. */
   boolean mayLoseAfter(Step step) {
-    return step.index() < compactedIndex || step.timeMillis() <= cutoffMillis;
+    return bucket.wasDisturbed()
+        || step.index() < compactedIndex
+        || step.timeMillis() <= cutoffMillis;
   }
 
   /** Checks the listing of each timeline, and restores this many moments of it. */
   void check(int moments) {
-    for (String id : timelines.keySet()) {
+    for (String id : isContested ? List.<String>of() : timelines.keySet()) {
       try {
         TimelineReader reader = archive.read(id);
         List<Interval> parts = new ArrayList<>(reader.intervals());
@@ -129,15 +180,22 @@ final class ArchiveOracle {
         while (parts.size() > 1 && parts.get(1).first().timeMillis() <= cutoffMillis) {
           parts.remove(0);
         }
-        checkListing(offered(id), parts);
+        if (!bucket.wasDisturbed() && !hasBeenContested && !isRehearsal(id)) {
+          checkListing(offered(id), parts);
+        }
         offered.put(id, parts);
-        for (int i = 0; i < moments && !parts.isEmpty(); i++) {
+        for (int i = 0; i < moments && !parts.isEmpty() && !bucket.hasUnnoticedDamage(); i++) {
           checkRestore(reader, parts.get(random.nextInt(parts.size())));
         }
       } catch (IOException e) {
         throw run.violation(RESTORES, "%s is offered, but %s", offered(id), e);
       }
     }
+  }
+
+  /** The owner deletes all of an expired rehearsal. */
+  private boolean isRehearsal(String id) throws IOException {
+    return timelines.size() > 1 && archive.ownership().role(id) == Ownership.Role.REHEARSAL;
   }
 
   private void checkListing(List<Interval> before, List<Interval> now) {
@@ -172,16 +230,16 @@ final class ArchiveOracle {
     Recording cluster = Objects.requireNonNull(timelines.get(reader.id()));
     long index = random.nextLong(part.first().index(), part.last().index() + 1);
     Step step = cluster.at(index);
-    long time = Math.max(step.timeMillis(), part.first().timeMillis());
     try (KvStateMachine state = Recording.emptyState()) {
       ArchiveReplay replay = new ArchiveReplay(reader, state, point -> {});
       if (random.nextInt(3) == 0) {
         replay.restore(Moment.revision(step.content().revision()));
         compare(RESTORES, replay.revision(), step.content().revision());
         step = cluster.at(replay.position().index());
-      } else if (random.nextBoolean() && time < part.last().timeMillis()) {
-        replay.restore(Moment.time(time));
-        step = cluster.atTime(time);
+      } else if (random.nextBoolean()
+          && isInside(step, part)
+          && tryRestore(replay, cluster, step)) {
+        step = cluster.at(replay.position().index());
       } else {
         replay.restore(Moment.index(index));
       }
@@ -192,6 +250,38 @@ final class ArchiveOracle {
       }
       run.reach("moment restored");
     }
+  }
+
+  private static boolean isInside(Step step, Interval part) {
+    return step.isTimely()
+        && step.index() > part.first().index()
+        && step.timeMillis() < part.last().timeMillis();
+  }
+
+  /** Restores the time of a step. Only a wrong clock is a reason to refuse it, and none to give another moment. */
+  private boolean tryRestore(ArchiveReplay replay, Recording cluster, Step wanted)
+      throws IOException {
+    try {
+      replay.restore(Moment.time(wanted.timeMillis()));
+    } catch (IOException e) {
+      if (!cluster.hadWrongClock()) {
+        throw e;
+      }
+      run.reach("time refused");
+      return false;
+    }
+    for (Step step : cluster.steps()) {
+      run.check(
+          !step.isTimely()
+              || (step.index() <= replay.position().index())
+                  == (step.timeMillis() <= wanted.timeMillis()),
+          RESTORES,
+          "the time %d is restored as %s, although there is %s",
+          wanted.timeMillis(),
+          replay,
+          step);
+    }
+    return true;
   }
 
   /** Compares the current keys with a revision of the run's cluster. */

@@ -3,18 +3,23 @@ package io.balsa.kv.simulator.archive;
 import static io.balsa.raft.testkit.world.World.MILLI;
 import static io.balsa.raft.testkit.world.World.SECOND;
 
+import io.balsa.kv.simulator.member.SimMember;
 import io.balsa.kv.simulator.run.Phase;
+import io.balsa.kv.simulator.run.SimCluster;
 import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.simulator.run.Workload;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.SplittableRandom;
 
-/** Archives the cluster throughout the run, and ends with a second site that continues its history. */
+/** Archives the cluster throughout the run, and ends with a copy of it, or with a second site that continues its history. */
 public final class ArchiveWorkload implements Workload {
   private final StoreRun run;
   private final ArchiveOracle oracle;
   private final Recording recording = new Recording(this::onStep);
+  private final Site production;
+  private final PromiseOracle promise;
   private final SecondSite site;
 
   /** The last command before the current phase. */
@@ -26,9 +31,13 @@ public final class ArchiveWorkload implements Workload {
     this.oracle =
         new ArchiveOracle(
             run, run.enables("retention", 50) ? shortMillis : Duration.ofDays(7).toMillis());
-    this.site = new SecondSite(run, oracle, recording);
     run.machines().setBucket(oracle.bucket);
-    run.cluster().addListener(recording);
+    SimCluster cluster = run.cluster();
+    this.production =
+        new Site(run, cluster::running, cluster.clients().create("backup-operator"), recording);
+    this.promise = new PromiseOracle(run, oracle, production);
+    this.site = new SecondSite(run, oracle, production);
+    cluster.addListener(recording);
   }
 
   private void onStep() {
@@ -44,9 +53,37 @@ public final class ArchiveWorkload implements Workload {
   public void start() {
     run.every(200 * MILLI, () -> oracle.check(0));
     run.every(2 * SECOND, () -> oracle.check(1));
+    run.every(
+        SECOND,
+        () -> {
+          var unused = promise.check();
+        });
     if (run.enables("archive-standby", 50)) {
       run.script("archive-standby", site::startStandby);
     }
+    if (oracle.isQuick() && run.enables("lost-objects", 40)) {
+      SplittableRandom random = run.world().random("lost objects");
+      run.every(random.nextLong(300 * MILLI, 3 * SECOND), oracle.bucket::loseObject);
+    }
+    List<SimMember> founders = run.cluster().founders();
+    if (oracle.isQuick() && founders.size() > 1 && run.enables("missing-mount", 40)) {
+      oracle.bucket.unmountOn(founders.get(0).name());
+    }
+    run.script("backup-operator", this::followAdvice);
+  }
+
+  /** A cluster may ask for help only if its archive was disturbed. */
+  private void followAdvice() {
+    while (run.phase() != Phase.CHECKS) {
+      if (run.phase() != Phase.FAULTS && needsClaim()) {
+        production.claim();
+      }
+      run.sleep(3 * SECOND);
+    }
+  }
+
+  private boolean needsClaim() {
+    return oracle.bucket.wasDisturbed() && production.asksForClaim();
   }
 
   @Override
@@ -61,12 +98,23 @@ public final class ArchiveWorkload implements Workload {
 
   @Override
   public Optional<String> unsettled() {
-    return site.lag(dueIndex);
+    return site.lag(dueIndex)
+        .or(() -> oracle.bucket.wasDisturbed() ? production.error() : Optional.empty());
   }
 
   @Override
   public void check() {
-    run.awaitNone(this::unrecovered);
+    if (oracle.bucket.wasDisturbed()) {
+      run.sleep(oracle.config.proofAgeMax().toNanos());
+      if (needsClaim()) {
+        production.claim();
+      }
+    }
+    oracle.awaitArchived(production);
+    promise.await();
+    if (oracle.isQuick() && run.enables("copied-cluster", 40)) {
+      CopiedCluster.run(run, oracle, production);
+    }
     site.takeOver();
     oracle.check(4);
   }

@@ -11,8 +11,11 @@ import io.balsa.kv.state.store.HeapStore;
 import io.balsa.kv.state.store.StoreCursor;
 import io.balsa.kv.state.store.StoreSnapshot;
 import io.balsa.kv.state.store.StoreWrites;
+import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.Entry;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -24,11 +27,13 @@ final class Recording implements MemberListener {
   KvStateMachine state = emptyState();
   private final NavigableMap<Long, Step> steps = new TreeMap<>();
   private final Runnable onStep;
+  private final Map<MemberProcess, RaftNode<?>> nodes = new LinkedHashMap<>();
 
   /** Until the first command. A stopping process may apply it when its engine is no longer offered. */
   private final Map<MemberProcess, KvStateMachine> opened = new HashMap<>();
 
-  record Step(long index, long timeMillis, long hash, Content content) {}
+  /** @param isTimely whether the command's leader had the right time */
+  record Step(long index, long timeMillis, boolean isTimely, long hash, Content content) {}
 
   /** What a standby shares with its source. */
   record Content(long revision, long compacted, List<String> leases, FollowedAuth auth) {
@@ -53,6 +58,7 @@ final class Recording implements MemberListener {
 
   @Override
   public void onOpened(MemberProcess process, Engine engine) {
+    nodes.put(process, engine.context().node());
     if (steps.isEmpty()) {
       opened.put(process, engine.context().state());
     }
@@ -70,10 +76,32 @@ final class Recording implements MemberListener {
         steps.put(
             entry.index(),
             new Step(
-                entry.index(), entry.timeMillis(), Checkpoint.of(state).hash(), Content.of(state)));
+                entry.index(),
+                entry.timeMillis(),
+                isTimely(entry),
+                Checkpoint.of(state).hash(),
+                Content.of(state)));
         onStep.run();
       }
     }
+  }
+
+  private boolean isTimely(Entry entry) {
+    return nodes.entrySet().stream()
+        .filter(
+            node ->
+                node.getValue().status().isLeader()
+                    && node.getValue().status().term() == entry.term())
+        .anyMatch(leader -> leader.getKey().runtime().hasRightWallClock());
+  }
+
+  /** Returns whether any process of the cluster has had a wrong clock. */
+  boolean hadWrongClock() {
+    return nodes.keySet().stream().anyMatch(process -> !process.runtime().hasRightWallClock());
+  }
+
+  Collection<Step> steps() {
+    return steps.values();
   }
 
   /** Reads the rows, because a capture would write to the member's disk. */
@@ -96,13 +124,5 @@ final class Recording implements MemberListener {
 
   Step at(long index) {
     return Objects.requireNonNull(steps.floorEntry(index)).getValue();
-  }
-
-  /** Returns the last command through this time. */
-  Step atTime(long millis) {
-    return steps.descendingMap().values().stream()
-        .filter(step -> step.timeMillis() <= millis)
-        .findFirst()
-        .orElseThrow();
   }
 }

@@ -3,7 +3,6 @@ package io.balsa.kv.simulator.archive;
 import static io.balsa.raft.testkit.world.World.MILLI;
 import static io.balsa.raft.testkit.world.World.SECOND;
 
-import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.backup.ArchiveFollower;
 import io.balsa.kv.backup.ArchiveReplay;
@@ -12,10 +11,10 @@ import io.balsa.kv.backup.FollowedBatch;
 import io.balsa.kv.backup.Moment;
 import io.balsa.kv.call.Rpc;
 import io.balsa.kv.maintenance.snapshot.StateSource;
-import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.FollowedChanges;
 import io.balsa.kv.proto.command.StandbyPosition;
+import io.balsa.kv.proto.command.TimelineRow;
 import io.balsa.kv.simulator.archive.Recording.Content;
 import io.balsa.kv.simulator.client.Clients;
 import io.balsa.kv.simulator.client.Reply;
@@ -26,7 +25,6 @@ import io.balsa.kv.simulator.run.Phase;
 import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.raft.archive.ArchiveException;
-import io.balsa.raft.archive.Timeline;
 import io.balsa.raft.archive.TimelineReader.Interval;
 import java.io.IOException;
 import java.time.Duration;
@@ -48,6 +46,8 @@ final class SecondSite {
   private final SplittableRandom random;
   private final SimMember machine;
   private final SimClient client;
+  private final Site production;
+  private final Site self;
 
   /** The source's timeline, and the last of its entries that this site has. */
   private String parent = "";
@@ -57,24 +57,27 @@ final class SecondSite {
   private boolean isFollowing;
   private boolean hasBranched;
 
-  SecondSite(StoreRun run, ArchiveOracle oracle, Recording source) {
+  SecondSite(StoreRun run, ArchiveOracle oracle, Site production) {
     this.run = run;
     this.oracle = oracle;
-    this.source = source;
+    this.production = production;
+    this.source = production.recording();
     this.random = run.world().random("second site");
-    SimMembers site = new SimMembers(run.world());
+    SimMembers site = run.machines().newSite();
     Clients clients = new Clients(run.world(), site::all);
-    site.setBucket(oracle.bucket);
     site.addListener(clients);
     site.addListener(recording);
     this.machine = site.create("second");
     this.client = clients.create("follower");
+    this.self = new Site(run, site::all, client, recording);
   }
 
   /** Blocks until a random moment is restored. The bucket may fail, and the moment may expire meanwhile. */
   private void restore() {
     while (machine.identity().isEmpty()) {
-      run.awaitNone(() -> oracle.lag(source, 1));
+      while (oracle.lag(source, 1).isPresent()) {
+        run.sleep(100 * MILLI); // The phases limit this wait.
+      }
       parent = source.state.timeline().getId();
       Interval part = oracle.offered(parent).get(oracle.offered(parent).size() - 1);
       index = random.nextLong(part.first().index(), part.last().index() + 1);
@@ -170,6 +173,7 @@ final class SecondSite {
   }
 
   Optional<String> lag(long dueIndex) {
+    isFollowing &= parent.isEmpty() || parent.equals(production.timeline());
     return isFollowing && (index < dueIndex || !machine.isUp())
         ? Optional.of("the standby is at entry " + index)
         : Optional.empty();
@@ -194,8 +198,13 @@ final class SecondSite {
     }
   }
 
-  /** Blocks until the site has archived a write in a timeline of its own. */
+  /** Blocks until the site has archived a write in a timeline that owns the archive. */
   void takeOver() {
+    boolean isDisaster = oracle.isQuick() && random.nextBoolean();
+    if (isDisaster) {
+      oracle.bucket.cutOff(host -> !host.equals(machine.name()));
+      run.sleep(10 * MILLI);
+    }
     if (isStandby) {
       send(FollowedChanges.newBuilder().setPromoteBump(StateSource.USUAL_BUMP).build());
       isFollowing = false;
@@ -203,31 +212,59 @@ final class SecondSite {
       restore();
     }
     run.after(random.nextLong(SECOND), this::cutPower);
-    run.awaitNone(() -> oracle.lag(recording, 1));
-    run.await(
-        client.call(
-            Rpc.PUT, PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("second")).build()));
-    long written = recording.lastIndex();
-    run.awaitNone(() -> oracle.lag(recording, written));
-    try {
-      Timeline expected =
-          oracle
-              .archive
-              .read(parent)
-              .head()
-              .timeline()
-              .branch(recording.state.timeline().getId(), index);
-      oracle.compare(BRANCHES, oracle.archive.read(expected.id()).head().timeline(), expected);
-      run.check(
-          !oracle.archive.readLatest().id().equals(parent),
-          BRANCHES,
-          "the parent counts as the latest of %s",
-          oracle.archive.timelines());
-    } catch (ArchiveException e) {
-      throw run.violation(BRANCHES, "%s", e);
-    } catch (IOException ambiguous) {
-      run.reach("concurrent timelines");
+    run.awaitNone(
+        () ->
+            Optional.of("no timeline")
+                .filter(any -> !hasBranched || List.of("", parent).contains(self.timeline())));
+    TimelineRow row = recording.state.timeline();
+    oracle.compare(BRANCHES, row.getParent() + " " + row.getBranchIndex(), parent + " " + index);
+    self.write("second");
+    if (isDisaster) {
+      succeedSilentCluster();
+    } else if (oracle.isQuick()) {
+      rehearse();
+    }
+    self.claim();
+    oracle.awaitArchived(self);
+    oracle.compare(BRANCHES, oracle.latest(), Optional.of(self.timeline()));
+    if (oracle.isQuick()) {
+      awaitComplaint(production);
+      oracle.compare(BRANCHES, oracle.latest(), Optional.of(self.timeline()));
     }
     run.reach(isStandby ? "archive's standby promoted" : "cluster restored from the archive");
+  }
+
+  /** The living cluster keeps its archive, and notices nothing. */
+  private void rehearse() {
+    awaitComplaint(self);
+    run.sleep(random.nextLong(2 * oracle.config.proofAgeMax().toNanos()));
+    oracle.checkLatest(production);
+    run.check(!production.asksForClaim(), "RehearsalIsSafe", "%s", production.error());
+    run.reach("rehearsal");
+  }
+
+  /** The site takes over without help. If the other cluster returns, both complain, and a restore refuses to choose. */
+  private void succeedSilentCluster() {
+    run.awaitNone(
+        () ->
+            Optional.of("not the owner: " + self.error())
+                .filter(any -> !oracle.latest().equals(Optional.of(self.timeline()))));
+    run.reach("archive taken over");
+    oracle.bucket.cutOff(host -> false);
+    awaitComplaint(production);
+    run.sleep(oracle.config.proofAgeMax().toNanos());
+    if (self.asksForClaim()) {
+      oracle.compare(PromiseOracle.PROPERTY, oracle.latest(), Optional.empty());
+      run.reach("archive contested");
+    }
+  }
+
+  private void awaitComplaint(Site site) {
+    run.check(
+        run.world()
+            .await(site::asksForClaim, 2 * oracle.config.proofAgeMax().toNanos() + 5 * SECOND),
+        PromiseOracle.PROPERTY,
+        "another cluster owns the archive, but this one reports %s",
+        site.statuses());
   }
 }

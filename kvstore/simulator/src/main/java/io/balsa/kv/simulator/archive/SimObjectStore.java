@@ -10,16 +10,20 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.testkit.world.SimProcess;
 import io.balsa.raft.testkit.world.World;
 import java.io.IOException;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * A bucket. Calls of processes take time and can fail, and a failed change may take effect seconds later. Calls of oracles
- * succeed at once.
+ * succeed at once. A seed can add the quirks of real stores that docs/store/backup.md lists.
  */
 final class SimObjectStore implements ObjectStore {
   private final StoreRun run;
@@ -30,7 +34,17 @@ final class SimObjectStore implements ObjectStore {
   private final boolean isSlow;
   private final boolean isLossy;
   private final boolean hasOutages;
+  private final boolean hasOddListings;
+  private final boolean damagesPuts;
   private long downUntil;
+  private boolean hasLostObjects;
+
+  /** The host that sees an empty directory during the faults, and what it has written there. */
+  private String unmountedHost = "";
+
+  private final NavigableMap<String, Bytes> belowMount = new TreeMap<>();
+  private final Map<String, Bytes> damaged = new HashMap<>();
+  private Predicate<String> isCutOff = host -> false;
 
   /** An injected failure. */
   static final class Unavailable extends IOException {
@@ -45,32 +59,99 @@ final class SimObjectStore implements ObjectStore {
     this.isSlow = run.enables("slow-archive", 40);
     this.isLossy = run.enables("lossy-archive", 50);
     this.hasOutages = run.enables("archive-outage", 40);
+    this.hasOddListings = run.enables("odd-listings", 40);
+    this.damagesPuts = run.enables("damaged-puts", 20);
+  }
+
+  /** Deletes a random object, during the faults. */
+  void loseObject() {
+    if (run.phase() == Phase.FAULTS && !objects.isEmpty()) {
+      String name = List.copyOf(objects.keySet()).get(random.nextInt(objects.size()));
+      run.world().trace().note("bucket", () -> "loses " + name);
+      objects.remove(name);
+      hasLostObjects = true;
+      run.reach("archived object lost");
+    }
+  }
+
+  void unmountOn(String host) {
+    unmountedHost = host;
+  }
+
+  void cutOff(Predicate<String> hosts) {
+    isCutOff = hosts;
+  }
+
+  /** Returns whether the archive may lack what a cluster has written, through no fault of the cluster. */
+  boolean wasDisturbed() {
+    return hasLostObjects || !unmountedHost.isEmpty();
+  }
+
+  private NavigableMap<String, Bytes> visible() {
+    boolean isUnmounted =
+        run.phase() == Phase.FAULTS
+            && caller().filter(process -> process.host().equals(unmountedHost)).isPresent();
+    return isUnmounted ? belowMount : objects;
+  }
+
+  private Optional<SimProcess> caller() {
+    return World.currentProcess().filter(process -> !run.world().isChecking());
   }
 
   @Override
   public void put(String name, Bytes content) throws IOException {
-    change("put " + name, () -> objects.put(name, content));
+    NavigableMap<String, Bytes> target = visible();
+    if (!strikes(damagesPuts, 25)) {
+      change("put " + name, () -> target.put(name, content));
+    } else if (random.nextBoolean()) {
+      change("put with framing " + name, () -> putDamaged(target, name, content.slice(1)));
+    } else {
+      change("cut-off put " + name, () -> hasLostObjects |= target.remove(name) != null);
+      throw new Unavailable();
+    }
+  }
+
+  private void putDamaged(NavigableMap<String, Bytes> target, String name, Bytes content) {
+    hasLostObjects = true;
+    target.put(name, content);
+    damaged.put(name, content);
+  }
+
+  /** Returns whether an object is damaged that its writer hasn't read back. Only a replay can find that out. */
+  boolean hasUnnoticedDamage() {
+    return damaged.entrySet().stream()
+        .anyMatch(object -> object.getValue().equals(objects.get(object.getKey())));
   }
 
   @Override
   public void delete(String name) throws IOException {
-    change("delete " + name, () -> objects.remove(name));
+    NavigableMap<String, Bytes> target = visible();
+    change("delete " + name, () -> target.remove(name));
   }
 
   @Override
   public Optional<Bytes> get(String name) throws IOException {
     travel();
-    return Optional.ofNullable(objects.get(name));
+    return Optional.ofNullable(visible().get(name));
   }
 
   @Override
-  public List<String> list(String prefix, String after) throws IOException {
+  public Page list(String prefix, String after, String token) throws IOException {
     travel();
-    return objects.tailMap(after.compareTo(prefix) < 0 ? prefix : after).keySet().stream()
-        .dropWhile(after::equals)
-        .takeWhile(name -> name.startsWith(prefix))
-        .limit(pageNames)
-        .toList();
+    if (hasOddListings && token.isEmpty()) {
+      return new Page(
+          List.of(), "0"); // An empty page, as after many deletions. No name precedes this token.
+    }
+    // An odd listing repeats the name after which it should start.
+    List<String> names =
+        visible()
+            .tailMap(Collections.max(List.of(prefix, after, token)), hasOddListings)
+            .keySet()
+            .stream()
+            .takeWhile(name -> name.startsWith(prefix))
+            .limit(pageNames)
+            .toList();
+    return new Page(names, names.size() < pageNames ? "" : names.get(pageNames - 1));
   }
 
   /** A request that is on its way outlives its sender. */
@@ -92,14 +173,16 @@ final class SimObjectStore implements ObjectStore {
   }
 
   private void travel() throws IOException {
-    Optional<SimProcess> caller = World.currentProcess();
-    if (caller.isPresent() && !run.world().isChecking()) {
+    Optional<SimProcess> caller = caller();
+    if (caller.isPresent()) {
       run.world().check(() -> onCall.accept(caller.get()));
       run.sleep(random.nextLong(strikes(isSlow, 15) ? SECOND : 4 * MILLI));
       if (strikes(hasOutages, 80)) {
         downUntil = run.now() + random.nextLong(4 * SECOND);
       }
-      if (strikes(run.now() < downUntil, 1) || strikes(isLossy, 50)) {
+      if (isCutOff.test(caller.get().host())
+          || strikes(run.now() < downUntil, 1)
+          || strikes(isLossy, 50)) {
         throw new Unavailable();
       }
     }

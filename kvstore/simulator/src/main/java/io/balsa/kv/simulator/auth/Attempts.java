@@ -59,6 +59,7 @@ final class Attempts {
           .filter(
               rpc ->
                   !rpc.has(Rpc.Trait.STATELESS)
+                      && rpc != Rpc.CLAIM_BACKUP // It would end the archive's timeline.
                       && rpc != Rpc.AUTHENTICATE
                       && rpc != Rpc.AUTH_STATUS)
           .toList();

@@ -1,5 +1,6 @@
 package io.balsa.kv.simulator.maintenance;
 
+import com.google.common.collect.Comparators;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.balsa.kv.model.Stamp;
@@ -59,8 +60,14 @@ final class BrowsingOracle implements CallOracle {
   }
 
   private void checkRevision(SimCall call, long timeMillis, RevisionAtResponse found) {
+    List<Long> times =
+        stamps.values().stream().map(Stamp::timeMillis).filter(time -> time != 0).toList();
+    // After a wrong clock, only the neighbors must agree. The archive's oracle knows which clocks
+    // were right.
+    long first = Comparators.isInOrder(times, Comparator.naturalOrder()) ? 0 : found.getRevision();
+    long last = first == 0 ? Long.MAX_VALUE : first + 1;
     stamps
-        .headMap(found.getHeader().getRevision(), true)
+        .subMap(first, true, Math.min(last, found.getHeader().getRevision()), true)
         .forEach(
             (revision, stamp) ->
                 run.check(

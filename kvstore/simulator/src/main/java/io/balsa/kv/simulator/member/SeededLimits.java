@@ -102,13 +102,7 @@ final class SeededLimits {
 
       @Override
       public ArchiverConfig archiver(ArchiverConfig usual) {
-        return new ArchiverConfig(
-            Duration.ofMillis(choose("uploads", usual.uploadInterval().toMillis(), 100, 300)),
-            Duration.ofMillis(
-                choose("archived snapshots", usual.snapshotInterval().toMillis(), 500, 2000)),
-            choose("archived log", usual.snapshotLogBytes(), KIB),
-            usual.retention(),
-            (int) choose("upload buffer", usual.bufferBytes(), 16 * KIB));
+        return tuneArchiver(usual);
       }
 
       @Override
@@ -116,6 +110,16 @@ final class SeededLimits {
         return config.certificateUsers() && choose("jwt", 0, 1) == 1 ? withJwt(config) : config;
       }
     };
+  }
+
+  ArchiverConfig tuneArchiver(ArchiverConfig usual) {
+    return new ArchiverConfig(
+        Duration.ofMillis(choose("uploads", usual.uploadInterval().toMillis(), 50, 100, 300)),
+        Duration.ofMillis(
+            choose("archived snapshots", usual.snapshotInterval().toMillis(), 500, 2000)),
+        choose("archived log", usual.snapshotLogBytes(), KIB),
+        usual.retention(),
+        (int) choose("upload buffer", usual.bufferBytes(), 16 * KIB));
   }
 
   /** Leaves the budgets to the memory plan. */

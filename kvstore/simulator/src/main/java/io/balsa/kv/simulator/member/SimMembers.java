@@ -1,6 +1,7 @@
 package io.balsa.kv.simulator.member;
 
 import io.balsa.kv.simulator.peer.PeerPorts;
+import io.balsa.raft.archive.ArchiverConfig;
 import io.balsa.raft.archive.ObjectStore;
 import io.balsa.raft.testkit.world.SimNetwork;
 import io.balsa.raft.testkit.world.World;
@@ -28,10 +29,28 @@ public final class SimMembers {
   }
 
   public SimMembers(World world, SimNetwork network) {
+    this(world, network, new SeededLimits(world));
+  }
+
+  private SimMembers(World world, SimNetwork network, SeededLimits limits) {
     this.world = world;
     this.network = network;
     this.peerPorts = new PeerPorts(network);
-    this.limits = new SeededLimits(world);
+    this.limits = limits;
+  }
+
+  /** Returns machines in a network of their own, with the same limits and the same bucket. */
+  public SimMembers newSite() {
+    SimMembers site =
+        new SimMembers(
+            world, new SimNetwork(world, SimNetwork.Quality.random(world, World.MILLI)), limits);
+    site.bucket = bucket;
+    return site;
+  }
+
+  /** Returns the times of the archivers. */
+  public ArchiverConfig archiverConfig() {
+    return limits.tuneArchiver(ArchiverConfig.DEFAULT);
   }
 
   /** Creates a machine with an empty disk. The name is its host name. */

@@ -4,7 +4,6 @@ import io.balsa.raft.archive.ObjectStore;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.testkit.world.SimProcess;
 import io.balsa.raft.testkit.world.World;
-import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -25,10 +24,12 @@ final class MemoryObjects implements ObjectStore {
   }
 
   @Override
-  public List<String> list(String prefix, String after) {
-    return objects.tailMap(after, false).keySet().stream()
-        .filter(name -> name.startsWith(prefix))
-        .toList();
+  public Page list(String prefix, String after, String token) {
+    return new Page(
+        objects.tailMap(after, false).keySet().stream()
+            .filter(name -> name.startsWith(prefix))
+            .toList(),
+        "");
   }
 
   @Override

@@ -26,7 +26,7 @@ import java.util.random.RandomGenerator;
  * use the network must check {@link #isAlive}.
  */
 public final class SimProcess implements RaftRuntime {
-  private static final long EPOCH_MILLIS = Instant.parse("2030-01-01T00:00:00Z").toEpochMilli();
+  public static final long EPOCH_MILLIS = Instant.parse("2030-01-01T00:00:00Z").toEpochMilli();
 
   final SimClock clock = new SimClock();
 
@@ -177,6 +177,11 @@ public final class SimProcess implements RaftRuntime {
   public void jumpClock(long nanos) {
     clock.jump(nanos);
     SimPool.rescheduleTimers(this);
+  }
+
+  /** Returns whether the wall clock shows the world's time. */
+  public boolean hasRightWallClock() {
+    return wallClockOffsetMillis == 0;
   }
 
   /** Sets the wall clock ahead, or back if the argument is negative. */

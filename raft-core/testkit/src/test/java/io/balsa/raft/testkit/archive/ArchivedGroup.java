@@ -125,7 +125,7 @@ final class ArchivedGroup {
               node,
               archive,
               config,
-              () -> Optional.of(timeline),
+              () -> Optional.of(new Archiver.Target(timeline, Archiver.Mode.BEGIN)),
               () -> Bytes.ofLong(machine.value));
       members.add(new Member(node, machine, archiver));
     }

@@ -64,7 +64,7 @@ final class ArchiverTest {
   }
 
   @Test
-  void cursorTailsWithinTheUploadIntervalAndIdleGroupMakesNoCalls() throws IOException {
+  void cursorTailsWithinTheUploadIntervalAndIdleGroupOnlyRewritesTheHead() throws IOException {
     ArchivedGroup group = start(1);
     ArchiveCursor cursor = reader.after(1);
     for (int i = 0; i < 50; i++) {
@@ -73,9 +73,11 @@ final class ArchiverTest {
       assertThat(cursor.position().index()).isGreaterThanOrEqualTo(last - 5);
     }
     group.flush();
-    store.calls = 0;
-    runtime.advance(Duration.ofMinutes(2));
-    assertThat(store.calls).isZero();
+    runtime.advance(Duration.ofMinutes(1));
+    List<String> written = new ArrayList<>();
+    store.beforePut = written::add;
+    runtime.advance(CONFIG.proofInterval().multipliedBy(3));
+    assertThat(written).containsExactly("timelines/t1", "timelines/t1", "timelines/t1");
     assertThat(group.leader().archiver().status().lag()).isZero();
   }
 
@@ -117,7 +119,12 @@ final class ArchiverTest {
     Runnable upload =
         () -> {
           Archiver archiver =
-              Archiver.start(node, archive, CONFIG, () -> Optional.of(FIRST), () -> Bytes.EMPTY);
+              Archiver.start(
+                  node,
+                  archive,
+                  CONFIG,
+                  () -> Optional.of(new Archiver.Target(FIRST, Archiver.Mode.BEGIN)),
+                  () -> Bytes.EMPTY);
           runtime.advance(Duration.ofSeconds(3));
           archiver.close();
         };
@@ -318,6 +325,7 @@ final class ArchiverTest {
     String orphan = "parts/t2/0000000000000002-1/0";
     store.objects.put(orphan, Bytes.EMPTY);
     var group = new ArchivedGroup(runtime, 1, archive, FIRST.branch("t2", 1), config);
+    runtime.join(group.leader().archiver().takeOver());
     group.write(80);
     for (int i = 0; i < 20; i++) {
       group.write(10);
@@ -332,23 +340,13 @@ final class ArchiverTest {
   }
 
   @Test
-  void concurrentTimelinesMustBeNamed() {
-    ArchivedGroup original = start(1);
-    new ArchivedGroup(runtime, 1, archive, FIRST.branch("drill", 1), CONFIG).write(1);
-    original.write(8);
-    assertThatThrownBy(archive::readLatest).hasMessageContaining("t1 and drill");
-    store.objects.remove("timelines/drill");
-    assertThatThrownBy(archive::readLatest)
-        .hasMessageContainingAll("timelines/drill is missing", "[drill, t1]");
-  }
-
-  @Test
   void anotherHistoryKeyOrLogIsRefused() {
     Archive encrypted = new Archive(store, Optional.of(Bytes.utf8("a".repeat(32))));
     ArchivedGroup group = new ArchivedGroup(runtime, 1, encrypted, FIRST, CONFIG);
     group.write(3);
     group.flush();
 
+    group.leader().archiver().close();
     assertRefused(encrypted, Timeline.first("other"), "another cluster's history");
     assertRefused(encrypted, FIRST, "needs a new timeline");
     assertRefused(archive, FIRST.branch("t2", 1), "specify the key");
@@ -369,15 +367,16 @@ final class ArchiverTest {
   @Test
   void directoryListsInOrderAndLeavesNoEmptyDirectories(@TempDir Path dir) throws IOException {
     ObjectStore files = ObjectStore.directory(dir.resolve("archive"));
-    assertThat(files.list("x/", "")).isEmpty();
+    assertThat(files.list("x/", "", "").names()).isEmpty();
     List<String> names = List.of("x/a-b/1", "x/a/1/1", "x/a/2", "x/a0");
     for (String name : names) {
       files.put(name, Bytes.utf8(name));
     }
     for (int i = 0; i < names.size(); i++) {
-      assertThat(files.list("x/", names.get(i))).isEqualTo(names.subList(i + 1, names.size()));
+      assertThat(files.list("x/", names.get(i), "").names())
+          .isEqualTo(names.subList(i + 1, names.size()));
     }
-    assertThat(files.list("x/a/", "")).containsExactly("x/a/1/1", "x/a/2");
+    assertThat(files.list("x/a/", "", "").names()).containsExactly("x/a/1/1", "x/a/2");
     for (String name : names) {
       assertThat(files.get(name)).contains(Bytes.utf8(name));
       files.delete(name);

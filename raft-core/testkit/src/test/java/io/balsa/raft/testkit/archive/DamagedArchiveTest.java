@@ -52,7 +52,7 @@ final class DamagedArchiveTest {
     }
 
     int cases = 0;
-    for (String name : List.copyOf(store.objects.keySet())) {
+    for (String name : List.copyOf(store.objects.tailMap("log/").keySet())) {
       Bytes original = store.objects.remove(name);
       Optional<Long> expected = Optional.ofNullable(restorable.get(name));
       ArchiveException missing = assertFails(group, reader, name, expected);
@@ -79,7 +79,7 @@ final class DamagedArchiveTest {
     fill(new Archive(foreign, Optional.empty()), 24);
     store.objects.putAll(foreign.objects.subMap("log/", "log0"));
     assertThatThrownBy(() -> group.restore(archive.readLatest(), LogPoint.LATEST))
-        .hasMessageContainingAll("continues another cluster's log", "(index 13)");
+        .hasMessageContaining("written by two clusters");
   }
 
   @Test

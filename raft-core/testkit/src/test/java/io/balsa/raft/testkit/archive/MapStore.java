@@ -4,6 +4,7 @@ import io.balsa.raft.archive.ObjectStore;
 import io.balsa.raft.model.Bytes;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -14,18 +15,29 @@ import java.util.function.Consumer;
 public final class MapStore implements ObjectStore {
   private static final int PAGE_NAMES = 5;
 
-  final NavigableMap<String, Bytes> objects = new TreeMap<>();
+  final NavigableMap<String, Bytes> objects;
   Consumer<String> beforePut = name -> {};
   boolean isDown;
   boolean refusesDeletes;
 
-  int calls;
+  boolean damagesPuts;
+  boolean repeatsStart;
+  boolean ignoresTokens;
+
+  public MapStore() {
+    objects = new TreeMap<>();
+  }
+
+  /** Creates another client of the same objects, with faults of its own. */
+  MapStore(MapStore other) {
+    objects = other.objects;
+  }
 
   @Override
   public void put(String name, Bytes content) throws IOException {
     beforePut.accept(name);
     onCall();
-    objects.put(name, content);
+    objects.put(name, damagesPuts ? content.slice(1) : content);
   }
 
   @Override
@@ -35,15 +47,16 @@ public final class MapStore implements ObjectStore {
   }
 
   @Override
-  public List<String> list(String prefix, String after) throws IOException {
+  public Page list(String prefix, String after, String token) throws IOException {
     onCall();
     List<String> page = new ArrayList<>();
-    String name = objects.higherKey(after.compareTo(prefix) > 0 ? after : prefix);
+    String start = Collections.max(List.of(prefix, after, ignoresTokens ? "" : token));
+    String name = repeatsStart ? objects.ceilingKey(start) : objects.higherKey(start);
     while (name != null && name.startsWith(prefix) && page.size() < PAGE_NAMES) {
       page.add(name);
       name = objects.higherKey(name);
     }
-    return page;
+    return new Page(page, page.size() < PAGE_NAMES ? "" : page.get(PAGE_NAMES - 1));
   }
 
   @Override
@@ -56,7 +69,6 @@ public final class MapStore implements ObjectStore {
   }
 
   private void onCall() throws IOException {
-    calls++;
     if (isDown) {
       throw new IOException("stopped by the test");
     }

@@ -172,7 +172,11 @@ final class RestoreTest {
 
   private static Archiver startArchiver(RaftNode<?> node, Archive archive, Timeline timeline) {
     return Archiver.start(
-        node, archive, ArchiverConfig.DEFAULT, () -> Optional.of(timeline), () -> Bytes.EMPTY);
+        node,
+        archive,
+        ArchiverConfig.DEFAULT,
+        () -> Optional.of(new Archiver.Target(timeline, Archiver.Mode.BEGIN)),
+        () -> Bytes.EMPTY);
   }
 
   /** Restores and archives a new timeline, and returns the epoch of its first command. */

@@ -61,11 +61,11 @@ final class MishapTest {
     }
 
     @Override
-    public List<String> list(String prefix, String after) throws IOException {
+    public Page list(String prefix, String after, String token) throws IOException {
       if (listsHang) {
         world.join(new CompletableFuture<Void>());
       }
-      return store.list(prefix, after);
+      return store.list(prefix, after, token);
     }
 
     @Override
@@ -168,7 +168,7 @@ final class MishapTest {
 
     Throwable refusal = catchThrowable(() -> servers.admin().restoreGroup("a", Instant.MAX));
     assertThat(refusal).hasMessageContaining("specify one");
-    String first = refusal.getMessage().replaceFirst(".*the timelines (\\w+) .*", "$1");
+    String first = refusal.getMessage().replaceFirst(".*timeline (\\w+) has continued.*", "$1");
     assertThatThrownBy(() -> servers.admin().restoreGroup("a", Instant.MAX, "unknown"))
         .hasMessageContaining("timelines/unknown");
     servers.admin().restoreGroup("a", Instant.MAX, first);

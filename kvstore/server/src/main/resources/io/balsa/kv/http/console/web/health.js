@@ -58,12 +58,12 @@ export function assess(status) {
 
 function backupProblems(status) {
   return status.members
-    .flatMap(({ details }) => details?.backup ?? [])
+    .flatMap(({ member, details }) => (details?.backup ? { name: member.name, ...details.backup } : []))
     .filter(({ error, lag_ms }) => error || number(lag_ms) > BACKUP_LAG_MS_MAX)
-    .map(({ error, lag_ms }) => ({
+    .map(({ name, error, lag_ms }) => ({
       level: 'warn',
-      title: error ? 'The backup fails' : `The backup is ${duration(number(lag_ms) / 1000)} behind`,
-      advice: `Writes continue, but the latest ones can’t be restored: ${error || 'the uploads are slow.'}`,
+      title: error ? `The backup fails on ${name}` : `The backup is ${duration(number(lag_ms) / 1000)} behind`,
+      advice: `Writes continue, but the latest ones may not be restorable: ${error || 'the uploads are slow.'}`,
     }));
 }
 

@@ -115,6 +115,7 @@ function store(status, details) {
     ['Leases', leader()?.details ? count(leader().details.leases) : 'unknown'],
     ['Open watches', count(details.reduce((total, { watches }) => total + number(watches), 0))],
     ['Backup until', archived > 0 ? moment(archived) : '–'],
+    ['Backup proven', archived > 0 ? `${duration(number(leader().details.backup.proof_age_ms) / 1000)} ago` : '–'],
     ['Alarms', count(status.alarms?.length)],
   ];
   return html`<section class="panel">

@@ -1,0 +1,75 @@
+package io.balsa.kv.ctl.backup;
+
+import io.balsa.kv.ctl.client.Client;
+import io.balsa.kv.ctl.client.Pause;
+import io.balsa.kv.ctl.output.CtlException;
+import io.balsa.kv.ctl.output.OutputFormats;
+import io.balsa.kv.ctl.output.Printer;
+import io.balsa.kv.proto.admin.BackupStatus;
+import io.balsa.kv.proto.admin.ClaimBackupRequest;
+import io.balsa.kv.proto.admin.ClusterStatusRequest;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code balsactl backup claim}. */
+@Command(
+    name = "claim",
+    description = "Gives a running cluster the archive in its members' flags, in a new timeline.",
+    footer = {
+      "",
+      """
+      Use it after a change of the archive's location or key, or if another cluster owns the archive. \
+      That cluster stops archiving, and restores then use this one: never run it in a rehearsal. \
+      Nothing is deleted. Waits until a snapshot is uploaded, and each member has found it.\
+      """
+    })
+@OutputFormats(Printer.Format.simple)
+final class BackupClaimCommand implements Callable<Integer> {
+  private static final Duration PAUSE = Duration.ofMillis(200);
+  private static final int PAUSES_PER_REPORT = 50;
+
+  @Mixin private Client client = new Client();
+
+  @Override
+  public Integer call() throws InterruptedException {
+    String timeline =
+        client.store().admin().claimBackup(ClaimBackupRequest.getDefaultInstance()).getTimeline();
+    for (int pauses = 1; ; pauses++) {
+      List<String> waiting = waitingMembers(timeline);
+      if (waiting.isEmpty()) {
+        client
+            .out()
+            .println("This cluster owns the archive, and continues it in timeline " + timeline);
+        return 0;
+      } else if (pauses % PAUSES_PER_REPORT == 0) {
+        client
+            .err()
+            .println(
+                "waiting until the archive is written and found by " + String.join(", ", waiting));
+      }
+      Pause.of(PAUSE);
+    }
+  }
+
+  /** Returns the running members that haven't reached the timeline. Fails if one of them reports an error. */
+  private List<String> waitingMembers(String timeline) {
+    var status = client.store().admin().clusterStatus(ClusterStatusRequest.getDefaultInstance());
+    List<String> waiting = new ArrayList<>();
+    for (var member : status.getMembersList()) {
+      BackupStatus backup = member.getDetails().getBackup();
+      boolean isCurrent = backup.getTimeline().equals(timeline);
+      if (isCurrent && !backup.getError().isEmpty()) {
+        throw new CtlException(
+            "the cluster has begun timeline %s, but %s reports: %s"
+                .formatted(timeline, member.getMember().getName(), backup.getError()));
+      } else if (member.hasDetails() && !(isCurrent && backup.getIsReached())) {
+        waiting.add(member.getMember().getName());
+      }
+    }
+    return waiting;
+  }
+}

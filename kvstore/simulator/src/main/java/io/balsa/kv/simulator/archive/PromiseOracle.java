@@ -1,0 +1,70 @@
+package io.balsa.kv.simulator.archive;
+
+import static io.balsa.raft.testkit.world.World.MILLI;
+import static io.balsa.raft.testkit.world.World.SECOND;
+
+import io.balsa.kv.proto.admin.BackupStatus;
+import io.balsa.kv.simulator.run.StoreRun;
+import java.io.IOException;
+import java.util.Optional;
+
+/**
+ * If a cluster says that an entry is archived, a restore without options gives this cluster's data through that entry, or refuses
+ * to choose. Otherwise, a member says so within two minutes, or what the seed has scaled them to.
+ */
+final class PromiseOracle {
+  static final String PROPERTY = "BackupDoesNotLie";
+
+  private final StoreRun run;
+  private final ArchiveOracle oracle;
+  private final Site site;
+
+  /** The oldest statement that hasn't been found true or taken back. */
+  private Optional<BackupStatus> promise = Optional.empty();
+
+  private long promisedAt;
+
+  PromiseOracle(StoreRun run, ArchiveOracle oracle, Site site) {
+    this.run = run;
+    this.oracle = oracle;
+    this.site = site;
+  }
+
+  /** Returns whether a statement is still open. */
+  boolean check() {
+    Optional<BackupStatus> latest =
+        site.statuses().stream().filter(status -> status.getArchivedIndex() > 0).findFirst();
+    if (site.error().isPresent() || latest.isEmpty()) {
+      promise = Optional.empty();
+    } else if (promise.isEmpty() || !promise.get().getTimeline().equals(site.timeline())) {
+      promise = latest;
+      promisedAt = run.now();
+    }
+    promise = promise.filter(said -> !isKept(said));
+    // Clocks drift by a few percent.
+    long deadline = promisedAt + oracle.config.proofAgeMax().toNanos() * 11 / 10 + SECOND;
+    run.check(
+        promise.isEmpty() || run.now() < deadline,
+        PROPERTY,
+        "no member reports an error, but a restore lacks %s",
+        promise);
+    return promise.isPresent();
+  }
+
+  /** Blocks until the present statement is true or taken back. */
+  void await() {
+    while (check()) {
+      run.sleep(200 * MILLI);
+    }
+  }
+
+  private boolean isKept(BackupStatus said) {
+    try {
+      return oracle.latest().orElse(said.getTimeline()).equals(said.getTimeline())
+          && oracle.archive.read(said.getTimeline()).intervals().stream()
+              .anyMatch(part -> part.last().index() >= said.getArchivedIndex());
+    } catch (IOException e) {
+      throw run.violation(PROPERTY, "%s", e);
+    }
+  }
+}

@@ -1,0 +1,95 @@
+package io.balsa.raft.archive;
+
+import java.io.IOException;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks on a node that doesn't lead that it could continue the archive: it reaches the timeline with its own settings, and sees
+ * the leader's proofs arrive. Confined to the archiver's lane.
+ */
+final class ProofWatch {
+  static final String PROBE = "use the object store";
+  private static final String READ = "find the group's archive from this node";
+
+  private final Archiver archiver;
+  private boolean isProbed;
+  private boolean isBusy;
+  private long provenMillis = -1;
+
+  ProofWatch(Archiver archiver) {
+    this.archiver = archiver;
+  }
+
+  /** @param followed the timeline that another node should be writing */
+  void poll(Optional<Archiver.Target> followed) {
+    if (followed.isEmpty()) {
+      provenMillis = -1;
+    }
+    if (!isBusy && !isProbed) {
+      run(
+          PROBE,
+          null,
+          () -> {
+            StoreProbe.run(archiver.archive.store, archiver.node);
+            return true;
+          },
+          passed -> {
+            isProbed = passed;
+            poll(archiver.followed());
+          });
+    } else if (!isBusy && followed.isPresent()) {
+      Timeline timeline = followed.get().timeline();
+      run(
+          READ,
+          timeline,
+          () -> readProof(followed.get()),
+          millis -> millis.ifPresent(found -> onProof(timeline, found)));
+    }
+  }
+
+  private Optional<Long> readProof(Archiver.Target target) throws IOException {
+    TimelineReader reader = archiver.archive.read(target.timeline().id());
+    Optional<TimelineHead> head = reader.intactHead();
+    if (head.isEmpty() && target.mode() == Archiver.Mode.CONTINUE) {
+      UploadSession.requirePresent(reader);
+    }
+    return head.map(TimelineHead::provenMillis);
+  }
+
+  /** A proof counts once it has changed, because the clock that dates it may be wrong. */
+  private void onProof(Timeline timeline, long millis) {
+    archiver.onReached(timeline);
+    if (provenMillis >= 0 && millis != provenMillis) {
+      archiver.onProven();
+    }
+    provenMillis = millis;
+  }
+
+  /** @param about the result is dropped if this node no longer follows this timeline */
+  private <T> void run(
+      String action, @Nullable Timeline about, Callable<T> call, Consumer<T> next) {
+    isBusy = true;
+    var unused =
+        archiver
+            .blocking(call)
+            .whenCompleteAsync(
+                (result, failure) -> {
+                  isBusy = false;
+                  if (about != null
+                      && !archiver
+                          .followed()
+                          .map(Archiver.Target::timeline)
+                          .equals(Optional.of(about))) {
+                    return;
+                  }
+                  archiver.onOutcome(action, failure);
+                  if (failure == null) {
+                    next.accept(result);
+                  }
+                },
+                archiver.lane);
+  }
+}
