@@ -29,6 +29,9 @@ public final class ReadinessGate {
   /** The Go client repeats a write only after this text, which means "no effect". It repeats reads after any text. */
   private static final String GO_CLIENT_RETRY = "there is no connection available";
 
+  private static final String LOST_MAJORITY =
+      ". If the majority is lost permanently, stop this member and save its data with 'balsactl snapshot export'";
+
   private final Supplier<NodeStatus> status;
   private final Lane timer;
   private final Set<CompletableFuture<Void>> held =
@@ -57,14 +60,15 @@ public final class ReadinessGate {
     }
     NodeStatus node = status.get();
     return Optional.of(
-        "this member isn't ready: it %s (term %d, applied index %d, last index %d)"
+        "this member isn't ready: it %s (term %d, applied index %d, last index %d)%s"
             .formatted(
                 node.leader().isPresent()
                     ? "is catching up with the leader"
                     : "waits for a leader, which needs a majority of the members",
                 node.term(),
                 node.appliedIndex(),
-                node.lastIndex()));
+                node.lastIndex(),
+                node.leader().isPresent() ? "" : LOST_MAJORITY));
   }
 
   /** Returns a future that completes when the gate opens, and fails if this takes too long. */

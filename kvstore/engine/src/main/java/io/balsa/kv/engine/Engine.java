@@ -41,7 +41,6 @@ import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.state.BackgroundCompaction;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.watch.WatchFeature;
-import io.balsa.raft.ReadMode;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.util.List;
@@ -181,10 +180,6 @@ public final class Engine {
 
   /** Publishes this member's name and URLs, with retries. Afterwards, the member has caught up and is {@link #ready}. */
   public void publish(Member self) {
-    if (config.servesAfterReplay()) {
-      // A local query waits until the state is as new as any that this member has shown.
-      var unused = context.node().query(ReadMode.LOCAL, () -> true).thenRun(gate::open);
-    }
     var unused =
         membership.publish(self).whenComplete((done, failure) -> onPublished(self, failure));
   }

@@ -40,7 +40,4 @@ public interface EngineConfig {
   BackupConfig backup();
 
   ClusterService.Rules memberRules();
-
-  /** Whether a restarted member serves its replayed state before it has caught up with a leader. */
-  boolean servesAfterReplay();
 }

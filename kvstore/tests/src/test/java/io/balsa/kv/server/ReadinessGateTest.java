@@ -79,7 +79,7 @@ final class ReadinessGateTest {
                           "{\"key\":\"aw==\",\"serializable\":true}")));
 
       assertThat(json.statusCode()).isEqualTo(503);
-      assertThat(json.body()).contains("waits for a leader");
+      assertThat(json.body()).contains("waits for a leader", "balsactl snapshot export");
       calls.forEach(
           (name, call) -> {
             assertThat(call.join().getCode()).as(name).isEqualTo(Status.Code.UNAVAILABLE);
@@ -185,25 +185,6 @@ final class ReadinessGateTest {
     }
 
     assertThat(read.get().getDescription()).isEqualTo(KvError.USER_EMPTY.text());
-  }
-
-  @Test
-  void memberServesItsReplayedStateWithoutLeaderOnRequest(@TempDir Path other) throws Exception {
-    try (Cluster idle = TestClusters.start(other, 3)) {
-      int follower = (idle.awaitLeader().number() + 1) % 3;
-      try (MemberClient client = new MemberClient(idle, follower)) {
-        client.put("k", "v");
-      }
-      for (int i = 0; i < 3; i++) {
-        idle.member((follower + i) % 3).stop();
-      }
-      try (KvServer alone =
-          KvServer.start(idle.member(follower).config("--balsa-serve-after-replay"))) {
-        idle.await(() -> call(alone.channel(), KVGrpc.getRangeMethod(), LOCAL_READ).join().isOk());
-        assertThat(KVGrpc.newBlockingStub(alone.channel()).range(LOCAL_READ).getCount())
-            .isEqualTo(1);
-      }
-    }
   }
 
   private static Stream<MethodDescriptor<?, ?>> allMethods() {

@@ -61,9 +61,6 @@ type Member struct {
 	Server    *Server
 	IsLearner bool
 
-	// environment contains further variables for the next start.
-	environment []string
-
 	// ServerClient and LogObserver exist only for members in the process of the test.
 	ServerClient *clientv3.Client
 	LogObserver  *testutils.LogObserver
@@ -221,7 +218,6 @@ func (m *Member) startProcess() error {
 	}
 	defer output.Close()
 	process := exec.Command(os.Getenv(serverVariable), m.flags()...)
-	process.Env = append(os.Environ(), m.environment...)
 	process.Stdout = output
 	process.Stderr = output
 	if err := process.Start(); err != nil {
@@ -392,12 +388,6 @@ func (m *Member) isRunning() bool {
 
 // Stop kills the process. The data remains.
 func (m *Member) Stop(t testutil.TB) {
-	if t != nil && (strings.Contains(t.Name(), "OrderViolation") || strings.Contains(t.Name(), "SerializableGetOnRestart")) {
-		// These tests read from a member that restarts without a majority. etcd allows this only in the process of
-		// a test, and Balsa only on request and after an idle election timeout.
-		m.environment = []string{"ETCD_BALSA_SERVE_AFTER_REPLAY=true"}
-		time.Sleep(time.Duration(2*m.ElectionTicks*int(m.TickMs)) * time.Millisecond)
-	}
 	m.kill()
 	m.cluster.awaitLossOfLeader()
 }

@@ -9,6 +9,7 @@ import picocli.CommandLine.HelpCommand;
     description = "Saves a cluster's data to a file, and creates a new cluster from a saved file.",
     subcommands = {
       SnapshotSaveCommand.class,
+      SnapshotExportCommand.class,
       SnapshotStatusCommand.class,
       SnapshotRestoreCommand.class,
       HelpCommand.class

@@ -13,20 +13,20 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** The directory in which a command temporarily unpacks a snapshot. */
+/** The directory in which a command keeps a temporary database. */
 final class WorkDirectory {
   @Option(
       names = "--work-dir",
       paramLabel = "DIR",
       description =
-          "Directory for the unpacked database (default: that of FILE, if it is writable).")
+          "Directory for the temporary database (default: that of FILE, if it is writable).")
   private Optional<Path> workDir = Optional.empty();
 
   @Spec(Spec.Target.MIXEE)
   private CommandSpec command = CommandSpec.create();
 
-  /** Verifies and unpacks the snapshot from a file, and applies the function to the state directory. */
-  <T> T read(Path file, SavedState saved, Function<Path, T> reader) throws IOException {
+  /** Creates an empty directory for the work on a snapshot file. It is deleted when the command ends. */
+  Path create(Path file) throws IOException {
     Path parent =
         workDir
             .or(
@@ -34,7 +34,12 @@ final class WorkDirectory {
                     Optional.ofNullable(file.toAbsolutePath().getParent())
                         .filter(Files::isWritable))
             .orElse(Path.of(System.getProperty("java.io.tmpdir")));
-    Path unpacked = Invocation.of(command).scratchDirectory(parent);
+    return Invocation.of(command).scratchDirectory(parent);
+  }
+
+  /** Verifies and unpacks the snapshot from a file, and applies the function to the state directory. */
+  <T> T read(Path file, SavedState saved, Function<Path, T> reader) throws IOException {
+    Path unpacked = create(file);
     try (ThreadRuntime runtime = new ThreadRuntime()) {
       return saved.createState(
           runtime,

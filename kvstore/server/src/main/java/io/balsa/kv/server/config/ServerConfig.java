@@ -46,7 +46,6 @@ import java.util.stream.Stream;
  * @param quotaBytes store size at which writes are rejected; negative for no limit
  * @param manualDisarm whether only an operator disarms the NOSPACE alarm
  * @param selfRepair whether a member with damaged data replaces itself
- * @param servesAfterReplay whether a restarted member serves clients before it has reached a leader
  * @param discovery finds the initial members at the first start; {@code initialCluster} then contains only this member
  * @param reusePort whether other processes may listen on the same ports (SO_REUSEPORT)
  */
@@ -68,7 +67,6 @@ public record ServerConfig(
     long quotaBytes,
     boolean manualDisarm,
     boolean selfRepair,
-    boolean servesAfterReplay,
     boolean strictReconfigCheck,
     int maxLearners,
     Duration watchProgressInterval,
@@ -166,7 +164,6 @@ public record ServerConfig(
         quota(flags),
         flags.isOn("balsa-manual-nospace-disarm"),
         flags.isOn("balsa-self-repair"),
-        flags.isOn("balsa-serve-after-replay"),
         flags.isOn("strict-reconfig-check"),
         (int) flags.number("max-learners", 1, LEARNERS_MAX),
         watchProgressInterval(flags),

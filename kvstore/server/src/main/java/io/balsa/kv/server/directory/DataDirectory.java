@@ -1,10 +1,12 @@
 package io.balsa.kv.server.directory;
 
 import io.balsa.kv.model.StartupException;
+import io.balsa.raft.file.FileLogAudit;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.DataCorruptionException;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -325,6 +327,46 @@ public final class DataDirectory implements AutoCloseable {
   /** Returns the directory of a stopped member's Raft log. */
   public static Path findLog(Path dir) throws IOException {
     return LogLocation.recorded(Disk.ofSystem(), filesIn(dir)).orElse(filesIn(dir).resolve("log"));
+  }
+
+  /**
+   * Like {@link #findLog(Path)}, but prefers the given {@code --wal-dir}, and verifies the log's id. Writes nothing.
+   *
+   * @throws StartupException if the directory contains no log, or that of another member
+   */
+  public static Path requireLog(Path dir, Optional<Path> walDir) throws IOException {
+    Path parent = walDir.isPresent() ? walDir.get() : findLog(dir).resolveSibling("");
+    LogLocation location = LogLocation.of(Disk.ofSystem(), filesIn(dir), Optional.of(parent));
+    if (!FileLogAudit.isLog(Disk.ofSystem(), location.path())) {
+      throw new StartupException(
+          "the Raft log of this member isn't in "
+              + location.path()
+              + ". Mount its disk, or name its location with --wal-dir");
+    }
+    location.verify();
+    return location.path();
+  }
+
+  /**
+   * Prevents starts of a stopped member until the result is closed. Writes nothing, so the disk may be read-only. Must not be
+   * called in the process of a running member, because closing any channel of a file releases the process's locks on it.
+   *
+   * @throws StartupException if the member is running
+   */
+  public static Closeable lockForReading(Path dir) throws IOException {
+    Path file = filesIn(dir).resolve(LOCK);
+    if (Files.notExists(file)) {
+      return () -> {};
+    }
+    FileChannel channel = FileChannel.open(file);
+    if (channel.tryLock(0, Long.MAX_VALUE, true) == null) {
+      channel.close();
+      throw new StartupException(
+          "the member in "
+              + dir
+              + " is running. Stop it first, or use 'balsactl snapshot save' if it serves clients");
+    }
+    return channel;
   }
 
   /**

@@ -54,7 +54,7 @@ final class PolicyHistory implements MemberListener {
   @Override
   public void onOpened(MemberProcess process, Engine engine) {
     KvStateMachine state = engine.context().state();
-    startIndexes.put(process, process.config().servesAfterReplay() ? 0 : log.lastIndex());
+    startIndexes.put(process, log.lastIndex());
     compare(process, state);
     state.addListener(
         new ApplyListener() {

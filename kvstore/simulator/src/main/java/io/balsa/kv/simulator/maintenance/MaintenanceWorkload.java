@@ -58,7 +58,6 @@ public final class MaintenanceWorkload implements Workload {
   public List<String> flags() {
     return List.of(
         "--feature-gates=InitialCorruptCheck=" + run.enables("initial-check", 30),
-        "--balsa-serve-after-replay=" + run.enables("serve-after-replay", 30),
         "--balsa-metrics-prefixes=~/,lock/");
   }
 
