@@ -158,8 +158,11 @@ public final class BalsaMain {
         exitCode.set(REMOVED);
         return fail(REMOVED, removed);
       }
-      log.error("member {} stops after an unrecoverable error", config.name(), e.getCause());
       exitCode.set(exitCodeOf(e));
+      if (e.getCause() instanceof StartupException refused) {
+        return fail(exitCode.get(), refused);
+      }
+      log.error("member {} stops after an unrecoverable error", config.name(), e.getCause());
       return exitCode.get();
     }
   }

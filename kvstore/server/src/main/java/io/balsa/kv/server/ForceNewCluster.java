@@ -3,6 +3,7 @@ package io.balsa.kv.server;
 import io.balsa.kv.members.BootstrapInfo.Kind;
 import io.balsa.kv.members.MemberList;
 import io.balsa.kv.model.StartupException;
+import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.MemberIdentity;
@@ -16,7 +17,9 @@ import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.RaftRuntime;
+import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,14 +35,17 @@ final class ForceNewCluster {
    *   restored, settled        the membership in the log, set "forced"
    *   forcing                  change the membership in the log, set        refused, because the membership in
    *                            "forced"                                     the log may be the old one
-   *   forced                   normal start with a warning                  set "settled": the next start with
-   *                                                                         the flag creates another cluster
+   *   forced                   normal start with a warning; stop if no      set "settled": the next start with
+   *                            leader appears                               the flag creates another cluster
    *
    * The cluster id changes first, so that this member and the other members of the old cluster reject each other's
    * connections even while this member's log still contains the old membership. The others may be a majority of the old
    * cluster and could commit entries that conflict with the entries of the new cluster.
    */
   private static final Logger log = LoggerFactory.getLogger(ForceNewCluster.class);
+
+  /** How long a member that ignores the flag waits for its first leader, in election timeouts. */
+  private static final int WAIT_ELECTIONS = 20;
 
   private ForceNewCluster() {}
 
@@ -89,6 +95,37 @@ final class ForceNewCluster {
             + " membership change is log entry {}. Remove the flag before the next start",
         Long.toHexString(clusterId),
         entry.id());
+  }
+
+  /**
+   * Returns a future that fails if the flag was ignored and the member finds no majority. The member can't tell a second loss
+   * from a power failure with the flag left in a unit file, so it stops and changes nothing.
+   */
+  static CompletableFuture<Void> failWithoutMajority(ServerConfig config, MemberContext member) {
+    CompletableFuture<Void> result = new CompletableFuture<>();
+    if (!config.forceNewCluster()) {
+      return result;
+    }
+    member.node().addListener(status -> status.leader().ifPresent(leader -> result.complete(null)));
+    Duration wait = member.electionTimeout().multipliedBy(WAIT_ELECTIONS);
+    member
+        .timers()
+        .schedule(
+            wait,
+            () -> {
+              if (member.node().status().membership().voters().size() > 1) {
+                result.completeExceptionally(noMajority(wait));
+              }
+            });
+    return result;
+  }
+
+  private static StartupException noMajority(Duration wait) {
+    return new StartupException(
+        ("--force-new-cluster was ignored, because an earlier start already used it, and this member found no majority within %d s."
+                + " Remove the flag and start again. If the other members are lost permanently, then stop this member and start it"
+                + " with the flag once more")
+            .formatted(wait.toSeconds()));
   }
 
   private static void startWithoutFlag(DataDirectory directory, MemberIdentity old) {

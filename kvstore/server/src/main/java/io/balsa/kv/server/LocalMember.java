@@ -334,6 +334,7 @@ public final class LocalMember {
                 });
     var unusedEnd = engine.context().node().stopped().thenRun(() -> stopped.complete(null));
     engine.failures().forEach(this::stopIfFails);
+    stopIfFails(ForceNewCluster.failWithoutMajority(config, engine.context()));
   }
 
   private void stopIfFails(CompletableFuture<Void> component) {

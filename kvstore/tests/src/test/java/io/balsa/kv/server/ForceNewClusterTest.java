@@ -13,6 +13,7 @@ import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.raft.model.EntryId;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -92,6 +93,41 @@ final class ForceNewClusterTest {
       member.start(FORCE);
 
       assertCanAddMember(cluster);
+    }
+  }
+
+  @Test
+  void ignoredFlagStopsAMemberWithoutMajorityAndRemovesNoMember() throws Exception {
+    try (Cluster cluster = TestClusters.start(dir, 1)) {
+      ClusterMember first = cluster.member(0);
+      first.stop();
+      first.start(FORCE);
+      ClusterMember added = cluster.newMember();
+      try (MemberClient client = new MemberClient(cluster, 0)) {
+        var unused = client.memberAdd(added.peerUrl(), false);
+      }
+      added.start(ClusterMember.JOIN);
+      cluster.await(() -> first.server().node().status().membership().voters().size() == 2);
+      cluster.stopAll();
+
+      first.launch(FORCE, "--election-timeout=100", "--heartbeat-interval=10");
+      assertThat(first.server().stopped())
+          .failsWithin(Duration.ofSeconds(30))
+          .withThrowableThat()
+          .withMessageContaining("start it with the flag once more");
+      first.stop();
+
+      // A supervisor restarts the member, and the other one returns late from a power failure.
+      added.launch(ClusterMember.JOIN);
+      first.start(FORCE);
+      assertThat(first.server().node().status().membership().voters()).hasSize(2);
+      cluster.stopAll();
+
+      // The other member is lost, and the operator follows the advice.
+      first.launch();
+      first.stop();
+      first.start(FORCE);
+      assertThat(first.server().node().status().membership().voters()).hasSize(1);
     }
   }
 
