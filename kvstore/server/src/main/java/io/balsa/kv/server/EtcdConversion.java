@@ -27,7 +27,8 @@ import org.slf4j.LoggerFactory;
 final class EtcdConversion {
   /*
    * member/converting is a data directory of its own. When its files are durable, one rename makes them member/balsa.
-   * After a crash before the rename, the next start deletes them and begins again.
+   * After a crash before the rename, the next start deletes them and begins again. Files of an earlier conversion are
+   * discarded by the reverse rename.
    */
   private static final Logger log = LoggerFactory.getLogger(EtcdConversion.class);
 
@@ -47,7 +48,8 @@ final class EtcdConversion {
   }
 
   /**
-   * Converts a directory that has no identity, and returns the new one; empty if the directory has no data of etcd.
+   * Converts a directory without Balsa's files, or in which etcd's {@linkplain EtcdFiles#areNewer are newer}. Returns the new
+   * identity; empty if the directory has no data of etcd.
    *
    * @throws StartupException if the data can't be converted; etcd can then still use it
    */
@@ -105,6 +107,7 @@ final class EtcdConversion {
     try (Closeable unused = lockStaging()) {
       try {
         deleteUnfinished();
+        discardEarlierConversion();
         write(source, identity, fingerprint);
         disk.rename(DataDirectory.filesIn(staging), DataDirectory.filesIn(config.dataDir()));
         disk.force(staging.resolveSibling(""));
@@ -128,6 +131,27 @@ final class EtcdConversion {
     return disk.lock(staging.resolve("lock"))
         .orElseThrow(
             () -> new StartupException("another process is converting " + config.dataDir()));
+  }
+
+  private void discardEarlierConversion() throws IOException {
+    Optional<MemberIdentity> owner = DataDirectory.findIdentity(disk, config.dataDir());
+    if (owner.isEmpty()) {
+      return;
+    }
+    try (DataDirectory earlier =
+        DataDirectory.open(disk, config.dataDir(), owner.get(), config.storage().walDir())) {
+      if (!etcd.areNewer()) {
+        throw new StartupException("another process has converted " + config.dataDir());
+      }
+      log.info("etcd has run since the last conversion; discarding Balsa's unchanged copy");
+      earlier.recordLogLocation(); // If the log has moved, the recorded one may be in use.
+      Path discarded = DataDirectory.filesIn(staging);
+      disk.createDirectories(discarded.resolveSibling(""));
+      disk.rename(DataDirectory.filesIn(config.dataDir()), discarded);
+      disk.force(discarded.resolveSibling(""));
+      disk.force(staging.resolveSibling(""));
+    }
+    deleteUnfinished();
   }
 
   /** The log comes first, because the other files record its location. */

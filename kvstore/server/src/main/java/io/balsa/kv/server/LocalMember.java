@@ -119,10 +119,11 @@ public final class LocalMember {
     this.config = config;
     this.environment = environment;
     this.resources = resources;
-    Optional<MemberIdentity> owner =
-        DataDirectory.findIdentity(environment.disk(), config.dataDir());
-    owner.ifPresent(identity -> rejectConflict(config, identity));
     EtcdFiles etcd = new EtcdFiles(environment.disk(), config.dataDir(), config.storage().walDir());
+    Optional<MemberIdentity> owner =
+        DataDirectory.findIdentity(environment.disk(), config.dataDir())
+            .filter(identity -> !etcd.areNewer());
+    owner.ifPresent(identity -> rejectConflict(config, identity));
     this.frontend = frontends.apply(resources);
     PeerPort peerPort = environment.peerPort(config);
     // As in etcd, the flags that describe the cluster matter only at the first start. The peer port
@@ -138,12 +139,14 @@ public final class LocalMember {
         DataDirectory.open(
             environment.disk(), config.dataDir(), identity, config.storage().walDir());
     resources.add("the data directory", directory::close);
-    etcd.markOutdated();
+    if (config.forceNewCluster() || !etcd.areCurrent()) {
+      etcd.markOutdated();
+    }
     frontend.createFiles();
     this.runtime = environment.runtime(resources);
     ForceNewCluster.apply(config, directory, environment, runtime);
     releasePeerPort.run(); // The transport binds the same port again.
-    this.engine = createEngine(peerPort);
+    this.engine = createEngine(peerPort, etcd);
     engine.context().node().setMetrics(raftMetrics(frontend.measure(engine)));
     if (config.consistency().atStart()) {
       engine.checkData();
@@ -176,7 +179,7 @@ public final class LocalMember {
     }
   }
 
-  private Engine createEngine(PeerPort peerPort) {
+  private Engine createEngine(PeerPort peerPort, EtcdFiles etcd) {
     MemberIdentity self = directory.identity();
     ClientMemory memory = config.tuning().clients(ClientMemory.of(config.memory()));
     KvStateMachine state =
@@ -196,7 +199,7 @@ public final class LocalMember {
     PeerPort.Connections peers = peerPort.open(self.member(), self.clusterId(), unknownPeers);
     resources.add("the peer transport", peers.transport()::close);
     setEndpoints(peers.transport(), known.list());
-    RaftNode<KvResult> node = createNode(state, peers.transport());
+    RaftNode<KvResult> node = createNode(state, peers.transport(), etcd);
     EngineParts parts =
         new EngineParts(
             self.member(),
@@ -254,13 +257,15 @@ public final class LocalMember {
     }
   }
 
-  private RaftNode<KvResult> createNode(KvStateMachine state, Transport transport) {
+  private RaftNode<KvResult> createNode(KvStateMachine state, Transport transport, EtcdFiles etcd) {
     MemberIdentity self = directory.identity();
+    boolean isUnchanged = etcd.areCurrent();
+    LogStore raftLog = openLog(directory.log());
     RaftHost host =
         RaftHost.builder(self.member().toNodeId())
             .runtime(runtime)
             .config(config.raft())
-            .logStore(openLog(directory.log()))
+            .logStore(isUnchanged ? new ConvertedLog(raftLog, etcd::markOutdated) : raftLog)
             .snapshotStore(FileSnapshotStore.on(environment.disk(), directory.snapshots()))
             .transport(transport)
             .start();

@@ -7,6 +7,7 @@ import io.balsa.kv.maintenance.snapshot.SnapshotDownload;
 import io.balsa.kv.members.MemberList;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.server.directory.DataDirectory;
+import io.balsa.kv.server.directory.EtcdFiles;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.history.PublishedState;
@@ -113,9 +114,22 @@ public final class MemberExporter {
     DataDirectory.requireSupportedFormat(dataDir);
     try (Closeable unused = DataDirectory.lockForReading(dataDir)) {
       Path log = DataDirectory.requireLog(dataDir, walDir);
+      rejectNewerEtcdFiles(dataDir, log);
       copy(DataDirectory.filesIn(dataDir).resolve("state"), stateCopy);
       copy(DataDirectory.filesIn(dataDir).resolve("snapshots"), snapshotsCopy);
       copy(log, logCopy);
+    }
+  }
+
+  private static void rejectNewerEtcdFiles(Path dataDir, Path log) {
+    Optional<Path> walDir =
+        Optional.of(log.resolveSibling(""))
+            .filter(dir -> !dir.equals(DataDirectory.filesIn(dataDir)));
+    if (new EtcdFiles(Disk.ofSystem(), dataDir, walDir).areNewer()) {
+      throw new StartupException(
+          "etcd has run on "
+              + dataDir
+              + " since Balsa. Start and stop Balsa, which converts etcd's data again, and repeat the export");
     }
   }
 

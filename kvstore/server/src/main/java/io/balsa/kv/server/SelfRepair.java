@@ -10,6 +10,7 @@ import io.balsa.kv.proto.members.MembersResponse;
 import io.balsa.kv.proto.members.Replacement;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.DataDirectory;
+import io.balsa.kv.server.directory.EtcdFiles;
 import io.balsa.kv.server.directory.MemberIdentity;
 import io.balsa.kv.server.directory.RemovedException;
 import io.balsa.kv.server.directory.RepairRecord;
@@ -140,7 +141,9 @@ public final class SelfRepair {
   }
 
   private Optional<MemberIdentity> owner() {
-    return DataDirectory.findIdentity(disk, config.dataDir());
+    // Files that the start converts again need no repair.
+    EtcdFiles etcd = new EtcdFiles(disk, config.dataDir(), config.storage().walDir());
+    return DataDirectory.findIdentity(disk, config.dataDir()).filter(identity -> !etcd.areNewer());
   }
 
   private Instant now() {

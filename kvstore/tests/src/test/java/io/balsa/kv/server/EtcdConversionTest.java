@@ -46,6 +46,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Starts members on the data directories that {@code etcd-directories/record.sh} has recorded and describes. */
 final class EtcdConversionTest {
+  private static final String MARKER =
+      "ffffffffffffffff-0000000000000000.wal.outdated-because-Balsa-holds-the-data.wal";
+
   @TempDir private Path dir;
   private Cluster cluster;
 
@@ -67,6 +70,7 @@ final class EtcdConversionTest {
     launch(2, "m2").awaitReady();
     launch(0, "m0");
     cluster.awaitReady(cluster.members());
+    assertThat(List.of("m0", "m1", "m2")).allMatch(name -> isMarked(name + "/member/wal"));
     for (int member = 0; member < 3; member++) {
       try (MemberClient client = new MemberClient(cluster, member)) {
         assertHasAllData(client);
@@ -113,6 +117,7 @@ final class EtcdConversionTest {
     Path wal = Files.move(dir.resolve("m1/member/wal"), dir.resolve("wal"));
     assertRefused("m1", "Correct --wal-dir");
     launch(0, "m1", "--force-new-cluster", "--wal-dir=" + wal).awaitReady();
+    assertThat(isMarked("wal")).isTrue();
     try (MemberClient client = new MemberClient(cluster, 0)) {
       assertHasAllData(client);
     }
@@ -141,7 +146,8 @@ final class EtcdConversionTest {
     unpack("3.7");
     Path member = dir.resolve("restored/member");
     Trees.copy(member, dir.resolve("second"));
-    launch(0, "restored").stop();
+    launch(0, "restored").awaitReady();
+    cluster.stopAll();
 
     Path database = member.resolve("snap/db");
     String bytes = Files.readString(database, ISO_8859_1);
@@ -172,7 +178,8 @@ final class EtcdConversionTest {
   @Test
   void outdatedFilesAreNeverUsedAgain() throws IOException {
     unpack("3.7");
-    launch(0, "restored").stop();
+    launch(0, "restored").awaitReady();
+    cluster.stopAll();
     Files.write(
         dir.resolve("restored/member/wal/0000000000000000-0000000000000000.wal"),
         new byte[8],
@@ -180,6 +187,74 @@ final class EtcdConversionTest {
     assertRefused("restored", "etcd has run on it since");
     Trees.delete(DataDirectory.filesIn(dir.resolve("restored")));
     assertRefused("restored", "are outdated");
+  }
+
+  /** The newer files of m0 stand for those that etcd writes after the rollback. */
+  @Test
+  void stalledSwapLeavesEtcdUsableAndIsConvertedAgain() throws IOException {
+    unpack("3.7");
+    String wal = "--wal-dir=" + Files.move(dir.resolve("m2/member/wal"), dir.resolve("wal"));
+    for (int start = 0; start < 2; start++) {
+      ClusterMember alone = launch(0, "m2", wal);
+      cluster.await(() -> !alone.server().node().status().missingVoters().isEmpty());
+      alone.stop();
+      assertThat(isMarked("wal")).isFalse();
+    }
+
+    replaceEtcdFiles("m2", "m0");
+    Ctl.expectFailure(
+        "etcd has run on",
+        "snapshot",
+        "export",
+        "--data-dir=" + dir.resolve("m2"),
+        dir.resolve("export.db").toString());
+
+    launch(0, "m2", wal);
+    launch(1, "m1").awaitReady();
+    cluster.member(0).awaitReady();
+    assertThat(isMarked("wal")).isTrue();
+    try (MemberClient client = new MemberClient(cluster, 0)) {
+      assertHasAllData(client);
+      assertThat(client.memberList(false).getHeader().getMemberId())
+          .isEqualTo(recordedId("member_id"));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3})
+  void interruptedSecondConversionIsRepeated(int renames) throws IOException {
+    unpack("3.7");
+    String wal = "--wal-dir=" + Files.move(dir.resolve("m2/member/wal"), dir.resolve("wal"));
+    convert("m2", Disk.ofSystem(), wal);
+    replaceEtcdFiles("m2", "restored");
+    Disk disk = failingAfter(renames);
+    assertThatThrownBy(() -> convert("m2", disk, wal)).hasMessageContaining("No space left");
+
+    launch(0, "m2", wal).awaitReady();
+    try (MemberClient client = new MemberClient(cluster, 0)) {
+      assertHasAllData(client);
+    }
+  }
+
+  /** For a member whose log is in the directory {@code wal}. */
+  private void replaceEtcdFiles(String name, String source) throws IOException {
+    Trees.delete(dir.resolve(name + "/member/snap"));
+    Files.move(dir.resolve(source + "/member/snap"), dir.resolve(name + "/member/snap"));
+    for (String file : Disk.ofSystem().list(dir.resolve("wal"))) {
+      if (file.endsWith(".wal")) {
+        Files.delete(dir.resolve("wal/" + file));
+      }
+    }
+    Path segments = dir.resolve(source + "/member/wal");
+    for (String file : Disk.ofSystem().list(segments)) {
+      if (file.endsWith(".wal")) {
+        Files.move(segments.resolve(file), dir.resolve("wal/" + file));
+      }
+    }
+  }
+
+  private boolean isMarked(String wal) {
+    return Files.exists(dir.resolve(wal).resolve(MARKER));
   }
 
   @Test

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * log.location where the Raft log is, see LogLocation
  * state/       key-value state
  * snapshots/   snapshots received from a leader
- * converted, marked   exist if the data came from etcd's files, see EtcdFiles
+ * converted, unchanged   exist if the data came from etcd's files, see EtcdFiles
  * damaged, repair, repairs, log.damaged-N   see RepairRecord and SelfRepair
  * </pre>
  */

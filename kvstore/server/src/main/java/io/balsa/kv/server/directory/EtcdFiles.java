@@ -21,6 +21,13 @@ import org.slf4j.LoggerFactory;
 
 /** etcd's files in a data directory. Ensures that neither etcd nor Balsa serves the older of the two copies. Immutable. */
 public final class EtcdFiles {
+  /*
+   *   file "unchanged"   marker    meaning                                  if the fingerprint differs
+   *   ─────────────────  ────────  ───────────────────────────────────────  ──────────────────────────
+   *   exists             missing   Balsa's files are only a copy of etcd's  convert again
+   *   exists             exists    markOutdated was interrupted             refuse
+   *   missing            any       Balsa may have changed its files         refuse
+   */
   private static final Logger log = LoggerFactory.getLogger(EtcdFiles.class);
 
   /** A directory that etcd takes for the newest segment of its log. etcd can't read it, names it, and exits. */
@@ -30,8 +37,8 @@ public final class EtcdFiles {
   /** Among Balsa's files: the fingerprint of the files that were converted. */
   private static final String CONVERTED = "converted";
 
-  /** Among Balsa's files: exists once the converted log has the marker. A log without it is then another one. */
-  private static final String MARKED = "marked";
+  /** Among Balsa's files: exists from the conversion until etcd's log has the marker. */
+  private static final String UNCHANGED = "unchanged";
 
   private final Disk disk;
   private final Path dataDir;
@@ -104,6 +111,33 @@ public final class EtcdFiles {
         DataDirectory.filesIn(converted.path()),
         CONVERTED,
         String.join("\n", fingerprint).getBytes(StandardCharsets.UTF_8));
+    disk.replace(DataDirectory.filesIn(converted.path()), UNCHANGED, new byte[0]);
+  }
+
+  /** Returns whether Balsa's files are an unchanged copy of files on which etcd can still start. */
+  public boolean areCurrent() {
+    try {
+      return disk.exists(unchangedFile()) && hasLog() && !disk.exists(walDir().resolve(MARKER));
+    } catch (IOException e) {
+      throw DataDirectory.unusable(dataDir, e);
+    }
+  }
+
+  /**
+   * Returns whether etcd's files have changed since the conversion, and Balsa's haven't. Balsa's files can then be discarded.
+   *
+   * @throws StartupException if etcd is running
+   */
+  public boolean areNewer() {
+    try {
+      return areCurrent() && !wasConverted(fingerprint());
+    } catch (IOException e) {
+      throw DataDirectory.unusable(dataDir, e);
+    }
+  }
+
+  private Path unchangedFile() {
+    return DataDirectory.filesIn(dataDir).resolve(UNCHANGED);
   }
 
   /**
@@ -122,16 +156,13 @@ public final class EtcdFiles {
             DataDirectory.filesIn(dataDir));
       }
       disk.createDirectories(walDir().resolve(MARKER));
-      if (hasLog() && !wasMarked()) {
-        disk.replace(DataDirectory.filesIn(dataDir), MARKED, new byte[0]);
+      if (disk.exists(unchangedFile())) {
+        disk.delete(unchangedFile());
+        disk.force(DataDirectory.filesIn(dataDir));
       }
     } catch (IOException e) {
       throw DataDirectory.unusable(dataDir, e);
     }
-  }
-
-  private boolean wasMarked() throws IOException {
-    return disk.exists(DataDirectory.filesIn(dataDir).resolve(MARKED));
   }
 
   /** Durably prevents etcd from starting an empty store next to restored data. Leaves an existing log of etcd usable. */
@@ -141,12 +172,17 @@ public final class EtcdFiles {
     }
   }
 
+  private boolean wasConverted(List<String> fingerprint) throws IOException {
+    Path file = DataDirectory.filesIn(dataDir).resolve(CONVERTED);
+    String recorded = disk.exists(file) ? new String(disk.read(file), StandardCharsets.UTF_8) : "";
+    return recorded.lines().toList().containsAll(fingerprint);
+  }
+
   private void requireConverted(List<String> fingerprint) throws IOException {
     Path files = DataDirectory.filesIn(dataDir);
-    Path file = files.resolve(CONVERTED);
-    String recorded = disk.exists(file) ? new String(disk.read(file), StandardCharsets.UTF_8) : "";
-    boolean isLogReplaced = wasMarked() && hasLog() && !disk.exists(walDir().resolve(MARKER));
-    if (isLogReplaced || !recorded.lines().toList().containsAll(fingerprint)) {
+    boolean isLogReplaced =
+        !disk.exists(unchangedFile()) && hasLog() && !disk.exists(walDir().resolve(MARKER));
+    if (isLogReplaced || !wasConverted(fingerprint)) {
       throw new StartupException(
           ("%s contains data of Balsa and other data of etcd: etcd has run on it since, or a restore has added files. Choose the same on all"
                   + " members. To continue with Balsa's data, move %s away. To convert etcd's data, move %s%s away, and delete %s if it exists")
