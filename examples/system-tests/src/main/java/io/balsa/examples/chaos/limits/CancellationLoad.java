@@ -30,8 +30,12 @@ final class CancellationLoad {
   private static final int RANGES = 16;
 
   private static final int CONNECTIONS = 16;
-  private static final int WINDOW = 200;
-  private static final Duration DEADLINE = Duration.ofMillis(150);
+  private static final int WINDOW_MAX = 200;
+
+  /** More requests would be cancelled while they wait for memory, before their work begins. */
+  private static final int WINDOW_BYTES = 512 << 10;
+
+  private static final Duration DEADLINE = Duration.ofMillis(30);
 
   private enum Kind {
     TIME_TO_LIVE,
@@ -63,7 +67,7 @@ final class CancellationLoad {
       }
       cancelled.setDeadline(DEADLINE);
       for (int i = 0; !slow.hasEnded(); i++) {
-        cancelled.drainTo(WINDOW);
+        cancelled.drainTo(Math.min(WINDOW_MAX, WINDOW_BYTES / key.size()));
         call(cancelled, Kind.values()[i % Kind.values().length], key);
       }
       return cancelled.toString();
