@@ -2,12 +2,14 @@ package io.balsa.examples.kubernetes;
 
 import io.balsa.kv.testkit.process.Await;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 
 /** An HTTP client of the API server and the other programs of a control plane. Thread-safe. */
@@ -45,6 +47,19 @@ final class ApiClient {
           Await.result(() -> http.send(request, HttpResponse.BodyHandlers.ofString())));
     } catch (IOException e) {
       return Optional.empty(); // The program isn't listening yet.
+    }
+  }
+
+  /** Returns the first event of a watch, and disconnects. Empty if the watch ends without one. */
+  Optional<String> firstEvent(String path, String resourceVersion) {
+    String query =
+        "?watch=1&timeoutSeconds=" + TIMEOUT.toSeconds() + "&resourceVersion=" + resourceVersion;
+    HttpRequest request = HttpRequest.newBuilder(URI.create(server + path + query)).build();
+    try (Stream<String> events =
+        Await.result(() -> http.send(request, HttpResponse.BodyHandlers.ofLines())).body()) {
+      return events.findFirst();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

@@ -1,5 +1,7 @@
 package io.balsa.examples.kubernetes;
 
+import com.google.gson.JsonElement;
+import com.google.gson.JsonParser;
 import io.balsa.kv.testkit.cluster.ServerProgram;
 import io.balsa.kv.testkit.command.Narrator;
 import io.balsa.kv.testkit.process.Await;
@@ -10,8 +12,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -23,13 +27,17 @@ import picocli.CommandLine.Command;
     description =
         """
         Deletes a namespace and brings it back with balsactl undo: from the store's history, and then from the archive. \
-        Fails if an object is missing, if the controllers don't continue, or if balsactl audit doesn't name the \
-        certificate. Deletes all its files at the end, unless it fails.\
+        The scheduler keeps running. Fails if an object is missing, if a watcher or the scheduler misses one, if the \
+        controllers don't continue, or if balsactl audit doesn't name the certificate. \
+        Deletes all its files at the end, unless it fails.\
         """,
     mixinStandardHelpOptions = true)
 final class UndoCommand implements Callable<Integer> {
   /** The time for the garbage collector to delete objects again. */
   private static final Duration CALM = Duration.ofSeconds(10);
+
+  private static final int CARTS = 150;
+  private static final String CARTS_PATH = "/apis/example.com/v1/namespaces/shop/carts";
 
   private static final String DEFINITION =
       """
@@ -82,12 +90,11 @@ final class UndoCommand implements Callable<Integer> {
     kubectl(plane, "expose deployment web --port=80");
     kubectl(plane, "create deployment database --image=database");
     kubectl(plane, "wait crd/carts.example.com --for=condition=Established");
-    // More objects than one transaction can write.
     String cart =
         "---\n{apiVersion: example.com/v1, kind: Cart, metadata: {name: c%d, namespace: shop}}\n";
     plane
         .kubectl()
-        .apply(IntStream.range(0, 150).mapToObj(cart::formatted).collect(Collectors.joining()));
+        .apply(IntStream.range(0, CARTS).mapToObj(cart::formatted).collect(Collectors.joining()));
     addPod(plane);
   }
 
@@ -103,6 +110,10 @@ final class UndoCommand implements Callable<Integer> {
       narrator.step("compact", "%s", balsactl(plane, "compaction", Long.toString(revision)));
       undo.add("--from=" + archive.get());
     }
+    String version =
+        metadata(
+            JsonParser.parseString(plane.kubectl().run("get", "--raw", CARTS_PATH)),
+            "resourceVersion");
     Runnable run =
         () ->
             balsactl(plane, undo.toArray(String[]::new))
@@ -110,7 +121,9 @@ final class UndoCommand implements Callable<Integer> {
                 .filter(line -> !line.startsWith("+"))
                 .forEach(line -> narrator.step("undo", "%s", line));
     plane.restartControllerManager(run);
+    checkWatcher(plane, version);
     addPod(plane);
+    checkScheduler(plane);
     Await.pause(CALM);
     List<String> missing = new ArrayList<>(objects);
     missing.removeAll(objects(plane));
@@ -118,6 +131,50 @@ final class UndoCommand implements Callable<Integer> {
       throw new HarnessException("missing or changed after the undo: " + missing);
     }
     narrator.step("check", "all %d objects have their old uid and data", objects.size());
+  }
+
+  /** Resumes a watch after each event, from the last resource version, as an informer does after a disconnection. */
+  private void checkWatcher(ControlPlane plane, String versionBeforeUndo) {
+    Set<String> seen = new HashSet<>();
+    String version = versionBeforeUndo;
+    while (seen.size() < CARTS) {
+      String event = plane.api().firstEvent(CARTS_PATH, version).orElse("the watch has ended");
+      if (!event.startsWith("{\"type\":\"ADDED\"")) {
+        throw new HarnessException(
+            "a watcher learned of %d of %d objects: %s".formatted(seen.size(), CARTS, event));
+      }
+      JsonElement cart = JsonParser.parseString(event).getAsJsonObject().get("object");
+      seen.add(metadata(cart, "name"));
+      version = metadata(cart, "resourceVersion");
+    }
+    narrator.step(
+        "watch", "a watcher that resumes after each event learned of all %d carts", CARTS);
+  }
+
+  private static String metadata(JsonElement object, String field) {
+    return object.getAsJsonObject().getAsJsonObject("metadata").get(field).getAsString();
+  }
+
+  /** Without nodes, each pod that the scheduler's informer knows is pending. */
+  private void checkScheduler(ControlPlane plane) {
+    long pods = kubectl(plane, "get pods --output=name").lines().count();
+    String metrics = ControlPlane.localUrl(plane.spec().schedulerPort()) + "/metrics";
+    Await.until(
+        "the scheduler knows all " + pods + " pods",
+        Kubectl.CONTROLLER_DEADLINE,
+        () -> pendingPods(plane.api().get(metrics)) == pods);
+    if (plane.program(KubernetesPrograms.SCHEDULER).restarts() > 0) {
+      throw new HarnessException("the scheduler has restarted, so it has listed the pods again");
+    }
+    narrator.step("scheduler", "knows all %d pods without a restart", pods);
+  }
+
+  private static long pendingPods(String metrics) {
+    return metrics
+        .lines()
+        .filter(line -> line.startsWith("scheduler_pending_pods{"))
+        .mapToLong(line -> Long.parseLong(line.substring(line.lastIndexOf(' ') + 1)))
+        .sum();
   }
 
   /** Proves that the controllers work in the namespace. */

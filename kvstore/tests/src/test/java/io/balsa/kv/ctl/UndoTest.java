@@ -14,6 +14,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -28,14 +30,7 @@ final class UndoTest {
   @BeforeEach
   void start() {
     cluster =
-        Cluster.inProcess()
-            .size(1)
-            .flags(
-                List.of(
-                    "--max-txn-ops=4",
-                    "--max-request-bytes=10000",
-                    "--balsa-backup-url=" + archive.toUri()))
-            .start();
+        Cluster.inProcess().size(1).flags(List.of("--balsa-backup-url=" + archive.toUri())).start();
     store = cluster.member(0).client();
   }
 
@@ -128,8 +123,8 @@ final class UndoTest {
   }
 
   @Test
-  void keysReturnInOrderOfCreationDespiteLimitsAndCompaction() {
-    long to = put("x".repeat(6000), "/f", "/e", "/d", "/c", "/b", "/a");
+  void keysReturnInOrderOfCreationDespiteCompaction() {
+    long to = put("old", "/f", "/e", "/d", "/c", "/b", "/a");
     store.deletePrefix("/").join();
     Ctl result =
         ctl("undo --prefix=/ --to=" + to, yesAfter(() -> ctl(0, "compaction " + (to + 1))));
@@ -137,6 +132,52 @@ final class UndoTest {
         .as("%s", result)
         .extracting(kv -> kv.getModRevision() - to)
         .containsExactly(7L, 6L, 5L, 4L, 3L, 2L);
+  }
+
+  @Test
+  void eachKeyGetsItsOwnRevisionInOrderOfCreation() {
+    List<String> created = IntStream.range(0, 300).mapToObj(i -> "/" + (999 - i)).toList();
+    // Small requests overtake large ones.
+    created.forEach(key -> put("x".repeat(key.endsWith("0") ? 50_000 : 1), key));
+    long deleted = keys().get(0).getModRevision() + 1;
+    store.deletePrefix("/").join();
+    ctl(0, "undo --yes --prefix=/ --to=" + (deleted - 1));
+    assertThat(keys())
+        .extracting(kv -> kv.getModRevision() - deleted)
+        .containsExactlyElementsOf(LongStream.range(0, 300).mapToObj(i -> 300 - i).toList());
+  }
+
+  @Test
+  void failedWriteHoldsBackAllLaterKeys() {
+    put("old", "/1", "/2", "/3");
+    store.leases().leaseGrant(LeaseGrantRequest.newBuilder().setID(1).setTTL(600).build());
+    ctl(0, "put /4 old --lease=1");
+    String undo = "undo --prefix=/ --to=" + put("old", "/5", "/6", "/7");
+    store.deletePrefix("/").join();
+    assertThat(ctl(undo, yesAfter(() -> ctl(0, "lease revoke 1"))).err())
+        .contains("stopped after 3 keys: the write of /4 failed");
+    assertThat(contents()).isEqualTo("/1=old /2=old /3=old");
+  }
+
+  @Test
+  void interruptedUndoContinuesWithThePrintedOptions() {
+    store.leases().leaseGrant(LeaseGrantRequest.newBuilder().setID(1).setTTL(600).build());
+    put("old", "/a", "/b");
+    ctl(0, "put /c old --lease=1");
+    long to = put("old", "/d", "/e");
+    store.deletePrefix("/").join();
+    Ctl first =
+        ctl("undo --prefix=/ --until=0s --to=" + to, yesAfter(() -> ctl(0, "lease revoke 1")));
+    String options = "--to=%d --until=%d --resume=%2$d".formatted(to, to + 1);
+    assertThat(first.err()).contains(options, "stopped after 2 keys");
+
+    put("updated", "/a");
+    // A write of the first run arrives late.
+    Ctl second = ctl("undo --prefix=/ " + options, yesAfter(() -> put("old", "/d")));
+    assertThat(second.exitCode()).as("%s", second).isZero();
+    assertThat(second.err()).contains(options);
+    assertThat(contents()).isEqualTo("/a=updated /b=old /d=old /e=old");
+    assertThat(keys()).extracting(KeyValue::getVersion).containsExactly(2L, 1L, 1L, 1L);
   }
 
   @Test

@@ -22,6 +22,7 @@ import io.balsa.kv.ctl.undo.UndoRules.OnConflict;
 import io.balsa.kv.ctl.undo.UndoRules.Step;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.LeaseTimeToLiveRequest;
+import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.admin.ClusterStatusRequest;
 import io.balsa.kv.server.config.JvmHeap;
 import io.grpc.StatusRuntimeException;
@@ -57,7 +58,7 @@ import picocli.CommandLine.Spec;
       A MOMENT is a revision, a time (2026-03-01T14:30:00Z) or an age (10m). The values come from the cluster's \
       history, or with --from from its archive. A key has changed meanwhile if it was written after the preview or \
       after --until; without --until, if it exists and has changed more than once. After an interruption, repeat the \
-      command with the revision that it has shown.\
+      command with the options that it has printed.\
       """
     })
 @OutputFormats({Printer.Format.simple, Printer.Format.json})
@@ -119,7 +120,7 @@ public final class UndoCommand implements Callable<Integer> {
     start += namespace.isPresent() && !start.endsWith("/") ? "/" : "";
     try (UndoPlan plan =
         new UndoPlan(Ints.saturatedCast(JvmHeap.bytesMax() / HEAP_BYTES_PER_KEY))) {
-      preview(start, plan);
+      String resumeOptions = preview(start, plan);
       if (plan.size() > 0 && (namespace.isPresent() || start.startsWith("/registry"))) {
         client
             .err()
@@ -127,7 +128,7 @@ public final class UndoCommand implements Callable<Integer> {
                 "Stop every kube-controller-manager during the undo: it would replace objects that aren't back yet.");
       }
       if (!isDryRun) {
-        execute(plan);
+        execute(plan, resumeOptions);
       }
       return 0;
     } catch (StatusRuntimeException e) {
@@ -139,7 +140,8 @@ public final class UndoCommand implements Callable<Integer> {
     }
   }
 
-  private void preview(String start, UndoPlan plan) throws IOException {
+  /** Fills the plan, and returns the options with which a later run continues it. */
+  private String preview(String start, UndoPlan plan) throws IOException {
     KeySpan span = KeySpan.ofPrefix(ByteText.encode(start));
     KeysAt old = read(span, to);
     Optional<KeysAt> end = until == null ? Optional.empty() : Optional.of(read(span, until));
@@ -147,7 +149,9 @@ public final class UndoCommand implements Callable<Integer> {
       throw new CtlException(
           CtlException.INVALID_ARGUMENTS, "--to must be positive and not later than --until");
     }
-    KeysAt now = KeysAt.inHistory(client.store(), span, Moment.revision(0));
+    var probe = RangeRequest.newBuilder().setKey(span.key()).setCountOnly(true).build();
+    long revision = client.store().kv().range(probe).getHeader().getRevision();
+    KeysAt now = KeysAt.inHistory(client.store(), span, Moment.revision(revision));
     var only = namespace.map(name -> new KubernetesNamespace(start, name));
     List<Iterator<KeyValue>> states = new ArrayList<>();
     for (KeysAt at : Stream.concat(Stream.of(old, now), end.stream()).toList()) {
@@ -158,7 +162,13 @@ public final class UndoCommand implements Callable<Integer> {
     Map<Long, Boolean> leases =
         CacheBuilder.newBuilder().maximumSize(CACHED_LEASES_MAX).<Long, Boolean>build().asMap();
     LongPredicate isAlive = id -> leases.computeIfAbsent(id, this::isAlive);
-    KeyMerge.forEach(states, key -> rules.decide(key, isAlive).ifPresent(step -> add(step, plan)));
+    Progress compared = new Progress(client.err(), "keys compared");
+    KeyMerge.forEach(
+        states,
+        key -> {
+          rules.decide(key, isAlive).ifPresent(step -> add(step, plan));
+          compared.increment();
+        });
 
     StringJoiner text = new StringJoiner(", ").setEmptyValue("nothing to undo");
     Map<String, Long> json = new LinkedHashMap<>(Map.of("revision", old.revision()));
@@ -168,6 +178,9 @@ public final class UndoCommand implements Callable<Integer> {
     if (counts.isEmpty()) {
       client.err().println("If you expected changes, set --to to a moment before the mistake.");
     }
+    String untilOption = end.map(at -> " --until=" + at.revision()).orElse("");
+    return "--to=%d%s --resume=%d"
+        .formatted(old.revision(), untilOption, rules.resumed.orElse(revision));
   }
 
   private KeysAt read(KeySpan span, Moment moment) throws IOException {
@@ -221,7 +234,7 @@ public final class UndoCommand implements Callable<Integer> {
     return MessageJson.of(showsValues ? kv : kv.toBuilder().clearValue().build(), false);
   }
 
-  private void execute(UndoPlan plan) throws IOException {
+  private void execute(UndoPlan plan, String resumeOptions) throws IOException {
     if (counts.containsKey(Action.CONFLICT) && rules.onConflict == OnConflict.refuse) {
       throw new CtlException(
           "nothing was written, because keys (!) have changed meanwhile: set --on-conflict to skip or overwrite");
@@ -233,7 +246,10 @@ public final class UndoCommand implements Callable<Integer> {
             CtlException.CANCELED, "nothing was written: answer y, or set --yes");
       }
     }
-    long written = new UndoWriter(client, rules.onConflict).write(plan);
+    if (plan.size() > 0) {
+      client.err().println("If the undo is interrupted, repeat the command with " + resumeOptions);
+    }
+    long written = new UndoWriter(client, rules.onConflict, plan).write();
     client
         .printer()
         .print("wrote " + written + " of " + plan.size() + " keys\n", Map.of("written", written));

@@ -20,6 +20,7 @@ final class UndoRules {
     REVERT('~', "to revert"),
     DELETE('-', "to delete"),
     KEEP_NEW('=', "new and kept (see --delete-new)"),
+    KEEP_RESUMED('>', "written since the first run and kept (see --resume)"),
     LEASE_ENDED('x', "skipped because the lease has ended (see --without-ended-leases)"),
     CONFLICT('!', "changed meanwhile (see --on-conflict and --until)");
 
@@ -57,6 +58,12 @@ final class UndoRules {
       description = "Also restore keys whose lease has ended. They then never expire.")
   private boolean dropsEndedLeases;
 
+  @Option(
+      names = "--resume",
+      paramLabel = "REVISION",
+      description = "Continue an interrupted undo: keep the keys written after this revision.")
+  Optional<Long> resumed = Optional.empty();
+
   /**
    * Returns the step for a key; empty if there is nothing to undo.
    *
@@ -76,6 +83,8 @@ final class UndoRules {
     Action action = old.isEmpty() ? Action.DELETE : now.isEmpty() ? Action.RESTORE : Action.REVERT;
     if (old.isEmpty() && !deletesNew) {
       action = Action.KEEP_NEW;
+    } else if (now.isPresent() && now.get().getModRevision() > resumed.orElse(Long.MAX_VALUE)) {
+      action = Action.KEEP_RESUMED; // A client may have updated a key that the first run restored.
     } else if (hasEnded && !dropsEndedLeases) {
       action = Action.LEASE_ENDED;
     } else if (isConflict && onConflict != OnConflict.overwrite) {

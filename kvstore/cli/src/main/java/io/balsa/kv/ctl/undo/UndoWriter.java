@@ -1,6 +1,5 @@
 package io.balsa.kv.ctl.undo;
 
-import io.balsa.kv.api.KvError;
 import io.balsa.kv.client.StoreErrors;
 import io.balsa.kv.ctl.client.CallFailure;
 import io.balsa.kv.ctl.client.Client;
@@ -8,31 +7,49 @@ import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.undo.UndoRules.OnConflict;
 import io.balsa.kv.ctl.undo.UndoRules.Step;
 import io.balsa.kv.proto.Compare;
+import io.balsa.kv.proto.KVGrpc;
 import io.balsa.kv.proto.KeyValue;
+import io.balsa.kv.proto.PutRequest;
+import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.TxnRequest;
+import io.balsa.kv.proto.TxnResponse;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
-import java.util.ArrayList;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.Future;
 
-/** Combines the writes of single keys into transactions, and splits those that the cluster refuses. Not thread-safe. */
+/** Writes one key per revision, pipelined and in the order of the plan. Not thread-safe. */
 final class UndoWriter {
-  /** The default of {@code --max-txn-ops}. */
-  private static final int BATCH_KEYS = 128;
+  /*
+   * Concurrent calls can overtake each other. A pipelined write therefore requires that the key of
+   * the preceding write has changed since the preview. If a write fails, so do all later ones. They
+   * are sent again (go-back-N), the first one alone: only its failure is a conflict or an error.
+   */
 
-  /** gRPC accepts this size with any {@code --max-request-bytes}, so a refusal is the store's own. */
-  private static final int BATCH_BYTES = 512 * 1024;
+  private static final int WINDOW_KEYS_MAX = 128;
+  private static final int WINDOW_BYTES = 1 << 20;
+
+  private record Call(TxnRequest write, boolean isPipelined, Future<TxnResponse> response) {}
 
   private final Client client;
   private final OnConflict onConflict;
-  private final List<TxnRequest> batch = new ArrayList<>();
-  private long batchBytes;
-  private long written;
+  private final UndoPlan plan;
+  private final Progress written;
+  private final Deque<TxnRequest> unsent = new ArrayDeque<>();
+  private final Deque<Call> inFlight = new ArrayDeque<>();
+  private long inFlightBytes;
 
-  UndoWriter(Client client, OnConflict onConflict) {
+  /** The limit of calls in flight. It grows with each success, and returns to 1 after a failure. */
+  private int window = 1;
+
+  UndoWriter(Client client, OnConflict onConflict, UndoPlan plan) {
     this.client = client;
     this.onConflict = onConflict;
+    this.plan = plan;
+    this.written = new Progress(client.err(), "of " + plan.size() + " keys written");
   }
 
   /** Returns a transaction that executes a step unless its key has changed since the preview. */
@@ -56,71 +73,109 @@ final class UndoWriter {
     return txn.build();
   }
 
-  /** Executes a plan and returns the number of written keys. */
-  long write(UndoPlan plan) throws IOException {
-    plan.forEach(this::add);
-    send(batch);
-    return written;
-  }
-
-  private void add(TxnRequest write) {
-    if (batch.size() == BATCH_KEYS || batchBytes + write.getSerializedSize() > BATCH_BYTES) {
-      send(batch);
-      batch.clear();
-      batchBytes = 0;
+  /** Executes the plan and returns the number of written keys. */
+  long write() throws IOException {
+    plan.forEach(
+        write -> {
+          unsent.add(write);
+          sendAll();
+        });
+    while (!inFlight.isEmpty()) {
+      awaitOldest();
+      sendAll();
     }
-    batch.add(write);
-    batchBytes += write.getSerializedSize();
+    return written.count();
   }
 
-  private void send(List<TxnRequest> writes) {
-    if (writes.isEmpty() || tryCommit(writes)) {
-      written += writes.size();
-    } else if (writes.size() == 1) {
-      client.err().println("skipped " + firstKey(writes) + ": it has changed since the preview");
-    } else {
-      send(writes.subList(0, writes.size() / 2));
-      send(writes.subList(writes.size() / 2, writes.size()));
+  private void sendAll() {
+    while (!unsent.isEmpty()) {
+      if (inFlight.size() < window && inFlightBytes < WINDOW_BYTES) {
+        send(unsent.remove());
+      } else {
+        awaitOldest();
+      }
     }
   }
 
-  private boolean tryCommit(List<TxnRequest> writes) {
-    TxnRequest.Builder txn = TxnRequest.newBuilder();
-    writes.forEach(txn::mergeFrom);
+  private void send(TxnRequest write) {
+    TxnRequest.Builder txn = write.toBuilder();
     if (onConflict == OnConflict.overwrite) {
       txn.clearCompare();
     }
-    try {
-      boolean isWritten = client.store().kv().txn(txn.build()).getSucceeded();
-      if (!isWritten && onConflict == OnConflict.refuse) {
-        throw stopped("a key has changed since the preview");
+    boolean isPipelined = !inFlight.isEmpty();
+    if (isPipelined) {
+      Compare unchanged = inFlight.getLast().write.getCompare(0);
+      txn.addCompare(unchanged.toBuilder().setResult(Compare.CompareResult.NOT_EQUAL));
+    }
+    var response = KVGrpc.newFutureStub(client.store().channel()).txn(txn.build());
+    inFlight.add(new Call(write, isPipelined, response));
+    inFlightBytes += write.getSerializedSize();
+  }
+
+  /** Waits for the oldest call. If it must be repeated, also waits for all others. */
+  private void awaitOldest() {
+    Deque<TxnRequest> failed = new ArrayDeque<>();
+    do {
+      Call call = inFlight.remove();
+      inFlightBytes -= call.write.getSerializedSize();
+      if (!await(call)) {
+        failed.push(call.write);
       }
-      return isWritten;
+    } while (!failed.isEmpty() && !inFlight.isEmpty());
+    failed.forEach(unsent::addFirst);
+    window = failed.isEmpty() ? Math.min(window + 1, WINDOW_KEYS_MAX) : 1;
+  }
+
+  /** Returns false if the write must be repeated. */
+  private boolean await(Call call) {
+    try {
+      if (Client.await(call.response).getSucceeded()) {
+        written.increment();
+      } else if (call.isPipelined) {
+        return false;
+      } else {
+        resolveConflict(call.write);
+      }
+      return true;
     } catch (StatusRuntimeException e) {
-      boolean isTooLarge =
-          StoreErrors.is(e, KvError.TOO_MANY_OPS) || StoreErrors.is(e, KvError.REQUEST_TOO_LARGE);
-      if (isTooLarge && writes.size() > 1) {
+      boolean isUnknown = StoreErrors.isOutcomeUnknown(e);
+      if (call.isPipelined && !isUnknown) {
         return false;
       }
-      String outcome = StoreErrors.isOutcomeUnknown(e) ? " has an unknown outcome: " : " failed: ";
+      String outcome = isUnknown ? " has an unknown outcome: " : " failed: ";
       throw stopped(
-          "the transaction with "
-              + firstKey(writes)
-              + outcome
-              + CallFailure.describe(e.getStatus()));
+          "the write of " + keyOf(call.write) + outcome + CallFailure.describe(e.getStatus()));
     }
   }
 
-  private String firstKey(List<TxnRequest> writes) {
-    return client.printer().text(writes.get(0).getCompare(0).getKey());
+  private void resolveConflict(TxnRequest write) {
+    if (hasWantedState(write)) {
+      written.increment(); // A call of an interrupted run can take effect after the preview.
+    } else if (onConflict == OnConflict.refuse) {
+      throw stopped(keyOf(write) + " has changed since the preview");
+    } else {
+      client.err().println("skipped " + keyOf(write) + ": it has changed since the preview");
+    }
+  }
+
+  private boolean hasWantedState(TxnRequest write) {
+    var request = RangeRequest.newBuilder().setKey(write.getCompare(0).getKey());
+    List<KeyValue> now = client.store().kv().range(request.build()).getKvsList();
+    if (!write.getSuccess(0).hasRequestPut()) {
+      return now.isEmpty();
+    }
+    PutRequest put = write.getSuccess(0).getRequestPut();
+    return now.stream()
+        .anyMatch(kv -> kv.getValue().equals(put.getValue()) && kv.getLease() == put.getLease());
+  }
+
+  private String keyOf(TxnRequest write) {
+    return client.printer().text(write.getCompare(0).getKey());
   }
 
   private CtlException stopped(String reason) {
     return new CtlException(
-        "stopped after "
-            + written
-            + " keys: "
-            + reason
-            + ". Repeat the command to see what remains");
+        "stopped after %d keys: %s. To continue, repeat the command with the options above"
+            .formatted(written.count(), reason));
   }
 }
