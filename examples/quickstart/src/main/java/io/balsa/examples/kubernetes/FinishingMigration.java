@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** A running {@code balsactl migrate --finish --confirm}. Not thread-safe. */
+/** A running {@code balsactl standby promote --planned --confirm}. Not thread-safe. */
 final class FinishingMigration implements AutoCloseable {
   private final Process process;
   private final BufferedReader output;
@@ -25,13 +25,13 @@ final class FinishingMigration implements AutoCloseable {
   /**
    * Returns when both clusters have the same data.
    *
-   * @param options all options except the step
+   * @param options the options for both clusters
    * @param listener receives each line of the output
    */
   static FinishingMigration start(Path tool, List<String> options, Consumer<String> listener) {
-    List<String> command = new ArrayList<>(List.of(tool.toString(), "migrate"));
+    List<String> command = new ArrayList<>(List.of(tool.toString(), "standby", "promote"));
     command.addAll(options);
-    command.addAll(List.of("--finish", "--confirm"));
+    command.addAll(List.of("--planned", "--confirm"));
     Process process = Programs.start(new ProcessBuilder(command).redirectErrorStream(true));
     FinishingMigration migration = new FinishingMigration(process, listener);
     migration.awaitLine("Press Enter");
@@ -62,14 +62,14 @@ final class FinishingMigration implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    throw new HarnessException("balsactl migrate ended without the message '" + text + "'");
+    throw new HarnessException("balsactl ended without the message '" + text + "'");
   }
 
   /** Waits for the final comparison. */
   void awaitEnd() {
     output.lines().forEach(listener);
     if (process.onExit().join().exitValue() != 0) {
-      throw new HarnessException("balsactl migrate failed after the promotion");
+      throw new HarnessException("balsactl failed after the promotion");
     }
   }
 

@@ -200,7 +200,7 @@ final class MigrateCommand implements Callable<Integer> {
   /** Prepares the last step, so that the API server is only stopped for a moment. */
   private FinishingMigration finish(ControlPlane plane, Cluster target, ServerProgram balsa) {
     List<String> options = new ArrayList<>();
-    options.add("--from=" + plane.store().clientUrls());
+    options.add("--from-cluster=" + plane.store().clientUrls());
     options.add("--endpoints=" + target.clientUrls());
     options.addAll(plane.storeCertificates());
     return FinishingMigration.start(

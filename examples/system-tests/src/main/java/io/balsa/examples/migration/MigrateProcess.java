@@ -10,20 +10,22 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Runs {@code balsactl migrate}, and starts it again after it was killed. Thread-safe. */
+/** Runs {@code balsactl standby}, and starts it again after it was killed. Thread-safe. */
 final class MigrateProcess {
-  private static final String NAME = "balsactl migrate";
+  private static final String NAME = "balsactl standby";
   private static final int KILLED = 128 + 9;
   private static final int TERMINATED = 128 + 15;
 
-  private final List<String> command;
+  private final Path tool;
+  private final List<String> options;
   private final Path log;
   private @Nullable Process process; // guarded by this
   private boolean isStopped; // guarded by this
 
-  /** @param command the program with all options except the step */
-  MigrateProcess(List<String> command, Path log) {
-    this.command = List.copyOf(command);
+  /** @param options the options that all subcommands have */
+  MigrateProcess(Path tool, List<String> options, Path log) {
+    this.tool = tool;
+    this.options = List.copyOf(options);
     this.log = log;
   }
 
@@ -32,12 +34,13 @@ final class MigrateProcess {
    *
    * @throws HarnessException if the command fails
    */
-  void run(String... step) {
+  void run(String... subcommand) {
     synchronized (this) {
       isStopped = false;
     }
-    List<String> complete = new ArrayList<>(command);
-    complete.addAll(List.of(step));
+    List<String> complete = new ArrayList<>(List.of(tool.toString(), "standby"));
+    complete.addAll(List.of(subcommand));
+    complete.addAll(options);
     int exitCode;
     do {
       exitCode = Await.result(start(complete)::waitFor);

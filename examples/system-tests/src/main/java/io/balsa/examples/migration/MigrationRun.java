@@ -94,26 +94,23 @@ final class MigrationRun {
   private Duration migrate(Cluster etcd, Cluster balsa, Clients clients, WriteLoad load) {
     MigrateProcess process =
         new MigrateProcess(
-            List.of(
-                balsaHome.tool().toString(),
-                "migrate",
-                "--from=" + etcd.clientUrls(),
-                "--endpoints=" + balsa.clientUrls()),
+            balsaHome.tool(),
+            List.of("--from-cluster=" + etcd.clientUrls(), "--endpoints=" + balsa.clientUrls()),
             plan.dir().resolve("migrate.log"));
     Optional<Killer> killer =
         plan.kills()
             ? Optional.of(new Killer(etcd, balsa, process, plan.seed()))
             : Optional.empty();
     try {
-      CompletableFuture<Void> following = CompletableFuture.runAsync(process::run);
+      CompletableFuture<Void> following = CompletableFuture.runAsync(() -> process.run("follow"));
       balsa.runFor(plan.following());
       process.stop();
       following.join();
       narrator.step("follow", "%s", lastLine());
       long start = System.nanoTime();
-      process.run("--finish");
+      process.run("promote", "--planned");
       Await.until("the clients have moved", MOVE_DEADLINE, clients::hasMoved);
-      narrator.step("finish", "%s", lastLine());
+      narrator.step("promote", "%s", lastLine());
       killer.ifPresent(running -> narrator.step("kills", "%s, all started again", running.stop()));
       balsa.runFor(Duration.ofSeconds(1));
       return WriteLoad.longestGap(load.attempts(), start, System.nanoTime());

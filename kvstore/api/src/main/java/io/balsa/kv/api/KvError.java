@@ -99,7 +99,7 @@ public enum KvError {
   // promotion.
   STANDBY(
       Code.UNAVAILABLE,
-      "balsa: this standby cluster accepts no writes until 'balsactl standby promote' or 'balsactl migrate --finish' promotes it"),
+      "balsa: this standby cluster accepts no writes until 'balsactl standby promote' promotes it"),
   NOT_STANDBY(
       Code.FAILED_PRECONDITION,
       "balsa: this isn't a standby cluster: it was promoted, or restored without --standby"),

@@ -121,7 +121,7 @@ public final class BalsaCtl implements Invocation.Source {
     Program program = Program.of(invocation.environment());
     CommandLine line = new CommandLine(new BalsaCtl(invocation)).setCommandName(program.toString());
     for (String name : CommandIndex.neededFor(program, wanted)) {
-      line.addSubcommand(CommandIndex.type(program, name));
+      line.addSubcommand(CommandIndex.type(name));
     }
     // A command with an alias is listed twice.
     for (CommandLine command : Set.copyOf(line.getSubcommands().values())) {

@@ -70,7 +70,6 @@ final class CommandIndex {
           "auth",
           "check",
           "make-mirror",
-          "migrate",
           "standby",
           "downgrade",
           "log",
@@ -114,7 +113,7 @@ final class CommandIndex {
     return names.contains(name) && !DESCRIPTIONS.contains(name) ? List.of(name) : names;
   }
 
-  static Class<?> type(Program program, String name) {
+  static Class<?> type(String name) {
     return switch (name) {
       case "get" -> GetCommand.class;
       case "put" -> PutCommand.class;
@@ -142,8 +141,7 @@ final class CommandIndex {
       case "check" -> CheckCommand.class;
       case "audit" -> AuditCommand.class;
       case "make-mirror" -> MakeMirrorCommand.class;
-      case "migrate" ->
-          program == Program.ETCDUTL ? StorageFormatCommand.class : MigrateCommand.class;
+      case "migrate" -> StorageFormatCommand.class;
       case "standby" -> StandbyCommand.class;
       case "hashkv" -> HashKvCommand.class;
       case "downgrade" -> DowngradeCommand.class;

@@ -3,6 +3,7 @@ package io.balsa.kv.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.google.common.collect.ObjectArrays;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.ctl.Ctl;
@@ -27,7 +28,6 @@ import java.io.PipedOutputStream;
 import java.io.StringWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
@@ -88,23 +88,21 @@ final class MigrationTest {
           "--initial-advertise-peer-urls=" + standby.member(0).peerUrl(),
           "--data-dir=" + standby.member(0).dataDir());
       standby.startAll();
-      String[] migrate = {
-        "migrate",
-        "--from=" + sourceUrl,
-        "--endpoints=" + standby.member(0).clientUrl(),
-        "--dry-run"
-      };
+      String from = "--from-cluster=" + sourceUrl;
+      String to = "--endpoints=" + standby.member(0).clientUrl();
+      String[] follow = {"standby", "follow", from, to};
+      String[] promote = {"standby", "promote", "--planned", from, to};
       try (MemberClient target = new MemberClient(standby, 0)) {
         MemberClient.assertFails(KvError.STANDBY, () -> target.put("key", "too early"));
-        assertThat(Ctl.expectSuccess(migrate).out())
+        assertThat(Ctl.expectSuccess(ObjectArrays.concat(promote, "--dry-run")).out())
             .contains("is at revision " + snapshotRevision + " of " + (snapshotRevision + 1));
         assertThat(target.get("leased")).isEqualTo("absent");
       }
-      followThroughRestart(source, standby, Arrays.copyOf(migrate, 3));
-      migrate[3] = "--finish";
+      followThroughRestart(source, standby, follow);
       try (MemberClient target = new MemberClient(standby, 0)) {
-        checkPromotion(source, standby, target, snapshotRevision, migrate);
+        checkPromotion(source, standby, target, snapshotRevision, promote);
       }
+      Ctl.expectFailure("this isn't a standby cluster", follow);
     } finally {
       standby.close();
       channel.shutdownNow();
@@ -131,12 +129,12 @@ final class MigrationTest {
 
   /** @param from the revision of the snapshot */
   private static void checkPromotion(
-      AuthClient source, Cluster standby, MemberClient target, long from, String[] migrate)
+      AuthClient source, Cluster standby, MemberClient target, long from, String[] promote)
       throws Exception {
     BlockingQueue<WatchResponse> watched = watch(target, from + 1);
     CompletableFuture<Integer> writer =
         CompletableFuture.supplyAsync(() -> writeUntilBlocked(source));
-    finishAfterConfirmation(standby, migrate, writer);
+    promoteAfterConfirmation(standby, promote, writer);
     int acknowledged = writer.get(30, TimeUnit.SECONDS);
     assertThat(acknowledged).isPositive();
     assertThat(target.get("load")).isEqualTo(Integer.toString(acknowledged));
@@ -166,15 +164,14 @@ final class MigrationTest {
     for (int i = 0; i < revisions.size(); i++) {
       assertThat(revisions.get(i)).isEqualTo(from + 1 + i);
     }
-    assertThat(Ctl.expectSuccess(migrate).out())
-        .as("a repeated --finish")
+    assertThat(Ctl.expectSuccess(promote).out())
+        .as("a repeated promotion")
         .contains("is already promoted", "Both clusters have the same data at revision");
-    Ctl.expectFailure("this isn't a standby cluster", Arrays.copyOf(migrate, 3));
   }
 
-  private static void finishAfterConfirmation(
-      Cluster standby, String[] migrate, CompletableFuture<Integer> writer) throws Exception {
-    List<String> confirmed = new ArrayList<>(List.of(migrate));
+  private static void promoteAfterConfirmation(
+      Cluster standby, String[] promote, CompletableFuture<Integer> writer) throws Exception {
+    List<String> confirmed = new ArrayList<>(List.of(promote));
     confirmed.add("--confirm");
     Ctl refused = Ctl.run(InputStream.nullInputStream(), Map.of(), confirmed);
     assertThat(refused.exitCode()).isEqualTo(1);

@@ -71,18 +71,57 @@ final class StandbyTest {
   }
 
   @Test
-  void refusesOtherHistoryAndGap() throws Exception {
+  void wrongSourceChangesNeitherCluster() throws Exception {
     try (Cluster source = TestClusters.start(dir.resolve("source"), 1);
         Cluster other = TestClusters.start(dir.resolve("other"), 1);
         Cluster standby = TestClusters.stopped(dir.resolve("standby"), 1)) {
-      ctl(source, "put key one");
-      ctl(other, "put key another");
+      Stream.of("put key one", "put key two").forEach(line -> ctl(source, line));
       restore(standby, "snapshot restore " + snapshot(source));
-      Ctl.expectFailure("the data differ", args(standby, "standby follow " + fromCluster(other)));
+      Stream.of("put key one", "put key another", "put key ahead", "lease grant 600")
+          .forEach(line -> ctl(other, line));
+      String before = ctl(standby, "endpoint hashkv") + ctl(standby, "standby status");
 
-      Stream.of("put key two", "put key three", "compaction 4").forEach(line -> ctl(source, line));
-      Ctl.expectFailure(
-          "from a new snapshot", args(standby, "standby follow " + fromCluster(source)));
+      expectRefusal(standby, standby, "the same cluster");
+      expectRefusal(standby, other, "differs at revision 3");
+      ctl(other, "compaction 2"); // The checksums can no longer be compared.
+      expectRefusal(standby, other, "differs at revision 3");
+      ctl(other, "compaction 4");
+      expectRefusal(standby, other, "can't be compared");
+      Stream.of("put key later", "compaction 5").forEach(line -> ctl(other, line));
+      expectRefusal(standby, other, "has compacted revision 5");
+
+      assertThat(ctl(standby, "endpoint hashkv") + ctl(standby, "standby status"))
+          .isEqualTo(before);
+      assertThat(ctl(standby, "get key --rev=1")).as("not compacted").isEmpty();
+      assertThat(ctl(standby, "lease list")).startsWith("found 0 leases");
+
+      Stream.of("put key three", "compaction 2").forEach(line -> ctl(source, line));
+      assertThat(ctl(standby, "standby promote --planned " + fromCluster(source)))
+          .contains("accepts writes after revision 4");
+    }
+  }
+
+  private static void expectRefusal(Cluster standby, Cluster source, String message) {
+    for (String command : List.of("standby follow ", "standby promote --planned ")) {
+      Ctl.expectFailure(message, args(standby, command + fromCluster(source)));
+    }
+    assertThat(ctl(source, "alarm list")).isEmpty();
+  }
+
+  @Test
+  void unplannedPromotionIsRefusedWhileTheSourceSeemsToRun() throws Exception {
+    try (Cluster source = TestClusters.start(dir.resolve("source"), 1);
+        Cluster standby = TestClusters.stopped(dir.resolve("standby"), 1)) {
+      restore(standby, "snapshot restore " + snapshot(source));
+      FollowedChanges.Builder seen = FollowedChanges.newBuilder();
+      seen.getPositionBuilder().setCompleteMillis(System.currentTimeMillis());
+      follow(standby, seen);
+      Ctl.expectFailure("--planned", args(standby, "standby promote"));
+
+      seen.getPositionBuilder().setCompleteMillis(System.currentTimeMillis() - 60_000);
+      follow(standby, seen);
+      assertThat(ctl(standby, "standby promote --dry-run")).contains("s ago", "loses");
+      assertThat(ctl(standby, "standby promote")).contains("loses", "is promoted");
     }
   }
 
@@ -176,7 +215,7 @@ final class StandbyTest {
             StoreClient.builder(List.of(standby.member(0).clientUrl())).user("root", "pw").build();
         WatchQueue current = watch(client, 0);
         WatchQueue ahead = watch(client, last + 5)) {
-      assertThat(ctl(standby, "standby promote"))
+      assertThat(ctl(standby, "standby promote --force"))
           .contains("after revision " + (last + BUMP))
           .doesNotContain("unknown");
       assertThat(ctl(standby, "standby promote")).contains("already promoted");

@@ -154,7 +154,7 @@ final class UrlFormsTest {
 
       assertThat(get(peer, "/raft/stream/message/1")).isEmpty();
       assertThat(messages())
-          .anyMatch(line -> line.matches(".*runs etcd.*all members.*balsactl migrate.*"));
+          .anyMatch(line -> line.matches(".*runs etcd.*all members.*balsactl standby.*"));
     }
   }
 

@@ -123,6 +123,11 @@ public final class Client {
     return logIn(connect(endpoint, List.of(url)));
   }
 
+  /** Returns a new client of one member that doesn't retry, and connects at its first call. The caller closes it. */
+  public StoreClient pinnedTo(String url) {
+    return endpoint.open(List.of(url), settings -> settings.withoutRetries().timeout(timeout));
+  }
+
   /** Returns a new client of another cluster. */
   public StoreClient storeOf(Endpoint other) {
     return logIn(connect(other, other.all()));

@@ -35,7 +35,7 @@ import picocli.CommandLine.Parameters;
     footer = {
       "",
       "Prints the number of copied changes every 30 seconds. To move a whole cluster with its history and"
-          + " leases, use 'balsactl migrate' instead."
+          + " leases, use 'balsactl standby' instead."
     })
 public final class MakeMirrorCommand implements Callable<Integer> {
   private static final int REPORT_SECONDS = 30;

@@ -1,5 +1,6 @@
 package io.balsa.kv.ctl.migrate;
 
+import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.proto.AuthGrpc;
 import io.balsa.kv.proto.AuthStatusRequest;
@@ -7,11 +8,13 @@ import io.balsa.kv.proto.AuthStatusResponse;
 import io.balsa.kv.proto.AuthUserListRequest;
 import io.balsa.kv.proto.HashKVRequest;
 import io.balsa.kv.proto.HashKVResponse;
+import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.LeaseLeasesRequest;
 import io.balsa.kv.proto.LeaseStatus;
 import io.balsa.kv.proto.LeaseTimeToLiveRequest;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import java.util.Iterator;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -23,6 +26,8 @@ abstract class ClusterCalls implements AutoCloseable {
 
   /** The checksum of a large history takes long. */
   private static final long HASH_MINUTES = 30;
+
+  private static final int PAGE_KEYS = 500;
 
   private final StoreClient member;
 
@@ -39,6 +44,10 @@ abstract class ClusterCalls implements AutoCloseable {
         .maintenance()
         .withDeadlineAfter(HASH_MINUTES, TimeUnit.MINUTES)
         .hashKV(HashKVRequest.newBuilder().setRevision(revision).build());
+  }
+
+  final Iterator<KeyValue> keys(long revision) {
+    return member.scan(KeySpan.ALL.range().setRevision(revision).setLimit(PAGE_KEYS).build());
   }
 
   final Set<Long> leases() {

@@ -1,73 +1,214 @@
 package io.balsa.kv.ctl.migrate;
 
-import io.balsa.kv.api.KvError;
-import io.balsa.kv.client.StoreErrors;
+import io.balsa.kv.backup.FollowedBatch;
+import io.balsa.kv.client.WatchQueue;
+import io.balsa.kv.proto.WatchResponse;
+import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.FollowedChanges;
 import io.balsa.kv.proto.command.FollowedRevision;
 import io.balsa.kv.proto.command.StandbyPosition;
-import io.grpc.StatusRuntimeException;
+import io.balsa.kv.proto.etcd.Lease;
+import io.grpc.Status;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 
-/** Follows a running cluster that may disappear at any time, and therefore polls all that a watch doesn't report. */
+/**
+ * Applies the changes of a running cluster to a standby cluster, as long as the connections to both last. The source may
+ * disappear at any time, so the follower polls all that a watch doesn't report.
+ */
 final class ClusterFollower {
+  private static final Duration PROGRESS_PAUSE = Duration.ofMillis(200);
   private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /** The TTL of a lease that has already ended on the source, in seconds. */
   private static final long ENDED_TTL = 2;
 
   private final SourceCluster source;
-  private final MigrationSession session;
+  private final StandbyCluster standby;
+  private final PrintWriter out;
+  private final WatchQueue watch;
   private final StandbyPosition.Builder position;
+
+  /** The commands that the current response has filled. */
+  private final Queue<FollowedChanges.Builder> commands = new ArrayDeque<>();
+
+  private final FollowedBatch batch = new FollowedBatch(FollowedBatch.BYTES, commands::add);
   private final Map<Long, Long> leaseTtls = new HashMap<>();
 
   /** The leases of the keys that are sent but not yet visible. */
   private final Set<Long> pendingLeases = new TreeSet<>();
 
-  private long compacted = 1;
+  /** The current revision of the standby cluster. */
+  private long applied;
+
+  /** The newest known revision of the source. */
+  private long sourceRevision;
+
+  /** The source's {@link ClusterCalls#authVersion} when the users were last compared; empty before that. */
+  private String comparedAuth = "";
+
+  private boolean hasComparedTtls;
+  private long compacted;
+  private long reportedNanos = System.nanoTime();
   private long polledNanos = System.nanoTime() - POLL_NANOS;
 
-  /** @throws MigrationException unless the source continues the history of the standby cluster */
-  ClusterFollower(SourceCluster source, StandbyPosition start, MigrationSession session)
+  /**
+   * Checks the source, and changes neither cluster. Closing the source ends the watch.
+   *
+   * @throws MigrationException unless the source continues the history of the standby cluster
+   */
+  ClusterFollower(SourceCluster source, StandbyCluster standby, PrintWriter out)
       throws IOException, InterruptedException {
     this.source = source;
-    this.session = session;
+    this.standby = standby;
+    this.out = out;
+    CommandDone start = standby.state();
+    long followedId = start.getStandby().getClusterId();
     long id = source.status().getHeader().getClusterId();
-    if (start.getClusterId() != 0 && start.getClusterId() != id) {
+    if (id == standby.member().status().getHeader().getClusterId()) {
       throw new MigrationException(
-          "the standby cluster follows cluster %x, but the source is cluster %x: check the URLs, or restore the standby cluster again from this source"
-              .formatted(start.getClusterId(), id));
+          "--from-cluster and --endpoints name the same cluster: set --from-cluster to the source");
     }
-    compacted = source.compacted(compacted);
-    session.checkGap(compacted);
-    if (!isProvenEqual() && start.getClusterId() != id) {
+    if (followedId != 0 && followedId != id) {
       throw new MigrationException(
-          "the histories can't be compared, because one of them was compacted: write a key on the source, and restore the standby cluster again from a new snapshot");
+          "the standby cluster follows cluster %x, but the source is cluster %x: %s"
+              .formatted(followedId, id, DataComparison.ADVICE));
     }
-    this.position = start.toBuilder().clearTimeline().clearIndex().setClusterId(id);
-    session.amendBy(this::amend);
-    session.copyLeases(true);
+    position = start.getStandby().toBuilder().clearTimeline().clearIndex().setClusterId(id);
+    applied = start.getHeader().getRevision();
+    sourceRevision = source.revision();
+    if (applied > sourceRevision) {
+      throw new MigrationException(
+          "the standby cluster has revision %d, but the source only %d: %s"
+              .formatted(applied, sourceRevision, DataComparison.ADVICE));
+    }
+    watch = source.watch(applied + 1);
+    compacted = source.compacted(1);
+    checkGap(compacted);
+    if (!DataComparison.proveEqual(source, standby, applied) && followedId != id) {
+      throw new MigrationException(
+          "the data can't be compared, because revision %d is compacted: %s"
+              .formatted(applied, DataComparison.ADVICE));
+    }
   }
 
-  private boolean isProvenEqual() throws IOException {
-    try {
-      return session.compareData();
-    } catch (StatusRuntimeException e) {
-      if (StoreErrors.is(e, KvError.COMPACTED)) {
-        return false;
-      }
-      throw e;
+  long applied() {
+    return applied;
+  }
+
+  /** Prints the lag. */
+  void report() {
+    reportedNanos = System.nanoTime();
+    out.println(
+        applied < sourceRevision
+            ? "The standby cluster is at revision %d of %d".formatted(applied, sourceRevision)
+            : "The standby cluster is up to date at revision " + applied);
+  }
+
+  /** Follows the source until the thread is interrupted. */
+  void run() throws IOException, InterruptedException {
+    catchUp();
+    report();
+    while (!Thread.currentThread().isInterrupted()) {
+      step();
+      reportIfDue();
     }
+  }
+
+  /** Applies the next changes, and polls the source if that is due. Returns soon if there are none. */
+  void step() throws IOException, InterruptedException {
+    applyEvents();
+    if (System.nanoTime() - polledNanos >= POLL_NANOS) {
+      catchUp();
+    }
+  }
+
+  /** Copies all that the source has now: revisions, leases, users, roles and the compaction. */
+  void catchUp() throws IOException, InterruptedException {
+    long now = System.currentTimeMillis();
+    compacted = source.compacted(compacted);
+    copyAuth();
+    followTo(source.revision());
+    copyLeases();
+    position.setCompleteMillis(now).setCaughtUpMillis(now);
+    apply(FollowedChanges.newBuilder().setCompacted(compacted > 1 ? compacted : 0));
+    polledNanos = System.nanoTime();
+  }
+
+  /** Opens the standby cluster for writes at its current revision. */
+  void promote() throws IOException {
+    apply(FollowedChanges.newBuilder().setPromoteAt(applied));
+  }
+
+  private void followTo(long revision) throws IOException, InterruptedException {
+    while (applied < revision) {
+      reportIfDue();
+      applyEvents();
+    }
+  }
+
+  private void reportIfDue() {
+    if (System.nanoTime() - reportedNanos > REPORT_NANOS) {
+      report();
+    }
+  }
+
+  private void applyEvents() throws IOException, InterruptedException {
+    WatchResponse response = watch.poll(PROGRESS_PAUSE);
+    if (response == null) {
+      watch.requestProgress();
+      return;
+    }
+    while (response != null) {
+      checkWatch(response);
+      sourceRevision = Math.max(sourceRevision, response.getHeader().getRevision());
+      batch.add(response);
+      response = commands.isEmpty() ? watch.poll(Duration.ZERO) : null;
+    }
+    if (batch.hasRevisions()) {
+      batch.send();
+    }
+    while (!commands.isEmpty()) {
+      apply(commands.remove());
+    }
+  }
+
+  private void checkGap(long compacted) throws MigrationException {
+    if (compacted > applied + 1) {
+      throw new MigrationException(
+          "the source has compacted revision %d, but the standby cluster has only revision %d: restore it again from a new snapshot"
+              .formatted(compacted, applied));
+    }
+  }
+
+  private void checkWatch(WatchResponse response) throws MigrationException {
+    checkGap(response.getCompactRevision());
+    if (response.getCanceled() && !response.getCreated()) { // The users have changed.
+      throw Status.UNAUTHENTICATED.withDescription(response.getCancelReason()).asRuntimeException();
+    }
+    if (response.getCanceled()) {
+      throw new MigrationException("the source refused the watch: " + response.getCancelReason());
+    }
+  }
+
+  private void apply(FollowedChanges.Builder changes) throws IOException {
+    addPendingLeases(changes);
+    applied = standby.send(changes.setPosition(position).build()).getHeader().getRevision();
   }
 
   /** Grants a key's lease in the command that shows the key. Otherwise, a promotion could leave keys that never expire. */
-  private void amend(FollowedChanges.Builder changes) {
-    changes.setPosition(position);
+  private void addPendingLeases(FollowedChanges.Builder changes) {
     if (changes.getRevisionsCount() > 0) {
       addLeasesOf(changes.getRevisionsList());
       pendingLeases.forEach(id -> changes.addGrantedLeasesBuilder().setID(id).setTTL(ttlOf(id)));
@@ -91,18 +232,46 @@ final class ClusterFollower {
     return leaseTtls.getOrDefault(lease, ENDED_TTL);
   }
 
-  /** Copies leases, users, roles and the compaction, if that is due. */
-  void poll() throws IOException, InterruptedException {
-    if (System.nanoTime() - polledNanos < POLL_NANOS) {
-      return;
+  /** Copies the users and roles if they have changed since the snapshot or since the last call. */
+  private void copyAuth() throws IOException {
+    String version = source.authVersion();
+    if (!version.equals(comparedAuth) && !version.equals(standby.authVersion())) {
+      apply(FollowedChanges.newBuilder().setAuth(source.downloadAuth()));
     }
-    long now = System.currentTimeMillis();
-    compacted = source.compacted(compacted);
-    session.copyAuth();
-    session.followTo(source.revision());
-    leaseTtls.keySet().retainAll(session.copyLeases(false));
-    position.setCompleteMillis(now).setCaughtUpMillis(now);
-    session.apply(FollowedChanges.newBuilder().setCompacted(compacted > 1 ? compacted : 0));
-    polledNanos = System.nanoTime();
+    comparedAuth = version;
+  }
+
+  /**
+   * Copies grants and revocations of leases. The first call also compares the TTLs of the leases that both clusters have,
+   * whose ids may have been granted again. That takes two calls for each lease.
+   */
+  private void copyLeases() throws IOException {
+    // In this order, a lease that another follower has just copied doesn't look revoked.
+    Set<Long> ours = standby.leases();
+    Set<Long> theirs = source.leases();
+    FollowedChanges.Builder changes = FollowedChanges.newBuilder();
+    for (long id : theirs) {
+      boolean isKnown = ours.contains(id);
+      Optional<Long> ttl = isKnown && hasComparedTtls ? Optional.empty() : source.grantedTtl(id);
+      if (ttl.isPresent() && !(isKnown && ttl.equals(standby.grantedTtl(id)))) {
+        changes.addGrantedLeases(Lease.newBuilder().setID(id).setTTL(ttl.get()));
+        applyIfFull(changes);
+      }
+    }
+    ours.removeAll(theirs);
+    for (long id : ours) {
+      applyIfFull(changes.addRevokedLeases(id));
+    }
+    apply(changes);
+    leaseTtls.keySet().retainAll(theirs);
+    hasComparedTtls = true;
+  }
+
+  private void applyIfFull(FollowedChanges.Builder leases) throws IOException {
+    int count = leases.getGrantedLeasesCount() + leases.getRevokedLeasesCount();
+    if (count >= FollowedBatch.BYTES / FollowedBatch.LEASE_BYTES) {
+      apply(leases);
+      leases.clear();
+    }
   }
 }

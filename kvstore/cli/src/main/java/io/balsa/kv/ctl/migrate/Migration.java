@@ -4,7 +4,6 @@ import io.balsa.kv.client.StoreClient;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Optional;
@@ -17,11 +16,11 @@ import java.util.function.Function;
  * Keeps a standby cluster up to date and promotes it. Connects again, to the next members, if a connection fails. May be
  * interrupted at any time and started again.
  */
-public final class Migration {
+final class Migration {
   /*
    *   source   ──── 41 ── 42 ── 43 ── 44 ─┐ writes blocked (CORRUPT alarm)
    *                  │     │     │     │  │
-   *                  └─ watch ─────────┤  ├─ copy leases
+   *                  └─ watch ─────────┤  ├─ copy leases and users
    *                                    ▼  ▼
    *   standby  ──── 41 ── 42 ── 43 ── 44 ── promoted ── 45 ── 46
    *
@@ -38,22 +37,18 @@ public final class Migration {
           Status.Code.UNAUTHENTICATED);
 
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-  private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final Function<String, StoreClient> connector;
   private final List<String> sources;
   private final List<String> standbys;
   private final PrintWriter out;
 
-  /** Empty if writes are blocked without asking. */
-  private Optional<Confirmation> confirmation = Optional.empty();
-
   /**
-   * @param connector creates a client of the member at a URL. The last revision must come from the member that has blocked
-   *     the writes, so the client must not change to another member
+   * @param connector creates a client of the member at a URL. The source is checked for each client, so the client must
+   *     not change to another URL
    * @param out receives one line for each event that is relevant for the operator
    */
-  public Migration(
+  Migration(
       Function<String, StoreClient> connector,
       List<String> sources,
       List<String> standbys,
@@ -64,149 +59,91 @@ public final class Migration {
     this.out = out;
   }
 
-  @FunctionalInterface
-  private interface Task {
-    void run(MigrationSession session) throws IOException, InterruptedException;
-  }
-
   /** Follows the source until the thread is interrupted. */
-  public void follow() throws IOException, InterruptedException {
-    run(session -> follow(session, unused -> {}));
+  void follow() throws IOException, InterruptedException {
+    retry((source, standby) -> new ClusterFollower(source, standby, out).run());
   }
 
-  /** Like {@link #follow()}, but keeps the standby cluster ready for a promotion without the source. */
-  void followEverything() throws IOException, InterruptedException {
-    retry(
-        (source, standby) -> {
-          MigrationSession session = new MigrationSession(source, standby);
-          ClusterFollower follower = new ClusterFollower(source, standby.position(), session);
-          follow(session, unused -> follower.poll());
-        });
-  }
-
-  private void follow(MigrationSession session, Task afterStep)
-      throws IOException, InterruptedException {
-    long reported = 0;
-    boolean wasBehind = true;
-    while (!Thread.currentThread().isInterrupted()) {
-      session.step();
-      afterStep.run(session);
-      boolean isBehind = session.lag() > 0;
-      if (System.nanoTime() - reported > REPORT_NANOS || (wasBehind && !isBehind)) {
-        reported = System.nanoTime();
-        report(session);
-      }
-      wasBehind = isBehind;
-    }
-  }
-
-  private void report(MigrationSession session) {
-    if (session.lag() == 0) {
-      say("The standby cluster is up to date at revision %d", session.applied());
-    } else {
-      say(
-          "The standby cluster is at revision %d of %d",
-          session.applied(), session.applied() + session.lag());
-    }
-  }
-
-  /** Lets {@link #finish} wait for an Enter key in this input before it blocks writes. */
-  public void confirmBy(InputStream in) {
-    confirmation = Optional.of(new Confirmation(in));
+  /** Checks whether the standby cluster can follow the source, and reports what {@link #promote} would do. */
+  void dryRun() throws IOException, InterruptedException {
+    retry((source, standby) -> new ClusterFollower(source, standby, out).report());
+    say(
+        "The promotion would copy the remaining changes, block writes on the source with a CORRUPT"
+            + " alarm, and open the standby cluster for writes");
   }
 
   /**
    * Blocks writes on the source, applies its last changes, and opens the standby cluster for writes. Succeeds without a
    * change if an earlier run has already done so.
+   *
+   * @param confirmation empty to block writes without asking
    */
-  public void finish() throws IOException, InterruptedException {
+  void promote(Optional<Confirmation> confirmation) throws IOException, InterruptedException {
     try {
-      run(this::finish);
+      retry((source, standby) -> promote(source, standby, confirmation));
     } catch (StatusRuntimeException e) {
       if (!StandbyCluster.isPromoted(e)) {
         throw e;
       }
       // The response to the promotion was lost, or an earlier run was killed after the promotion.
-      retry((source, standby) -> confirmPromotion(source, standby, e));
+      retry(
+          (source, standby) -> {
+            if (!source.isBlocked()) {
+              throw e; // No planned promotion has happened, so the cluster has other data.
+            }
+            long last = source.revision();
+            compare(source, standby, last);
+            say(
+                "The standby cluster is already promoted and accepts writes after revision %d",
+                last);
+          });
     }
   }
 
-  /** @param refusal the reason why the cluster can't be promoted */
-  private void confirmPromotion(
-      SourceCluster from, StandbyCluster to, StatusRuntimeException refusal) throws IOException {
-
-    if (!from.isBlocked()) {
-      throw refusal; // The migration hasn't promoted it, so it has other data.
-    }
-    long last = from.revision();
-    say("The standby cluster is already promoted and accepts writes after revision %d", last);
-    reportComparison(MigrationSession.compareAfterPromotion(from, to, last), last);
-  }
-
-  private void reportComparison(boolean isEqual, long revision) {
-    say(
-        isEqual
-            ? "Both clusters have the same data at revision %d"
-            : "The data at revision %d can't be compared, because the history was compacted there",
-        revision);
-  }
-
-  private void finish(MigrationSession session) throws IOException, InterruptedException {
-    session.catchUp();
-    if (session.copyAuth()) {
-      say("Copied the users and roles, which have changed since the snapshot");
-    }
-    session.copyLeases(true);
-    boolean isEqual = session.compareData();
-    reportComparison(isEqual, session.applied());
+  private void promote(
+      SourceCluster source, StandbyCluster standby, Optional<Confirmation> confirmation)
+      throws IOException, InterruptedException {
+    ClusterFollower follower = new ClusterFollower(source, standby, out);
+    follower.catchUp();
+    compare(source, standby, follower.applied());
     if (confirmation.isPresent()) {
-      await(confirmation.get(), session);
+      await(confirmation.get(), follower);
     }
-    session.catchUp();
+    follower.catchUp();
 
+    say("Blocking writes on the source. If this command stops, repeat it");
     long start = System.nanoTime();
-    long last = session.blockSource();
-    session.followTo(last);
-    session.copyLeases(false);
-    if (session.copyAuth()) { // The alarm doesn't block changes of users.
-      say("Copied the users and roles again, which have changed in the meantime");
-    }
-    session.promote();
+    source.blockWrites();
+    follower.catchUp();
+    follower.promote();
     say(
         "The standby cluster is promoted and accepts writes after revision %d. Writes were blocked"
             + " for %d ms",
-        last, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start));
-    reportComparison(session.compareAfterPromotion(last), last);
+        follower.applied(), TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start));
+    compare(source, standby, follower.applied());
     say(
         "The source refuses writes from now on. To go back to it, run 'etcdctl alarm disarm'"
             + " there");
   }
 
+  private void compare(SourceCluster source, StandbyCluster standby, long revision)
+      throws MigrationException {
+    say(
+        DataComparison.proveEqual(source, standby, revision)
+            ? "Both clusters have the same data at revision %d"
+            : "The data at revision %d can't be compared, because the history was compacted there",
+        revision);
+  }
+
   /** Follows the source until the operator has confirmed. */
-  private void await(Confirmation confirmed, MigrationSession session)
+  private void await(Confirmation confirmed, ClusterFollower follower)
       throws IOException, InterruptedException {
     if (confirmed.request()) {
       say("Ready to block writes on the source. Press Enter to continue");
     }
     while (!confirmed.isGiven()) {
-      session.step();
+      follower.step();
     }
-  }
-
-  /** Checks whether the standby cluster can follow the source, and reports what {@link #finish} would do. */
-  public void dryRun() throws IOException, InterruptedException {
-    run(
-        session -> {
-          session.checkStart();
-          report(session);
-          say(
-              "--finish would apply these revisions, block writes on the source with a CORRUPT"
-                  + " alarm, and open the standby cluster for writes");
-        });
-  }
-
-  private void run(Task task) throws IOException, InterruptedException {
-    retry((source, standby) -> task.run(new MigrationSession(source, standby)));
   }
 
   @FunctionalInterface

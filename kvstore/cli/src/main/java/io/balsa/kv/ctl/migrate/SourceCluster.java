@@ -23,7 +23,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
 
-/** The cluster that is migrated: etcd, or another Balsa cluster. All methods block. */
+/** The cluster that a standby follows: etcd, or another Balsa cluster. All methods block. */
 final class SourceCluster extends ClusterCalls {
 
   SourceCluster(StoreClient member) {
@@ -75,10 +75,10 @@ final class SourceCluster extends ClusterCalls {
   }
 
   /**
-   * Blocks all writes of clients, also after a restart, and returns the last revision. etcd refuses them while a CORRUPT
-   * alarm is active. Reads and watches continue.
+   * Blocks all writes of clients, also after a restart. etcd refuses them while a CORRUPT alarm is active. Reads and watches
+   * continue.
    */
-  long blockWrites() {
+  void blockWrites() {
     var unused =
         member()
             .maintenance()
@@ -87,8 +87,6 @@ final class SourceCluster extends ClusterCalls {
                     .setAction(AlarmRequest.AlarmAction.ACTIVATE)
                     .setAlarm(AlarmType.CORRUPT)
                     .build());
-    // This member has applied the alarm, and therefore every write before it.
-    return status().getHeader().getRevision();
   }
 
   /** Whether {@link #blockWrites} was called before. */

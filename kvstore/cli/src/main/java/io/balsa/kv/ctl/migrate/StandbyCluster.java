@@ -5,7 +5,6 @@ import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.client.StoreErrors;
 import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.FollowedChanges;
-import io.balsa.kv.proto.command.StandbyPosition;
 import io.balsa.kv.proto.standby.StandbyGrpc;
 import io.grpc.StatusRuntimeException;
 
@@ -16,15 +15,12 @@ final class StandbyCluster extends ClusterCalls {
     super(member);
   }
 
-  /** Applies changes and returns the current revision. Repeating a call has no effect. */
-  long follow(FollowedChanges changes) throws MigrationException {
-    return send(changes).getHeader().getRevision();
+  /** Returns the revision and the position, and changes nothing. */
+  CommandDone state() throws MigrationException {
+    return send(FollowedChanges.getDefaultInstance());
   }
 
-  StandbyPosition position() throws MigrationException {
-    return send(FollowedChanges.getDefaultInstance()).getStandby();
-  }
-
+  /** Applies changes. Repeating a call has no effect. */
   CommandDone send(FollowedChanges changes) throws MigrationException {
     try {
       return StandbyGrpc.newBlockingStub(member().channel()).follow(changes);

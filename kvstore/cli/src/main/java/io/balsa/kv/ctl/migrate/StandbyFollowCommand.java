@@ -64,7 +64,7 @@ final class StandbyFollowCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     if (source.archive == null) {
       new Migration(endpoint::open, source.cluster, endpoint.all(), command.commandLine().getOut())
-          .followEverything();
+          .follow();
     } else {
       try (StandbyCluster standby = new StandbyCluster(endpoint.open())) {
         follow(source.archive, standby);

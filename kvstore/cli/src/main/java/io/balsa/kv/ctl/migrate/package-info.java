@@ -1,5 +1,5 @@
 /**
- * Standby clusters, which follow a running cluster by watch or an archive, and the migration, which uses one.
+ * Standby clusters, which follow a running cluster or an archive, and their promotion.
  *
  * <p>All classes are used by the thread of the command. Depends on the generated API, {@code backup}, {@code state.auth} and
  * {@code maintenance}.

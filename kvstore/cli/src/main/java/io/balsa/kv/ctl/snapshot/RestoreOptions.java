@@ -52,7 +52,7 @@ public final class RestoreOptions {
       names = "--standby",
       description =
           "Create a cluster that accepts no writes, but follows the cluster that saved the"
-              + " snapshot: see 'balsactl standby' and 'balsactl migrate'.")
+              + " snapshot: see 'balsactl standby'.")
   private boolean standby;
 
   @Option(

@@ -18,7 +18,7 @@ public final class PeerHttp implements HttpResponder {
   /** What to do about a peer that runs etcd. */
   public static final String ETCD_ADVICE =
       "etcd and Balsa can't be members of one cluster. Either stop etcd on all members and start Balsa in its place,"
-          + " or copy the running etcd to a separate cluster with balsactl migrate (docs/store/moving.md)";
+          + " or copy the running etcd to a separate cluster with balsactl standby (docs/store/moving.md)";
 
   private static final String JSON = "Content-Type: application/json";
   private static final String TEXT = "Content-Type: text/plain; charset=utf-8";

@@ -30,7 +30,7 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * Makes the calls of {@code balsactl migrate}: copies revisions, leases and users in rounds, and promotes the standby once
+ * Makes the calls of {@code balsactl standby}: copies revisions, leases and users in rounds, and promotes the standby once
  * the source is blocked. Each round uses one member and ends at its first failure. Other members meanwhile receive
  * outdated and invalid changes, as from an instance that was suspended.
  */

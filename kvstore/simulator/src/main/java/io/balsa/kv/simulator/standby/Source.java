@@ -65,7 +65,7 @@ final class Source {
     return state.auth().toFollowed();
   }
 
-  /** Ends all changes, as the alarm of {@code balsactl migrate --finish} does. */
+  /** Ends all changes, as the alarm of {@code balsactl standby promote --planned} does. */
   void block() {
     isBlocked = true;
   }
