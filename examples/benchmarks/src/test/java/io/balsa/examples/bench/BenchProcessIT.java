@@ -76,7 +76,8 @@ class BenchProcessIT {
 
   @Test
   void backupRestoresKilledClusterWithEqualHash() throws IOException {
-    List<JsonObject> lines = QuickBench.run(temporary, "backup", "--only=crash", "--directory");
+    List<JsonObject> lines =
+        QuickBench.run(temporary, "backup", "--only=crash", "--store=directory");
 
     assertThat(lines).hasSize(1).allMatch(line -> line.get("revision").getAsLong() > 1);
   }

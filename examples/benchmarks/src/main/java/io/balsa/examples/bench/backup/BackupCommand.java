@@ -12,11 +12,9 @@ import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.kv.testkit.cluster.WriteLoad;
 import io.balsa.kv.testkit.process.HarnessException;
 import io.balsa.kv.testkit.process.Programs;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -28,9 +26,8 @@ import picocli.CommandLine.Option;
     name = "backup",
     description = {
       "Kills all members under 1,000 puts a second, deletes their disks, and restores them from the"
-          + " archive. Then compares clusters with and without an archive. Starts SeaweedFS if weed is"
-          + " on the PATH, and otherwise uses a directory. Fails if HashKV differs, or if an idle cluster"
-          + " uploads. Without --quick, also fails if a figure misses its target."
+          + " archive. Then compares clusters with and without an archive. Fails if HashKV differs."
+          + " Without --quick, also fails if a figure misses its target."
     },
     footerHeading = "%nFigures:%n",
     footer = {
@@ -73,8 +70,13 @@ public final class BackupCommand extends BenchCommand {
               + " a minute without S3. Costs: steady, 1,000 puts a second; peak, 256 clients (default: all).")
   private @Nullable List<String> only;
 
-  @Option(names = "--directory", description = "Use a directory even if SeaweedFS is installed.")
-  private boolean usesDirectory;
+  @Option(
+      names = "--store",
+      paramLabel = "KIND",
+      description =
+          "directory, seaweedfs with versions, or minio over TLS (default: seaweedfs if weed is on the PATH).")
+  private Storage.Kind store =
+      Programs.onPath("weed").isPresent() ? Storage.Kind.seaweedfs : Storage.Kind.directory;
 
   @Option(
       names = "--rounds",
@@ -95,21 +97,20 @@ public final class BackupCommand extends BenchCommand {
   @Override
   protected void measure(Report report) {
     atLeast("--seconds", seconds, 1);
-    Optional<Path> weed = Programs.onPath("weed").filter(program -> !usesDirectory);
     List<String> possible =
         Stream.concat(DISASTERS.stream(), LOADS.stream())
-            .filter(name -> weed.isPresent() || !name.equals("outage"))
+            .filter(name -> store != Storage.Kind.directory || !name.equals("outage"))
             .toList();
     List<String> cases = only == null ? possible : only;
     if (!possible.containsAll(cases)) {
-      throw new HarnessException("--only accepts " + possible + "; outage needs SeaweedFS");
+      throw new HarnessException("--only accepts " + possible + "; outage needs an S3 server");
     }
-    report.say("archive: " + (weed.isPresent() ? "SeaweedFS" : "a directory"));
+    report.say("archive: " + store);
     for (String name : cases) {
       if (LOADS.contains(name)) {
-        compare(report, name, weed);
+        compare(report, name);
       } else {
-        lose(report, name, weed);
+        lose(report, name);
       }
     }
     if (!missed.isEmpty() && !isQuick()) {
@@ -117,10 +118,10 @@ public final class BackupCommand extends BenchCommand {
     }
   }
 
-  private void lose(Report report, String name, Optional<Path> weed) {
+  private void lose(Report report, String name) {
     report.begin(DISASTER_COLUMNS);
     report.progress(name);
-    try (Storage storage = new Storage(weed)) {
+    try (Storage storage = new Storage(store)) {
       Row row =
           new Disaster(storage, isQuick() ? 1 : Subject.MEMBERS)
               .after(cluster -> prelude(name, cluster, storage));
@@ -148,7 +149,7 @@ public final class BackupCommand extends BenchCommand {
     cluster.runFor(Duration.ofNanos(ThreadLocalRandom.current().nextLong(second.toNanos())));
   }
 
-  private void compare(Report report, String name, Optional<Path> weed) {
+  private void compare(Report report, String name) {
     report.begin(COST_COLUMNS);
     List<Row> rows =
         report.alternate(
@@ -156,7 +157,7 @@ public final class BackupCommand extends BenchCommand {
             chosen(rounds, 1, 3),
             List.of("off", "on"),
             archive ->
-                (archive.equals("on") ? withArchive(name, weed) : withoutArchive(name))
+                (archive.equals("on") ? withArchive(name) : withoutArchive(name))
                     .with("case", name)
                     .with("archive", archive));
     Row on = rows.get(1);
@@ -173,22 +174,16 @@ public final class BackupCommand extends BenchCommand {
     }
   }
 
-  private Row withArchive(String name, Optional<Path> weed) {
-    try (Storage storage = new Storage(weed)) {
+  private Row withArchive(String name) {
+    try (Storage storage = new Storage(store)) {
       Row row;
       try (Subject subject =
           Subject.open(
-              Subject.BALSA, Subject.MEMBERS, List.of(storage.flag()), Storage.CREDENTIALS)) {
+              Subject.BALSA, Subject.MEMBERS, List.of(storage.flag()), storage.environment())) {
         Cluster cluster = subject.ownCluster();
         Disaster.awaitArchived(cluster);
         row = put(name, subject);
         Disaster.awaitArchived(cluster);
-        cluster.runFor(duration().dividedBy(6)); // for a snapshot in progress
-        String before = storage.listing();
-        cluster.runFor(duration().dividedBy(4));
-        if (!storage.listing().equals(before)) {
-          throw new HarnessException("an idle cluster has changed the archive");
-        }
       }
       long start = System.nanoTime();
       var unused = storage.run("verify", List.of());

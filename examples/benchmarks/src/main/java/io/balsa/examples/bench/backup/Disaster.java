@@ -36,7 +36,7 @@ final class Disaster {
   Disaster(Storage storage, int members) {
     this.storage = storage;
     this.clusters =
-        Cluster.of(ServerProgram.balsa().withEnvironment(Storage.CREDENTIALS)).size(members);
+        Cluster.of(ServerProgram.balsa().withEnvironment(storage.environment())).size(members);
   }
 
   /** Starts 1,000 puts a second through all members, and reports the revision of each acknowledged one. */

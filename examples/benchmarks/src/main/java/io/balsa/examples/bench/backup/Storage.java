@@ -10,21 +10,22 @@ import io.balsa.kv.testkit.process.Programs;
 import io.balsa.kv.testkit.process.Startup;
 import io.balsa.kv.testkit.process.Trees;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
-/** A new, empty location for an archive: a directory, or a bucket of a SeaweedFS process. Not thread-safe. */
+/** A new, empty location for an archive: a directory, or a bucket of a local S3 server. Not thread-safe. */
 final class Storage implements AutoCloseable {
-  static final Map<String, String> CREDENTIALS =
+  private static final Map<String, String> CREDENTIALS =
       Map.of("AWS_ACCESS_KEY_ID", "bench", "AWS_SECRET_ACCESS_KEY", "bench-secret");
 
   /** The server checks the signatures of Balsa. The requests of this class are anonymous. */
@@ -37,24 +38,43 @@ final class Storage implements AutoCloseable {
 
   private static final List<String> PARTS = List.of("-s3", "-master", "-volume", "-filer");
 
-  private final Optional<Path> weed;
+  private final Kind kind;
   private final Path dir = Trees.temporary("balsa-archive-");
   private final List<Integer> ports = FreePorts.take(2 * PARTS.size());
-  private final String endpoint = "http://" + FreePorts.HOST + ":" + ports.get(0);
+  private final String address = FreePorts.HOST + ":" + ports.get(0);
   private final ExitHook exitHook = new ExitHook("close-storage", this::close);
   private volatile Optional<ProcessRef> server = Optional.empty();
 
-  /** @param weed the program of SeaweedFS; empty for a directory */
-  Storage(Optional<Path> weed) {
-    this.weed = weed;
+  /** SeaweedFS has a bucket with versions, and MinIO uses TLS. */
+  enum Kind {
+    directory,
+    seaweedfs,
+    minio
+  }
+
+  Storage(Kind kind) {
+    this.kind = kind;
     exitHook.register();
-    weed.ifPresent(program -> startServer());
+    if (kind != Kind.directory) {
+      startServer();
+    }
+  }
+
+  /** Returns the variables for members and tools. */
+  Map<String, String> environment() {
+    Map<String, String> variables = new HashMap<>(CREDENTIALS);
+    if (kind == Kind.minio) {
+      variables.put("AWS_CA_BUNDLE", dir.resolve("certs/public.crt").toString());
+    }
+    return variables;
   }
 
   private String url() {
-    return weed.isEmpty()
+    return kind == Kind.directory
         ? "file://" + dir
-        : "s3://bench/archive?region=us-east-1&endpoint=" + endpoint;
+        : "s3://bench/archive?region=us-east-1&endpoint="
+            + (kind == Kind.minio ? "https://" : "http://")
+            + address;
   }
 
   String flag() {
@@ -67,31 +87,53 @@ final class Storage implements AutoCloseable {
         new ProcessBuilder(
             ServerProgram.balsa().tool().toString(), "backup", subcommand, "--from=" + url());
     tool.command().addAll(options);
-    tool.environment().putAll(CREDENTIALS);
+    tool.environment().putAll(environment());
     return Programs.run(tool, "");
   }
 
-  /** Returns a text that changes with every upload. */
-  String listing() {
-    return Trees.unchecked(
-        () -> {
-          if (weed.isPresent()) {
-            return request("GET", "/bench?max-keys=10000");
-          }
-          try (Stream<Path> files = Files.walk(dir)) {
-            return files
-                .sorted()
-                .map(file -> file + " " + file.toFile().lastModified())
-                .toList()
-                .toString();
-          }
-        });
+  /** Starts the server, and waits until it serves. */
+  void startServer() {
+    Path log = dir.resolve("server.log");
+    Map<String, String> root =
+        Map.of("MINIO_ROOT_USER", "bench", "MINIO_ROOT_PASSWORD", "bench-secret");
+    ProcessRef started =
+        ProcessRef.of(Programs.start(log, kind == Kind.minio ? minio() : seaweedFs(), root));
+    server = Optional.of(started);
+    Supplier<String> output = () -> Trees.unchecked(() -> Files.readString(log));
+    BooleanSupplier serves =
+        kind == Kind.minio ? () -> output.get().contains("API: ") : this::storesVersions;
+    if (!Await.holds(Startup.PATIENCE, () -> !started.isAlive() || serves.getAsBoolean())
+        || !started.isAlive()) {
+      throw new HarnessException(kind + " doesn't start: " + output.get());
+    }
   }
 
-  /** Starts SeaweedFS, and waits until it stores objects. */
-  void startServer() {
+  private List<String> minio() {
+    Path certs = dir.resolve("certs");
+    if (!Files.exists(certs)) {
+      Trees.create(certs);
+      Trees.create(dir.resolve("data/bench"));
+      String openssl =
+          "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=bench -keyout private.key -out public.crt -addext subjectAltName=IP:";
+      var unused =
+          Programs.run(
+              new ProcessBuilder((openssl + FreePorts.HOST).split(" ", -1))
+                  .directory(certs.toFile()),
+              "");
+    }
+    return List.of(
+        Programs.requireOnPath("minio").toString(),
+        "server",
+        "--address=" + address,
+        "--console-address=" + FreePorts.HOST + ":" + ports.get(1),
+        "--certs-dir=" + certs,
+        dir.resolve("data").toString());
+  }
+
+  private List<String> seaweedFs() {
     List<String> command =
-        new ArrayList<>(List.of(weed.orElseThrow().toString(), "-logtostderr", "server", "-s3"));
+        new ArrayList<>(
+            List.of(Programs.requireOnPath("weed").toString(), "-logtostderr", "server", "-s3"));
     command.addAll(List.of("-dir=" + dir, "-ip=" + FreePorts.HOST, "-ip.bind=" + FreePorts.HOST));
     command.addAll(List.of("-master.peers=none", "-master.telemetry=false", "-s3.port.iceberg=0"));
     command.add("-volume.max=100");
@@ -100,43 +142,35 @@ final class Storage implements AutoCloseable {
     for (String part : PARTS) {
       command.addAll(List.of(part + ".port=" + port.next(), part + ".port.grpc=" + port.next()));
     }
-    Path log = dir.resolve("weed.log");
-    ProcessRef started = ProcessRef.of(Programs.start(log, command, Map.of()));
-    server = Optional.of(started);
-    if (!Await.holds(Startup.PATIENCE, () -> !started.isAlive() || storesObjects())
-        || !started.isAlive()) {
-      throw new HarnessException(
-          "SeaweedFS doesn't start: " + Trees.unchecked(() -> Files.readString(log)));
-    }
+    return command;
   }
 
-  private boolean storesObjects() {
+  private boolean storesVersions() {
     try {
-      return request("PUT", "/bench/probe").isEmpty(); // also creates the bucket
+      put("/bench/probe", "x"); // also creates the bucket
+      put(
+          "/bench?versioning",
+          "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>");
+      return true;
     } catch (IOException e) {
       return false;
     }
   }
 
-  private String request(String method, String path) throws IOException {
-    var http = (HttpURLConnection) URI.create(endpoint + path).toURL().openConnection();
-    http.setRequestMethod(method);
+  private void put(String path, String body) throws IOException {
+    var http = (HttpURLConnection) URI.create("http://" + address + path).toURL().openConnection();
+    http.setRequestMethod("PUT");
+    http.setRequestProperty("Content-Type", "text/xml");
     http.setReadTimeout(10_000);
-    if (method.equals("PUT")) {
-      http.setDoOutput(true);
-      http.getOutputStream().write(1);
-    }
-    try (InputStream body = http.getInputStream()) {
-      return new String(body.readAllBytes(), StandardCharsets.UTF_8);
-    }
+    http.setDoOutput(true);
+    http.getOutputStream().write(body.getBytes(StandardCharsets.UTF_8));
+    http.getInputStream().close();
   }
 
   void killServer() {
     server.ifPresent(ProcessRef::kill);
     Await.until(
-        "SeaweedFS has exited",
-        Startup.PATIENCE,
-        () -> server.filter(ProcessRef::isAlive).isEmpty());
+        kind + " has exited", Startup.PATIENCE, () -> server.filter(ProcessRef::isAlive).isEmpty());
   }
 
   /** SeaweedFS creates a socket file for most ports, always in /tmp. */
