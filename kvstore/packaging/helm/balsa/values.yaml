@@ -56,6 +56,9 @@ backup:
   credentialsSecret: ""
   # A secret whose key "key" encrypts the archive. Keep a copy outside this cluster.
   keySecret: ""
+  # Restores the initial members that have no data: the options in the last line of "balsactl backup restore --dry-run".
+  # Remove the value when they are ready.
+  restore: ""
 
 # An existing service account for the members, for example one with a role that may use the bucket.
 serviceAccountName: ""

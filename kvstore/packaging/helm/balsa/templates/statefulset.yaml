@@ -4,6 +4,14 @@
 {{- if and .Values.backup.url .Values.backup.existingClaim }}
 {{- fail "set either backup.url or backup.existingClaim" }}
 {{- end }}
+{{- with .Values.backup.restore }}
+{{- if not (and (contains "--timeline=" .) (contains "--index=" .) (contains "--bump-revision=" .)) }}
+{{- fail "backup.restore needs --timeline, --index and --bump-revision, so that all members get the same state: see balsactl backup restore --dry-run" }}
+{{- end }}
+{{- if not (or $.Values.backup.url $.Values.backup.existingClaim) }}
+{{- fail "backup.restore needs backup.url or backup.existingClaim" }}
+{{- end }}
+{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -86,7 +94,12 @@ spec:
         - name: balsa
           image: {{ include "balsa.image" . }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
-          command: [sh, -ec, 'balsactl member join "$@" >/run/balsa/member.env; set -a; . /run/balsa/member.env; exec balsa', balsa]
+          {{- $start := `balsactl member join "$@" >/run/balsa/member.env; set -a; . /run/balsa/member.env; exec balsa` }}
+          {{- if .Values.backup.restore }}
+          command: [sh, -ec, {{ print (.Files.Get "files/restore.sh") $start | quote }}, balsa]
+          {{- else }}
+          command: [sh, -ec, {{ $start | squote }}, balsa]
+          {{- end }}
           args:
             {{- include "balsa.connection" . | nindent 12 }}
           env:
@@ -143,6 +156,10 @@ spec:
             - name: ETCD_BALSA_BACKUP_RETENTION
               value: {{ .Values.backup.retention | quote }}
             {{- end }}
+            {{- with .Values.backup.restore }}
+            - name: RESTORE_OPTIONS
+              value: {{ . | quote }}
+            {{- end }}
             {{- if .Values.backup.keySecret }}
             - name: ETCD_BALSA_BACKUP_KEY_FILE
               value: /etc/balsa/backup/key
@@ -195,7 +212,7 @@ spec:
               port: metrics
             periodSeconds: 5
             timeoutSeconds: 15
-            failureThreshold: 60
+            failureThreshold: {{ if .Values.backup.restore }}17280{{ else }}60{{ end }}
           readinessProbe:
             httpGet:
               path: /readyz
