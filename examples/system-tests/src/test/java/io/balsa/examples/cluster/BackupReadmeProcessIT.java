@@ -45,11 +45,35 @@ class BackupReadmeProcessIT {
             commands(page, "archive", port)
                 + awaitUpload
                 + commands(page, "verify", port)
-                + commands(page, "restore", port));
+                + commands(page, "rehearsal", port)
+                + commands(page, "restore", port)
+                + commands(page, "new-key", port));
 
     assertThat(out)
-        .contains("LAST REVISION", " ok\n", "The revision is 1000000002")
-        .endsWith("greeting\nhello\n");
+        .contains(
+            "LAST REVISION", " ok\n", "The revision is 1000000002", "This cluster owns the archive")
+        .containsSubsequence("greeting\nhello\n", "greeting\nhello\n")
+        .endsWith(" ok\n");
+    chartRestoresOnlyInitialMembersWithoutData();
+  }
+
+  private void chartRestoresOnlyInitialMembersWithoutData() throws Exception {
+    String script =
+        ". " + Trees.repository().resolve("kvstore/packaging/helm/balsa/files/restore.sh") + "\n";
+    String out =
+        sh(
+            """
+            PATH=%s:$PATH
+            export ETCD_BALSA_BACKUP_URL=file://$PWD/.balsa/archive2 ETCD_BALSA_BACKUP_KEY_FILE=.balsa/backup2.key
+            export ETCD_INITIAL_CLUSTER=a=http://a:2380,b=http://b:2380 ETCD_INITIAL_ADVERTISE_PEER_URLS=http://b:2380
+            RESTORE_OPTIONS=$(balsactl backup restore --dry-run --from $ETCD_BALSA_BACKUP_URL --key-file $ETCD_BALSA_BACKUP_KEY_FILE | sed -n 's/.*, use //p')
+            for ETCD_NAME in b b added; do
+              ETCD_DATA_DIR=pod-$ETCD_NAME
+              %s
+            done
+            """
+                .formatted(bin, script));
+    assertThat(out).containsOnlyOnce("Created ").contains("for member b");
   }
 
   @Test
@@ -106,8 +130,10 @@ class BackupReadmeProcessIT {
     return example(page, name)
         .replace("cluster kill", "cluster kill" + cluster)
         .replace("127.0.0.1:2389", "127.0.0.1:" + (port + 10))
-        .replace("cluster up", "cluster up --base-port=" + port + cluster)
-        .replace("cluster down", "cluster down" + cluster)
+        .replaceAll("cluster up(?! 1 )", "cluster up --base-port=" + port + cluster)
+        .replaceAll("cluster down(?! --purge --dir)", "cluster down" + cluster)
+        .replace("2409", Integer.toString(port + 30))
+        .replace("2410", Integer.toString(port + 31))
         .replace(".balsa/cluster", dir.resolve("cluster").toString())
         .replace("./examples/bin", bin.toString())
         .replace("127.0.0.1:2379", "127.0.0.1:" + port)
@@ -123,12 +149,12 @@ class BackupReadmeProcessIT {
             List.of("sh", "-e", "-c", "cd " + dir + "\n" + commands),
             "",
             Map.of("BALSA_BUILD", "never", "JDK_JAVA_OPTIONS", "-XX:TieredStopAtLevel=1"),
-            Duration.ofMinutes(2));
+            Duration.ofMinutes(3));
     assertThat(finished.exitCode()).as("%s%n%s", commands, finished).isZero();
     return finished.out();
   }
 
   private static int freeBasePort() {
-    return FreePorts.take(3 * Cluster.PORT_STEP).get(0);
+    return FreePorts.take(4 * Cluster.PORT_STEP).get(0);
   }
 }
