@@ -103,6 +103,7 @@ public final class ArchiveFollower {
     } else if (position.getIndex() > index || proven != lastProofMillis) {
       position.setCaughtUpMillis(nowMillis);
     }
+    position.setCompleteMillis(Math.max(position.getCompleteMillis(), Math.min(nowMillis, proven)));
     lastProofMillis = proven;
     events.send();
   }

@@ -28,9 +28,11 @@ import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.Trees;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.archive.ArchivedObject;
 import io.balsa.raft.archive.ArchiverConfig;
+import io.balsa.raft.archive.ObjectStore;
 import io.balsa.raft.archive.TimelineReader;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.EntryId;
@@ -214,27 +216,47 @@ final class BackupCommandTest {
   }
 
   @Test
-  void recentPeriodIncludesTimelineThatOutlivesItsChild() throws IOException {
-    String ended = timeline(archive()).id();
+  void rehearsalIsNeitherRestoredNorVerified() {
     branch(
         "production",
         1_000_000_006,
         (cluster, server) -> {
-          branch("drill", 2_000_000_006, (drill, member) -> {});
-          long since = System.currentTimeMillis() + 1;
-          cluster.await(
-              () -> {
-                commit(server, put(0));
-                long age = Math.max(0, System.currentTimeMillis() - since);
-                var ids = column(Ctl.run(backup("verify", "--since=" + age + "ms")), "timeline");
-                assertThat(ids).doesNotContain(ended);
-                return ids.stream().distinct().count() == 2;
+          cluster.await(() -> Ctl.run(backup("status")).exitCode() == 0);
+          List<String> timelines = column(Ctl.expectSuccess(backup("verify")), "timeline");
+          start(
+              "drill",
+              (drill, member) -> {
+                cluster.await(() -> claims() == 4);
+                cluster.await(() -> Ctl.run(backup("status")).exitCode() == 0);
+                assertThat(restore("a").get("timeline").getAsString())
+                    .isEqualTo(timelines.get(timelines.size() - 1));
+                assertThat(column(Ctl.expectSuccess(backup("verify")), "timeline"))
+                    .hasSameElementsAs(timelines);
               });
         });
   }
 
+  private int claims() {
+    return Trees.unchecked(
+        () -> ObjectStore.directory(archive()).list("claims/", "", "").names().size());
+  }
+
+  @Test
+  void timeAfterTheLastProofIsRefused() {
+    Ctl.expectFailure("may lack changes until", backup("restore", "--dry-run", "--time=0s"));
+  }
+
   /** Restores the latest state, and uses the new cluster once it has archived its first revision. */
   private void branch(String name, long revision, BiConsumer<Cluster, KvServer> use) {
+    start(
+        name,
+        (cluster, server) -> {
+          awaitSnapshot(cluster, archive(), revision); // It takes over after 1.5 s of silence.
+          use.accept(cluster, server);
+        });
+  }
+
+  private void start(String name, BiConsumer<Cluster, KvServer> use) {
     try (Cluster cluster = TestClusters.stopped(dir.resolve(name), 1)) {
       ClusterMember member = cluster.member(0);
       restore(
@@ -242,7 +264,6 @@ final class BackupCommandTest {
           "--name=" + member.name(),
           "--initial-advertise-peer-urls=" + member.peerUrl());
       try (KvServer server = start(cluster, archive())) {
-        awaitSnapshot(cluster, archive(), revision);
         use.accept(cluster, server);
       }
     }

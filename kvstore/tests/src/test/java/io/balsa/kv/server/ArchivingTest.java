@@ -1,12 +1,14 @@
 package io.balsa.kv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.backup.Checkpoint;
 import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.ctl.Ctl;
 import io.balsa.kv.embedded.EmbeddedStore;
+import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.admin.BackupStatus;
@@ -58,9 +60,7 @@ final class ArchivingTest {
       ClusterMember leader = cluster.member(0);
       leader.addFlags(List.of(flag()));
       cluster.startAll();
-      while (!cluster.awaitLeader().equals(leader)) {
-        cluster.member(1).server().node().transferLeadership().exceptionally(e -> null).join();
-      }
+      lead(cluster, leader);
       cluster.await(() -> Files.exists(dir.resolve("archive/snapshots")));
       long revision = 0;
       for (int i = 0; i < 10; i++) {
@@ -92,9 +92,11 @@ final class ArchivingTest {
     try (Cluster cluster = TestClusters.start(dir.resolve("cluster"), 1, flag())) {
       ClusterMember member = cluster.member(0);
       Timeline first = awaitTimeline(cluster);
+      cluster.await(() -> hasRecordedArchive(member));
       long saved = member.server().node().status().appliedIndex();
       String snapshot = dir.resolve("snapshot").toString();
-      Ctl.expectSuccess("--endpoints=" + member.endpoint(), "snapshot", "save", snapshot);
+      Ctl.expectSuccess(
+          "--endpoints=" + member.endpoint(), "snapshot", "save", "--format=etcd", snapshot);
       member.stop();
       member.start();
       assertThat(awaitTimeline(cluster)).isEqualTo(first);
@@ -131,6 +133,65 @@ final class ArchivingTest {
       member.stop();
       member.start("--balsa-backup-url=off");
       assertThat(status(cluster).getError()).isEmpty();
+    }
+  }
+
+  @Test
+  void memberWithAnotherLocationOrNoneComplainsAndArchivesNothing() throws IOException {
+    try (Cluster cluster = TestClusters.start(dir.resolve("cluster"), 2, flag())) {
+      cluster.await(() -> hasRecordedArchive(cluster.member(1)));
+      ClusterMember odd = cluster.member(0);
+      odd.stop();
+      odd.start("--balsa-backup-url=" + dir.resolve("unmounted").toUri());
+      lead(cluster, odd);
+      cluster.await(() -> errors(cluster).contains("location lacks timeline"));
+      assertThat(dir.resolve("unmounted/timelines")).doesNotExist();
+      odd.stop();
+      odd.start("--balsa-backup-url=off");
+      lead(cluster, odd);
+      cluster.await(() -> errors(cluster).contains("the leader has --balsa-backup-url=off"));
+    }
+  }
+
+  private static boolean hasRecordedArchive(ClusterMember member) {
+    return member.server().node().readLog(1).join().commands().stream()
+        .anyMatch(entry -> CommandCodec.decode(entry.payload()).getTimelineStart().getIsArchived());
+  }
+
+  private static void lead(Cluster cluster, ClusterMember member) {
+    while (!cluster.awaitLeader().equals(member)) {
+      cluster.awaitLeader().server().node().transferLeadership().exceptionally(e -> null).join();
+    }
+  }
+
+  private static String errors(Cluster cluster) {
+    var status =
+        cluster
+            .member(1)
+            .client()
+            .admin()
+            .withWaitForReady()
+            .clusterStatus(ClusterStatusRequest.getDefaultInstance());
+    return status.getMembersList().stream()
+        .map(member -> member.getDetails().getBackup().getError())
+        .toList()
+        .toString();
+  }
+
+  @Test
+  void survivorThatLacksArchivedWritesIsNotForced() throws IOException {
+    try (Cluster cluster = TestClusters.start(dir.resolve("cluster"), 1, flag())) {
+      ClusterMember member = cluster.member(0);
+      var unused = awaitTimeline(cluster);
+      member.stop();
+      Trees.copy(member.dataDir(), dir.resolve("behind"));
+      member.start();
+      var unusedRevision = member.client().put("order", "1").join();
+      member.stop();
+      Trees.delete(member.dataDir());
+      Files.move(dir.resolve("behind"), member.dataDir());
+      assertThatThrownBy(() -> KvServer.start(member.config("--force-new-cluster")))
+          .hasMessageContainingAll("this member is behind", "revision 2", "--balsa-backup-url=off");
     }
   }
 

@@ -4,6 +4,7 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -74,18 +75,33 @@ public final class Archive {
   public TimelineReader readAt(long timeMillis) throws IOException {
     Ownership ownership = ownership();
     List<String> lineage = ownership.lineage();
-    for (String id : lineage.subList(0, lineage.size() - 1)) {
-      // Any of these times may come from a clock that was ahead.
-      LongStream times =
-          LongStream.concat(
-              ownership.head(id).stream()
-                  .mapToLong(head -> Math.min(head.startMillis(), head.end().timeMillis())),
-              read(id).snapshots().stream().mapToLong(snapshot -> snapshot.last().timeMillis()));
-      if (times.min().orElse(0) <= timeMillis) {
-        return read(id);
+    int chosen = 0;
+    while (chosen < lineage.size() - 1
+        && startMillis(lineage.get(chosen), ownership) > timeMillis) {
+      chosen++;
+    }
+    // After a conflict, or with a wrong clock, an earlier owner can have the same time.
+    for (String earlier : lineage.subList(chosen + 1, lineage.size())) {
+      if (ownership
+          .head(earlier)
+          .filter(head -> Math.max(head.end().timeMillis(), head.provenMillis()) > timeMillis)
+          .isPresent()) {
+        throw new Ownership.AmbiguousException(
+            "the timelines %s and %s both contain %s: specify one"
+                .formatted(earlier, lineage.get(chosen), Instant.ofEpochMilli(timeMillis)));
       }
     }
-    return read(lineage.get(lineage.size() - 1));
+    return read(lineage.get(chosen));
+  }
+
+  /** Returns the earliest known time of a timeline. Any single one may come from a clock that was ahead. */
+  private long startMillis(String id, Ownership ownership) throws IOException {
+    return LongStream.concat(
+            ownership.head(id).stream()
+                .mapToLong(head -> Math.min(head.startMillis(), head.end().timeMillis())),
+            read(id).snapshots().stream().mapToLong(snapshot -> snapshot.last().timeMillis()))
+        .min()
+        .orElse(0);
   }
 
   /**

@@ -59,6 +59,9 @@ public final class Archiver implements AutoCloseable {
   private long handoverEndNanos;
   private long provenNanos;
 
+  /** The date of the latest proof that this node has made or seen; -1 before the first. */
+  private long proofMillis = -1;
+
   /** After a refusal, the time of the next attempt. */
   private long reopenNanos;
 
@@ -225,9 +228,12 @@ public final class Archiver implements AutoCloseable {
     boolean isResponsible = !isClosed && isResponsible(now);
     long nanos = node.runtime().nanoTime();
     Optional<Timeline> timeline = target.get().map(Target::timeline);
-    provenNanos = timeline.isEmpty() ? nanos : provenNanos;
+    if (timeline.isEmpty() || !known.equals(timeline)) {
+      provenNanos = nanos;
+      proofMillis = -1;
+      isReached = false;
+    }
     if (!known.equals(timeline) || !wanted.equals(timeline.filter(any -> isResponsible))) {
-      isReached &= known.equals(timeline);
       known = timeline;
       wanted = timeline.filter(any -> isResponsible);
       endSession();
@@ -302,12 +308,20 @@ public final class Archiver implements AutoCloseable {
     endTakeover(null);
   }
 
-  synchronized void onReached(Timeline timeline) {
-    isReached |= known.equals(Optional.of(timeline));
+  /** A proof counts once it has changed, because the clock that dates it may be wrong. */
+  synchronized void onProofSeen(Timeline timeline, long millis) {
+    if (known.equals(Optional.of(timeline))) {
+      isReached = true;
+      if (proofMillis >= 0 && millis != proofMillis && millis != 0) {
+        onProven(millis);
+      }
+      proofMillis = millis;
+    }
   }
 
-  synchronized void onProven() {
+  synchronized void onProven(long millis) {
     provenNanos = node.runtime().nanoTime();
+    proofMillis = millis;
   }
 
   /** Ends a session that must not write. A later one checks again, unless the timeline belongs to another log. */

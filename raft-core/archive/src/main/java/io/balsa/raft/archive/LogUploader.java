@@ -287,7 +287,7 @@ final class LogUploader {
           queuedBytes -= queue.remove().body().size();
           if (provenMillis != writtenProofMillis) {
             writtenProofMillis = provenMillis;
-            session.archiver.onProven();
+            session.archiver.onProven(provenMillis);
           }
           if (!queue.isEmpty()) {
             uploadFirst();

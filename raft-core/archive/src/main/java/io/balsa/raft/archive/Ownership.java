@@ -34,7 +34,7 @@ public final class Ownership {
     FORMER,
     /** Began while another timeline was alive, and has never owned the archive. */
     REHEARSAL,
-    /** Has lost its claim. */
+    /** Its claim is lost or damaged. */
     UNKNOWN
   }
 
@@ -42,7 +42,7 @@ public final class Ownership {
   public static final class AmbiguousException extends IOException {
     private static final long serialVersionUID = 1L;
 
-    private AmbiguousException(String message) {
+    AmbiguousException(String message) {
       super(message);
     }
   }
@@ -79,7 +79,13 @@ public final class Ownership {
     } else if (!claim.isPending()) {
       return claim.epoch() == epoch() ? Role.OWNER : Role.FORMER;
     }
-    return claim.epoch() > epoch() && aliveSince(claim).isEmpty() ? Role.CANDIDATE : Role.REHEARSAL;
+    try {
+      return claim.epoch() > epoch() && aliveSince(claim).isEmpty()
+          ? Role.CANDIDATE
+          : Role.REHEARSAL;
+    } catch (ArchiveException damaged) {
+      return Role.UNKNOWN;
+    }
   }
 
   /**
@@ -125,14 +131,24 @@ public final class Ownership {
               : owners.stream().map(Claim::timeline).toList()
                   + " have taken over at the same time");
     }
-    Claim owner = owners.get(0);
+    try {
+      return conflictWith(owners.get(0));
+    } catch (ArchiveException damaged) {
+      return Optional.ofNullable(damaged.getMessage());
+    }
+  }
+
+  private Optional<String> conflictWith(Claim owner) throws IOException {
     for (String id : ids) {
-      if (claimOf(id).isEmpty() && !beatsAt(owner).containsKey(id)) {
+      if (role(id) == Role.UNKNOWN && !beatsAt(owner).containsKey(id)) {
         return Optional.of("timeline " + id + " has lost its claim");
       }
     }
     List<String> alive = owner.kind() == Claim.Kind.PRESUMED ? aliveSince(owner) : List.of();
+    // A candidate that has lost the race stops by itself, and a missing head is no sign of life
+    // here.
     return alive.stream()
+        .filter(id -> heads.containsKey(id) && claimOf(id).filter(Claim::isPending).isEmpty())
         .findFirst()
         .map(id -> "timeline %s has continued after %s took over".formatted(id, owner.timeline()));
   }
@@ -168,19 +184,23 @@ public final class Ownership {
     SortedMap<String, Long> beats = new TreeMap<>();
     Stream.concat(ids.stream(), owners().stream().map(Claim::timeline))
         .filter(id -> !id.equals(timeline))
-        .forEach(id -> beats.put(id, head(id).map(TimelineHead::beat).orElse(0L)));
+        .forEach(id -> beats.put(id, beatOf(id)));
     return beats;
   }
 
-  /** Returns the timelines that were written after a claim. */
+  /** Returns the timelines that were written after a claim. A put that is cut off can also remove a head. */
   List<String> aliveSince(Claim claim) throws IOException {
-    if (heads.keySet().stream().allMatch(claim.timeline()::equals)) {
+    if (ids.stream().allMatch(claim.timeline()::equals)) {
       return List.of();
     }
     return beatsAt(claim).entrySet().stream()
-        .filter(old -> head(old.getKey()).filter(now -> now.beat() != old.getValue()).isPresent())
+        .filter(old -> ids.contains(old.getKey()) && beatOf(old.getKey()) != old.getValue())
         .map(Map.Entry::getKey)
         .toList();
+  }
+
+  private long beatOf(String timeline) {
+    return head(timeline).map(TimelineHead::beat).orElse(0L);
   }
 
   private SortedMap<String, Long> beatsAt(Claim claim) throws IOException {

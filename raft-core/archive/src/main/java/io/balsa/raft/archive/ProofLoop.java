@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ProofLoop {
   private static final String OWN = "own the archive";
+  private static final String SNAPSHOT = "upload a snapshot";
   private static final int RETRIES_PER_PROOF = 4;
 
   private final UploadSession session;
@@ -43,6 +44,7 @@ final class ProofLoop {
   private boolean isChecking;
   private boolean isCheckDue;
   private boolean isUploading;
+  private boolean hasJustUploaded;
 
   private enum Need {
     NONE,
@@ -114,9 +116,8 @@ final class ProofLoop {
     checkedIndex = finding.need() == Need.MISSING ? -1 : end.index();
     pending = pending.filter(proof -> checkedIndex >= 0);
     report();
-    if (finding.need() != Need.NONE && !isUploading) {
-      isUploading = true;
-      session.then("upload a snapshot", session.uploadSnapshot(), this::onSnapshot, this::backOff);
+    if (!isUploading) {
+      upload(finding.need());
     }
     if (finding.need() != Need.MISSING) {
       retention.run();
@@ -169,8 +170,22 @@ final class ProofLoop {
         "check the archive", session.blocking(() -> refuseFork(safe)), never -> {}, this::markFork);
   }
 
+  private void upload(Need need) {
+    isUploading = need != Need.NONE;
+    if (need == Need.NONE) {
+      failures = 0;
+      session.archiver.onOutcome(SNAPSHOT, null); // A failed upload can still have arrived.
+    } else if (hasJustUploaded) {
+      failures = need == Need.MISSING ? failures : 0;
+      backOff(); // The listing may lag, or the store may keep losing objects.
+    } else {
+      session.then(SNAPSHOT, session.uploadSnapshot(), this::onSnapshot, this::backOff);
+    }
+    hasJustUploaded = false;
+  }
+
   private void onSnapshot(LogPoint point) {
-    failures = 0;
+    hasJustUploaded = true;
     isUploading = false;
     check();
   }
@@ -191,8 +206,14 @@ final class ProofLoop {
     session.requireLocation();
     Optional<String> conflict = session.claimant.check(session.archiver.archive.ownership());
     List<ArchivedObject> snapshots = reader.snapshots();
-    Optional<ArchivedObject> newest = snapshots.stream().reduce((older, newer) -> newer);
-    long base = newest.map(snapshot -> snapshot.last().index()).orElse(0L);
+    long base = snapshots.isEmpty() ? 0 : snapshots.get(snapshots.size() - 1).last().index();
+    Optional<ArchivedObject> newest = Optional.empty();
+    for (ArchivedObject snapshot : snapshots) {
+      // The repair of an idle group's snapshot has the same index.
+      if (snapshot.last().index() == base && reader.isComplete(snapshot)) {
+        newest = Optional.of(snapshot);
+      }
+    }
     Optional<LogPoint> fork = Forks.find(reader, comparedIndex == 0 ? base : comparedIndex);
     if (fork.isPresent()) {
       return refuseFork(fork.get().index() < safe.index() ? fork.get() : safe);
@@ -209,10 +230,8 @@ final class ProofLoop {
     throw UploadSession.forked(safe);
   }
 
-  private Need need(ArchivedObject newest, List<ArchivedObject> runs, LogPoint end)
-      throws IOException {
-    if (TimelineReader.reach(newest.last(), runs).index() < end.index()
-        || !session.reader.isComplete(newest)) {
+  private Need need(ArchivedObject newest, List<ArchivedObject> runs, LogPoint end) {
+    if (TimelineReader.reach(newest.last(), runs).index() < end.index()) {
       return Need.MISSING;
     }
     long logBytes = runs.stream().mapToLong(ArchivedObject::sizeBytes).sum();
@@ -226,9 +245,9 @@ final class ProofLoop {
         Math.max(
             1,
             Math.min(Retention.INTERVALS_MAX, 16 * newest.sizeBytes() / config.snapshotLogBytes()));
-    // The next check would be further from the right time than this one.
+    // With a margin, because the last snapshot followed an earlier check by a moment.
     long dueMillis =
-        config.snapshotInterval().minus(config.proofInterval().dividedBy(2)).toMillis();
+        config.snapshotInterval().minus(config.proofInterval().dividedBy(10)).toMillis();
     return isLong || ageMillis / intervals >= dueMillis ? Need.DUE : Need.NONE;
   }
 }

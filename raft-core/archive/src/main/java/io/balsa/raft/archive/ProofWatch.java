@@ -17,7 +17,6 @@ final class ProofWatch {
   private final Archiver archiver;
   private boolean isProbed;
   private boolean isBusy;
-  private long provenMillis = -1;
 
   ProofWatch(Archiver archiver) {
     this.archiver = archiver;
@@ -25,9 +24,6 @@ final class ProofWatch {
 
   /** @param followed the timeline that another node should be writing */
   void poll(Optional<Archiver.Target> followed) {
-    if (followed.isEmpty()) {
-      provenMillis = -1;
-    }
     if (!isBusy && !isProbed) {
       run(
           PROBE,
@@ -46,7 +42,7 @@ final class ProofWatch {
           READ,
           timeline,
           () -> readProof(followed.get()),
-          millis -> millis.ifPresent(found -> onProof(timeline, found)));
+          millis -> millis.ifPresent(found -> archiver.onProofSeen(timeline, found)));
     }
   }
 
@@ -57,15 +53,6 @@ final class ProofWatch {
       UploadSession.requirePresent(reader);
     }
     return head.map(TimelineHead::provenMillis);
-  }
-
-  /** A proof counts once it has changed, because the clock that dates it may be wrong. */
-  private void onProof(Timeline timeline, long millis) {
-    archiver.onReached(timeline);
-    if (provenMillis >= 0 && millis != provenMillis) {
-      archiver.onProven();
-    }
-    provenMillis = millis;
   }
 
   /** @param about the result is dropped if this node no longer follows this timeline */

@@ -36,7 +36,8 @@ final class Retention {
     List<LogPoint> own = trustedSnapshots(session.reader, now);
     long cutoff = cutoff(own, now);
     deleteExpired(session.reader, own, cutoff);
-    if (own.isEmpty() || cutoff < 0 || archive.timelineIds().size() == 1) {
+    // Other timelines have other clocks, so this one must itself be old enough.
+    if (own.isEmpty() || own.get(0).timeMillis() > cutoff || archive.timelineIds().size() == 1) {
       return cutoff;
     }
     Ownership ownership = archive.ownership();

@@ -111,9 +111,12 @@ public final class ArchiveOptions {
     return complaint.isEmpty();
   }
 
-  /** Returns the timeline of {@code --timeline}, or else the given one. */
-  public TimelineReader timelineOr(CommandSpec command, String id) throws IOException {
-    return open(command).read(timeline.orElse(id));
+  /** Like {@link #timeline}, for a cluster with this timeline. Only the owner has a past in earlier timelines. */
+  public TimelineReader timelineOf(CommandSpec command, String id, Moment moment)
+      throws IOException {
+    return timeline.isPresent() || open(command).ownership().role(id) == Ownership.Role.OWNER
+        ? timeline(command, moment)
+        : open(command).read(id);
   }
 
   /** Returns a replay into a new temporary state. */

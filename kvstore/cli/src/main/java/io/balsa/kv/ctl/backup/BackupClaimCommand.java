@@ -24,7 +24,7 @@ import picocli.CommandLine.Mixin;
       """
       Use it after a change of the archive's location or key, or if another cluster owns the archive. \
       That cluster stops archiving, and restores then use this one: never run it in a rehearsal. \
-      Nothing is deleted. Waits until a snapshot is uploaded, and each member has found it.\
+      Nothing is deleted, but a standby that follows the archive must be restored again. Waits until a snapshot is uploaded, and each member has found it.\
       """
     })
 @OutputFormats(Printer.Format.simple)

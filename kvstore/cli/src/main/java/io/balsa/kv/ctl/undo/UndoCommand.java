@@ -195,7 +195,7 @@ public final class UndoCommand implements Callable<Integer> {
     for (String id : archive.open(command).timelineIds()) {
       if (ids.contains(id)) {
         return KeysAt.inArchive(
-            archive.replay(command, archive.timelineOr(command, id)), span, moment);
+            archive.replay(command, archive.timelineOf(command, id, moment)), span, moment);
       }
     }
     throw new CtlException(

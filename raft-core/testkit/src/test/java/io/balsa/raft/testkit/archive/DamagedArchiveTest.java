@@ -38,7 +38,7 @@ final class DamagedArchiveTest {
       throws IOException {
     Optional<Bytes> key = Optional.of(Bytes.utf8("k".repeat(32))).filter(bytes -> isEncrypted);
     Archive archive = new Archive(store, key);
-    ArchivedGroup group = fill(archive, 24);
+    ArchivedGroup group = fill(archive, 22);
     MapStore foreign = new MapStore();
     fill(new Archive(foreign, key), 24);
     foreign.objects.remove("timelines/t1");

@@ -82,6 +82,28 @@ final class OwnershipTest {
   }
 
   @Test
+  void timeThatTwoOwnersContainMustNameOne() throws IOException {
+    ArchivedGroup rehearsal = restored();
+    long during = runtime.currentTimeMillis();
+    production.write(8);
+    runtime.join(rehearsal.leader().archiver().takeOver());
+    rehearsal.flush();
+    assertThatThrownBy(() -> archive.readAt(during)).hasMessageContaining("t1 and t2 both contain");
+  }
+
+  /** rclone 1.73.3 loses the old object if a put is cut off. */
+  @Test
+  void rehearsalStaysVoidIfTheOwnerLosesItsHead() throws IOException {
+    ArchivedGroup rehearsal = restored();
+    runtime.advance(MINUTE);
+    productionsView.isDown = true;
+    store.objects.remove("timelines/t1");
+    runtime.advance(MINUTE.multipliedBy(5));
+    assertThat(error(rehearsal)).contains("rehearsal");
+    assertThat(archive.readLatest().id()).isEqualTo("t1");
+  }
+
+  @Test
   void lostClaimsNeverRevealAFormerOwner() throws IOException {
     ArchivedGroup successor = restored();
     runtime.join(successor.leader().archiver().takeOver());
