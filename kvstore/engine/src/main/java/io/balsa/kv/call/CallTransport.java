@@ -26,8 +26,15 @@ public interface CallTransport {
   /** Returns the memory that the headers take. */
   long headerBytes();
 
-  /** Returns the memory that this object still refers to after the end of its call, if no other budget counts it. */
-  default long retainedBytes() {
+  /** The received bytes, the message and the command. */
+  int RETAINED_COPIES = 3;
+
+  /**
+   * Returns the part of this transport's reservation that the work of a cancelled call still uses.
+   *
+   * @param requestBytes the size of the latest request
+   */
+  default long retainedBytes(int requestBytes) {
     return 0;
   }
 

@@ -30,9 +30,6 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
   private static final Runnable NOTHING = () -> {};
   private static final CallStatus CANCELLED = CallStatus.of(KvError.REQUEST_CANCELED);
 
-  /** The received bytes, the message and the command. */
-  private static final int REQUEST_COPIES = 3;
-
   private final Dispatcher dispatcher;
   private final Rpc rpc;
   private final Access access;
@@ -414,21 +411,23 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
       return;
     }
     request = null; // The transport may keep this object even longer.
-    memory.release();
-    actions.forEach(Runnable::run);
     if (hasWork || waitingRequests > 0) {
       countAsCancelled(waitingRequests);
     } else {
       reservations.forEach(MemoryBudget.Reservation::close);
     }
+    memory.release(); // Only now, or a waiting call would get the memory that was just retained.
+    actions.forEach(Runnable::run);
   }
 
   /** Takes over the request's memory from the transport, which releases it now. */
   private void countAsCancelled(long waitingRequests) {
     ClientMemory budgets = dispatcher.memory();
-    retain(budgets.requests(), (long) REQUEST_COPIES * requestBytes + transport.retainedBytes());
-    retain(
-        budgets.responses(), Math.min(waitingRequests, BidiCall.WINDOW) * BidiCall.REQUEST_BYTES);
+    retain(budgets.requests(), transport.retainedBytes(requestBytes));
+    if (rpc.has(Rpc.Trait.RENEWAL)) {
+      retain(
+          budgets.responses(), Math.min(waitingRequests, BidiCall.WINDOW) * BidiCall.REQUEST_BYTES);
+    }
     List<MemoryBudget.Reservation> open = List.copyOf(reservations);
     var unused =
         dispatcher

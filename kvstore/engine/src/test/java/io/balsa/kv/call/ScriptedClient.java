@@ -59,6 +59,11 @@ public final class ScriptedClient implements CallTransport {
   }
 
   @Override
+  public long retainedBytes(int requestBytes) {
+    return (long) RETAINED_COPIES * requestBytes;
+  }
+
+  @Override
   public void pull(int requests) {
     pulled.addAndGet(requests);
   }

@@ -278,8 +278,8 @@ abstract class JsonCall implements CallTransport {
   }
 
   @Override
-  public final long retainedBytes() {
-    return exchangeBytes;
+  public final long retainedBytes(int requestBytes) {
+    return exchangeBytes + (long) RETAINED_COPIES * requestBytes;
   }
 
   /** The HTTP connection has already reserved their memory. */

@@ -140,6 +140,11 @@ final class GrpcCall implements CallTransport {
   }
 
   @Override
+  public long retainedBytes(int requestBytes) {
+    return (long) RETAINED_COPIES * requestBytes;
+  }
+
+  @Override
   public void pull(int requests) {
     call.request(requests);
   }
