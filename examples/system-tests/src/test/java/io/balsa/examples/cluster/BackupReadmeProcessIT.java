@@ -51,7 +51,10 @@ class BackupReadmeProcessIT {
 
     assertThat(out)
         .contains(
-            "LAST REVISION", " ok\n", "The revision is 1000000002", "This cluster owns the archive")
+            "LAST REVISION",
+            " ok\n",
+            "The revision is 1000000002",
+            "This cluster owns the encrypted archive")
         .containsSubsequence("greeting\nhello\n", "greeting\nhello\n")
         .endsWith(" ok\n");
     chartRestoresOnlyInitialMembersWithoutData();

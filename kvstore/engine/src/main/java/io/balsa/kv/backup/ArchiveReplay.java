@@ -2,6 +2,7 @@ package io.balsa.kv.backup;
 
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.raft.archive.ArchiveCursor;
+import io.balsa.raft.archive.ArchiveException;
 import io.balsa.raft.archive.ArchivedObject;
 import io.balsa.raft.archive.LogPoint;
 import io.balsa.raft.archive.TimelineReader;
@@ -129,7 +130,13 @@ public final class ArchiveReplay {
 
   /** Fails if a copy of the cluster has meanwhile written to the timeline. */
   void checkForFork() throws IOException {
-    Objects.requireNonNull(cursor, "no snapshot was restored").checkForFork();
+    try {
+      Objects.requireNonNull(cursor, "no snapshot was restored").checkForFork();
+    } catch (ArchiveException fork) {
+      boolean hasPassed =
+          fork.restorable().filter(safe -> safe.index() < position.index()).isPresent();
+      throw hasPassed ? new DivergedException(String.valueOf(fork.getMessage())) : fork;
+    }
   }
 
   private boolean hasReached(Moment moment) {

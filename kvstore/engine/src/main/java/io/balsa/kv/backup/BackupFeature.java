@@ -1,5 +1,6 @@
 package io.balsa.kv.backup;
 
+import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvError.Code;
 import io.balsa.kv.call.Call;
 import io.balsa.kv.call.Handlers;
@@ -18,6 +19,7 @@ import io.balsa.kv.rpc.CommandResults;
 import io.balsa.kv.state.rows.TimelineTable;
 import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.Archiver;
+import io.balsa.raft.archive.Ownership;
 import io.balsa.raft.archive.Timeline;
 import io.balsa.raft.spi.RaftRuntime;
 import java.io.IOException;
@@ -195,16 +197,55 @@ public final class BackupFeature implements Feature {
           Code.FAILED_PRECONDITION,
           isStandby()
               ? "a standby cluster has no archive: promote it first"
-              : "this member has no archive: set --balsa-backup-url on all members first");
+              : "this member has no --balsa-backup-url, so there is nothing to claim");
     }
-    TimelineStart.Builder start = newTimeline().setTakesOver(true);
-    return begin(call.command(), start)
-        .thenApply(
-            done ->
-                ClaimBackupResponse.newBuilder()
-                    .setHeader(member.router().header(member.state().events().currentRevision()))
-                    .setTimeline(start.getId())
-                    .build());
+    Archive archive = config.archive().get();
+    if (consultations.waiting() > 0) {
+      throw KvError.TOO_MANY_REQUESTS.exception();
+    }
+    return CompletableFuture.supplyAsync(() -> consult(archive, request), consultations)
+        .thenCompose(
+            owner -> {
+              boolean isOwn =
+                  owner.equals(current().map(TimelineRow::getId))
+                      && owner.isPresent()
+                      && status().getError().isEmpty();
+              TimelineStart.Builder start = newTimeline().setTakesOver(true);
+              CompletableFuture<?> begun =
+                  isOwn || call.isClosed()
+                      ? CompletableFuture.completedFuture(null)
+                      : begin(call.command(), start);
+              return begun.thenApply(
+                  done ->
+                      ClaimBackupResponse.newBuilder()
+                          .setHeader(
+                              member.router().header(member.state().events().currentRevision()))
+                          .setTimeline(isOwn ? owner.get() : start.getId())
+                          .setFormerOwner(owner.orElse(""))
+                          .setUrl(config.url())
+                          .setIsEncrypted(archive.isEncrypted())
+                          .build());
+            });
+  }
+
+  /** Returns the archive's owner, unless the claim must be refused. Blocks. */
+  private Optional<String> consult(Archive archive, ClaimBackupRequest request) {
+    Optional<String> obstacle;
+    try {
+      Ownership now = archive.ownership();
+      obstacle =
+          NewHistory.obstacle(
+              now,
+              member.state().timeline(),
+              request.getForce(),
+              member.runtime().currentTimeMillis());
+      if (obstacle.isEmpty()) {
+        return now.owner();
+      }
+    } catch (IOException e) {
+      obstacle = Optional.of(String.valueOf(e.getMessage()));
+    }
+    throw new CallException(Code.FAILED_PRECONDITION, obstacle.get() + ". Nothing was changed");
   }
 
   private boolean isStandby() {

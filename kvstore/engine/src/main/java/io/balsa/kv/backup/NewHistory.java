@@ -1,6 +1,8 @@
 package io.balsa.kv.backup;
 
+import io.balsa.kv.proto.command.TimelineRow;
 import io.balsa.raft.archive.Archive;
+import io.balsa.raft.archive.ArchiverConfig;
 import io.balsa.raft.archive.Ownership;
 import io.balsa.raft.archive.TimelineReader;
 import io.balsa.raft.model.EntryId;
@@ -36,13 +38,33 @@ public final class NewHistory {
   }
 
   private static Optional<TimelineReader> owner(Archive archive) throws IOException {
-    Ownership ownership = archive.ownership();
-    for (String id : ownership.timelines()) {
-      if (ownership.role(id) == Ownership.Role.OWNER) {
-        return Optional.of(archive.read(id));
+    return archive.ownership().owner().map(archive::read);
+  }
+
+  /** Returns why a cluster with this row must not take over an archive; empty if it may. */
+  static Optional<String> obstacle(
+      Ownership archive, TimelineRow own, boolean isForced, long nowMillis) {
+    for (String id : archive.timelines()) {
+      if (archive
+          .head(id)
+          .filter(head -> !head.timeline().history().equals(own.getHistory()))
+          .isPresent()) {
+        return Optional.of(
+            "the archive contains another cluster's history: restore from it, or use an empty location");
       }
     }
-    return Optional.empty();
+    return archive
+        .owner()
+        .filter(owner -> !isForced && !owner.equals(own.getId()))
+        .flatMap(archive::head)
+        .filter(
+            head ->
+                nowMillis - head.provenMillis() <= ArchiverConfig.DEFAULT.proofAgeMax().toMillis())
+        .map(
+            head ->
+                ("the archive belongs to timeline %s, whose cluster was running %d s ago. If this cluster is a rehearsal, do nothing."
+                        + " Otherwise, stop that cluster, and add --force")
+                    .formatted(head.timeline().id(), (nowMillis - head.provenMillis()) / 1000));
   }
 
   private static String describe(TimelineReader owner) throws IOException {

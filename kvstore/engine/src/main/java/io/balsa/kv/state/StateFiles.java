@@ -54,6 +54,16 @@ public final class StateFiles {
     }
   }
 
+  /** Returns the row of a state's timeline; the default instance if there is none. */
+  public static TimelineRow timeline(Path dir, KvStateConfig config) {
+    if (!config.stores().exists(dir)) {
+      return TimelineRow.getDefaultInstance();
+    }
+    try (KvStateMachine state = KvStateMachine.open(dir, config)) {
+      return state.timeline();
+    }
+  }
+
   /** Summarizes a state. Slow: reads every row. */
   public static Summary summary(Path dir, KvStateConfig config) {
     try (KvStateMachine state = KvStateMachine.open(dir, config)) {

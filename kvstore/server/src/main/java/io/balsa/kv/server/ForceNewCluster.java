@@ -1,9 +1,13 @@
 package io.balsa.kv.server;
 
+import io.balsa.kv.backup.BackupConfig;
 import io.balsa.kv.backup.NewHistory;
 import io.balsa.kv.members.BootstrapInfo.Kind;
 import io.balsa.kv.members.MemberList;
+import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.model.StartupException;
+import io.balsa.kv.proto.command.TimelineRow;
+import io.balsa.kv.proto.command.TimelineStart;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.DataDirectory;
@@ -14,6 +18,7 @@ import io.balsa.kv.state.StateFiles;
 import io.balsa.raft.OfflineLog;
 import io.balsa.raft.archive.Archive;
 import io.balsa.raft.file.FileSnapshotStore;
+import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.MembershipEntry;
@@ -51,6 +56,8 @@ final class ForceNewCluster {
   /** How long a member that ignores the flag waits for its first leader, in election timeouts. */
   private static final int WAIT_ELECTIONS = 20;
 
+  private static final long READ_BYTES = 1 << 20;
+
   private ForceNewCluster() {}
 
   /** Throws a {@link StartupException} if the flag is set. For a data directory that contains no member. */
@@ -81,10 +88,7 @@ final class ForceNewCluster {
       return;
     }
     if (old.origin().kind() != Kind.FORCING) {
-      config
-          .backup()
-          .archive()
-          .ifPresent(archive -> requireNoLoss(archive, directory, environment));
+      requireNoLoss(config, directory, environment);
       log.warn(
           "--force-new-cluster: this member leaves cluster {} and becomes the only member of a new"
               + " cluster. Acknowledged writes that this member hasn't received are lost."
@@ -107,27 +111,63 @@ final class ForceNewCluster {
 
   /** Refuses to bury writes that the archive has saved. Nothing is changed yet. */
   private static void requireNoLoss(
-      Archive archive, DataDirectory directory, MemberEnvironment environment) {
+      ServerConfig config, DataDirectory directory, MemberEnvironment environment) {
+    if (config.backup().url().equals(BackupConfig.OFF)) {
+      return;
+    }
     Optional<String> loss;
     try (LogStore raftLog = environment.log(directory.log())) {
-      loss =
-          NewHistory.loss(archive, lastEntry(raftLog.open(GroupId.DEFAULT)))
-              .map(
-                  text ->
-                      "this member is behind: "
-                          + text
-                          + ". Use 'balsactl backup restore' to keep them");
+      RestoredState stored = raftLog.open(GroupId.DEFAULT);
+      Optional<Archive> archive = config.backup().archive();
+      Optional<String> timeline =
+          archivedTimeline(StateFiles.timeline(directory.state(), config.state()), raftLog, stored);
+      if (timeline.isPresent()
+          && (archive.isEmpty() || !archive.get().timelineIds().contains(timeline.get()))) {
+        loss =
+            Optional.of(
+                "this cluster has archived timeline %s, which --balsa-backup-url doesn't lead to. Correct that flag"
+                    .formatted(timeline.get()));
+      } else if (archive.isPresent()) {
+        loss =
+            NewHistory.loss(archive.get(), lastEntry(stored))
+                .map(
+                    text ->
+                        "this member is behind: "
+                            + text
+                            + ". Use 'balsactl backup restore' to keep them");
+      } else {
+        loss = Optional.empty();
+      }
     } catch (IOException e) {
       loss =
           Optional.of(
               "can't tell whether the archive has later changes than this member: "
-                  + e.getMessage());
+                  + e.getMessage()
+                  + ". Correct the archive's flags");
     }
     if (loss.isPresent()) {
       throw new StartupException(
           "--force-new-cluster: %s. To continue with this member's data anyway, start it once with --balsa-backup-url=off. Nothing was changed"
               .formatted(loss.get()));
     }
+  }
+
+  /** Returns the timeline that the cluster has last recorded as archived. The flushed state may not contain that yet. */
+  private static Optional<String> archivedTimeline(
+      TimelineRow flushed, LogStore raftLog, RestoredState stored) {
+    boolean isArchived =
+        flushed.getIsArchived() && !flushed.getIsOff() && flushed.getEndIndex() == 0;
+    String timeline = isArchived ? flushed.getId() : "";
+    for (long next = stored.base().index() + 1; next <= stored.lastIndex(); ) {
+      for (Entry entry : raftLog.read(GroupId.DEFAULT, next, stored.lastIndex() + 1, READ_BYTES)) {
+        next = entry.index() + 1;
+        if (entry.kind() == Entry.Kind.COMMAND) {
+          TimelineStart update = CommandCodec.decode(entry.payload()).getTimelineStart();
+          timeline = update.getIsOff() ? "" : update.getIsArchived() ? update.getId() : timeline;
+        }
+      }
+    }
+    return Optional.of(timeline).filter(id -> !id.isEmpty());
   }
 
   private static EntryId lastEntry(RestoredState log) {

@@ -227,6 +227,8 @@ final class BackupCommandTest {
               "drill",
               (drill, member) -> {
                 cluster.await(() -> claims() == 4);
+                Ctl.expectFailure(
+                    "add --force", "backup", "claim", "--endpoints=" + drill.member(0).endpoint());
                 cluster.await(() -> Ctl.run(backup("status")).exitCode() == 0);
                 assertThat(restore("a").get("timeline").getAsString())
                     .isEqualTo(timelines.get(timelines.size() - 1));

@@ -182,7 +182,12 @@ final class ArchivingTest {
   void survivorThatLacksArchivedWritesIsNotForced() throws IOException {
     try (Cluster cluster = TestClusters.start(dir.resolve("cluster"), 1, flag())) {
       ClusterMember member = cluster.member(0);
-      var unused = awaitTimeline(cluster);
+      cluster.await(() -> hasRecordedArchive(member));
+      Ctl.expectFailure(
+          "already owns the UNENCRYPTED archive",
+          "backup",
+          "claim",
+          "--endpoints=" + member.endpoint());
       member.stop();
       Trees.copy(member.dataDir(), dir.resolve("behind"));
       member.start();
@@ -190,6 +195,9 @@ final class ArchivingTest {
       member.stop();
       Trees.delete(member.dataDir());
       Files.move(dir.resolve("behind"), member.dataDir());
+      String typo = "--balsa-backup-url=" + dir.resolve("typo").toUri();
+      assertThatThrownBy(() -> KvServer.start(member.config("--force-new-cluster", typo)))
+          .hasMessageContaining("which --balsa-backup-url doesn't lead to");
       assertThatThrownBy(() -> KvServer.start(member.config("--force-new-cluster")))
           .hasMessageContainingAll("this member is behind", "revision 2", "--balsa-backup-url=off");
     }

@@ -42,6 +42,10 @@ public final class Archive {
     return new Archive(decorator.apply(store), envelope, readAhead);
   }
 
+  public boolean isEncrypted() {
+    return envelope.hasKey();
+  }
+
   /** Reads which timeline owns the archive. */
   public Ownership ownership() throws IOException {
     return new Ownership(this);

@@ -105,7 +105,7 @@ public final class Archiver implements AutoCloseable {
    * @param lag how long a sampled entry has been applied without being restorable; zero if all are restorable
    * @param proofAge the time since this node has made or seen a proof, or else since it got its timeline
    * @param error a failure whose repetition hasn't succeeded yet, or a proof that is too old
-   * @param isRefused whether the error lasts until an operator corrects the location or decides who owns the archive
+   * @param isRefused whether an operator can end the error by giving this group the archive in its location
    * @param hasDiverged whether the timeline contains another log, so that this group needs a new one
    */
   public record Status(
@@ -296,6 +296,10 @@ public final class Archiver implements AutoCloseable {
     return target.get().filter(any -> wanted.isEmpty());
   }
 
+  boolean isTarget(Timeline timeline) {
+    return target.get().filter(now -> now.timeline().equals(timeline)).isPresent();
+  }
+
   boolean hasMode(Mode mode) {
     return target.get().filter(now -> now.mode() == mode).isPresent();
   }
@@ -331,7 +335,7 @@ public final class Archiver implements AutoCloseable {
       errors.keySet().retainAll(List.of(OPEN, ProofWatch.PROBE));
       onOutcome(OPEN, reason);
       endTakeover(reason.getMessage());
-      hasDiverged = reason.hasDiverged;
+      hasDiverged = reason.remedy == RefusedException.Remedy.NEW_TIMELINE;
       reopenNanos =
           node.runtime().nanoTime() + UPLOADS_PER_POLL * config.uploadInterval().toNanos();
     }
@@ -373,8 +377,10 @@ public final class Archiver implements AutoCloseable {
     if (failure != null) {
       failures++;
       Throwable cause = UploadSession.cause(failure);
-      boolean isRefusal = cause instanceof RefusedException;
-      boolean isOurs = isRefusal || cause instanceof ArchiveException;
+      boolean isRefusal =
+          cause instanceof RefusedException refused
+              && refused.remedy != RefusedException.Remedy.OTHER_LOCATION;
+      boolean isOurs = cause instanceof RefusedException || cause instanceof ArchiveException;
       String error = "can't " + action + ": " + (isOurs ? cause.getMessage() : cause);
       refusal = isRefusal ? action : action.equals(refusal) ? null : refusal;
       if (errors.put(action, error) == null) {

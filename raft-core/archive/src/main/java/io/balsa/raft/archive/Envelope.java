@@ -33,6 +33,10 @@ final class Envelope {
     this.key = key.map(bytes -> new SecretKeySpec(bytes.toByteArray(), "AES")).orElse(null);
   }
 
+  boolean hasKey() {
+    return key != null;
+  }
+
   Bytes seal(String name, Bytes body, RandomGenerator random) throws IOException {
     byte[] nonce = new byte[NONCE_BYTES];
     if (key != null) {
@@ -62,7 +66,9 @@ final class Envelope {
     } else if ((header.get() == 0) != (key == null)) {
       throw new ArchiveException(
           name,
-          key == null ? "is encrypted: specify the key" : "isn't encrypted, but a key is set");
+          key == null
+              ? "is encrypted: specify the key file"
+              : "isn't encrypted, but a key is set: remove the key. A new key needs a new location");
     }
     byte[] nonce = new byte[NONCE_BYTES];
     header.get(nonce);
@@ -80,7 +86,9 @@ final class Envelope {
       cipher.updateAAD(Bytes.utf8(name).toByteArray());
       return Bytes.wrap(input.<byte[], GeneralSecurityException>readWith(cipher::doFinal));
     } catch (AEADBadTagException e) {
-      throw new ArchiveException(name, "was encrypted with another key");
+      throw new ArchiveException(
+          name,
+          "was encrypted with another key: use the archive's key. A new key needs a new location");
     } catch (GeneralSecurityException e) {
       throw new IOException("AES-GCM has failed for " + name, e);
     }

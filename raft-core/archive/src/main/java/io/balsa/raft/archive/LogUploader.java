@@ -63,9 +63,24 @@ final class LogUploader {
     this.proofs = new ProofLoop(session, this::writeHeartbeat);
   }
 
+  /** Waits until the state is current. While it replays the log, it may still name a former timeline. */
   void start() {
+    session.then(
+        READ,
+        node.queryApplied(Position::of),
+        state -> {
+          if (state.term() >= session.term && session.archiver.isTarget(session.timeline)) {
+            open();
+          } else {
+            pause(this::start);
+          }
+        },
+        this::start);
+  }
+
+  private void open() {
     var opened = session.blocking(session::open).thenCompose(this::compareWithLog);
-    session.then(Archiver.OPEN, opened.thenCompose(this::claim), this::resume, this::start);
+    session.then(Archiver.OPEN, opened.thenCompose(this::claim), this::resume, this::open);
   }
 
   private CompletableFuture<Optional<TimelineHead>> claim(Optional<TimelineHead> head) {
@@ -96,7 +111,8 @@ final class LogUploader {
                 String problem =
                     "timeline %s continues another log, up to %s: this cluster or that one was started from a copied disk. It needs a new timeline"
                         .formatted(session.timeline.id(), end.point());
-                throw new CompletionException(new RefusedException(problem, true));
+                throw new CompletionException(
+                    new RefusedException(problem, RefusedException.Remedy.NEW_TIMELINE));
               }
               return head;
             });
@@ -121,12 +137,8 @@ final class LogUploader {
         READ,
         node.queryApplied(Position::of),
         state -> {
-          if (state.term() < node.status().term()) {
-            pause(this::beginTimeline);
-          } else {
-            startMillis = state.point().timeMillis();
-            skipToOldest(state);
-          }
+          startMillis = state.point().timeMillis();
+          skipToOldest(state);
         },
         this::beginTimeline);
   }

@@ -72,6 +72,11 @@ public final class Ownership {
     return Optional.ofNullable(heads.get(timeline));
   }
 
+  /** Returns the owner, or any of several. Unlike a restore, doesn't check whether others contest it. */
+  public Optional<String> owner() {
+    return owners().stream().map(Claim::timeline).filter(ids::contains).findFirst();
+  }
+
   public Role role(String timeline) throws IOException {
     Claim claim = claimOf(timeline).orElse(null);
     if (claim == null) {
@@ -95,7 +100,8 @@ public final class Ownership {
    */
   List<String> lineage() throws IOException {
     if (ids.isEmpty()) {
-      throw new IOException("the archive is empty: check its location");
+      throw new IOException(
+          "the archive is empty: check its location, and the log of the cluster that should write it");
     } else if (ids.size() == 1
         && owners().stream().allMatch(owner -> ids.contains(owner.timeline()))) {
       return List.copyOf(ids);
@@ -107,7 +113,11 @@ public final class Ownership {
       if (role == Role.OWNER || role == Role.FORMER) {
         lineage.add(0, id);
       } else if (role == Role.CANDIDATE && doubt.isEmpty()) {
-        doubt = Optional.of("timeline " + id + " has begun, but hasn't taken over yet");
+        doubt =
+            Optional.of(
+                "timeline "
+                    + id
+                    + " has begun. Unless it is a rehearsal, it has the latest changes, and takes over within three minutes");
       }
     }
     if (doubt.isEmpty() && !ids.contains(owners().get(0).timeline())) {

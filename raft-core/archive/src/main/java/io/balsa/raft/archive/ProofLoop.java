@@ -99,11 +99,10 @@ final class ProofLoop {
     isChecking = true;
     checkAfter(config.proofInterval());
     LogPoint end = uploaded;
-    LogPoint safe = lastEnd;
     long comparedIndex = earlierEnd.index();
     session.then(
         "check the archive",
-        session.blocking(() -> inspect(end, safe, comparedIndex)),
+        session.blocking(() -> inspect(end, comparedIndex)),
         finding -> onInspected(end, finding),
         () -> {
           isChecking = false;
@@ -141,7 +140,7 @@ final class ProofLoop {
     if (committed.isEmpty()) {
       checkAfter(config.proofInterval().dividedBy(RETRIES_PER_PROOF));
     } else if (finding.lastIndex() > committed.get()) {
-      markFork();
+      markFork(end);
       return;
     } else {
       earlierEnd = lastEnd;
@@ -164,10 +163,12 @@ final class ProofLoop {
     }
   }
 
-  private void markFork() {
-    LogPoint safe = lastEnd;
+  private void markFork(LogPoint safe) {
     session.then(
-        "check the archive", session.blocking(() -> refuseFork(safe)), never -> {}, this::markFork);
+        "check the archive",
+        session.blocking(() -> refuseFork(safe)),
+        never -> {},
+        () -> markFork(safe));
   }
 
   private void upload(Need need) {
@@ -201,7 +202,7 @@ final class ProofLoop {
             });
   }
 
-  private Finding inspect(LogPoint end, LogPoint safe, long comparedIndex) throws IOException {
+  private Finding inspect(LogPoint end, long comparedIndex) throws IOException {
     TimelineReader reader = session.reader;
     session.requireLocation();
     Optional<String> conflict = session.claimant.check(session.archiver.archive.ownership());
@@ -216,7 +217,7 @@ final class ProofLoop {
     }
     Optional<LogPoint> fork = Forks.find(reader, comparedIndex == 0 ? base : comparedIndex);
     if (fork.isPresent()) {
-      return refuseFork(fork.get().index() < safe.index() ? fork.get() : safe);
+      return refuseFork(fork.get());
     }
     List<ArchivedObject> runs = reader.runs(base);
     long lastIndex = runs.stream().mapToLong(run -> run.last().index()).max().orElse(base);

@@ -6,15 +6,21 @@ import java.io.IOException;
 final class RefusedException extends IOException {
   private static final long serialVersionUID = 1L;
 
-  /** Whether the timeline contains entries of another log, so that this group can never continue it. */
-  final boolean hasDiverged;
+  final Remedy remedy;
 
-  RefusedException(String reason) {
-    this(reason, false);
+  enum Remedy {
+    DECISION,
+    /** The timeline contains entries of another log, so this group can never continue it. */
+    NEW_TIMELINE,
+    OTHER_LOCATION
   }
 
-  RefusedException(String reason, boolean hasDiverged) {
+  RefusedException(String reason) {
+    this(reason, Remedy.DECISION);
+  }
+
+  RefusedException(String reason, Remedy remedy) {
     super(reason);
-    this.hasDiverged = hasDiverged;
+    this.remedy = remedy;
   }
 }

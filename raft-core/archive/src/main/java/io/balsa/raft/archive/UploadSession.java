@@ -23,6 +23,7 @@ final class UploadSession {
   final TimelineReader reader;
 
   final Claimant claimant;
+  final long term;
 
   /** The time of the latest proof, for the next head. */
   volatile long provenMillis;
@@ -35,6 +36,7 @@ final class UploadSession {
     this.node = archiver.node;
     this.config = archiver.config;
     this.timeline = timeline;
+    this.term = node.status().term();
     this.reader = archiver.archive.read(timeline.id());
     this.claimant = new Claimant(this);
   }
@@ -49,7 +51,8 @@ final class UploadSession {
           .isPresent()) {
         throw new RefusedException(
             "it contains another cluster's history, in timeline %s: restore from it, or use an empty location"
-                .formatted(id));
+                .formatted(id),
+            RefusedException.Remedy.OTHER_LOCATION);
       }
     }
     Optional<LogPoint> fork = Forks.marked(reader);
@@ -91,7 +94,7 @@ final class UploadSession {
     return new RefusedException(
         "a copy of this cluster has written to the same timeline after %s. Stop the copy"
             .formatted(fork),
-        true);
+        RefusedException.Remedy.NEW_TIMELINE);
   }
 
   boolean isStopped() {

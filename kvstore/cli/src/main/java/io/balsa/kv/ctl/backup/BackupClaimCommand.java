@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** {@code balsactl backup claim}. */
 @Command(
@@ -32,18 +33,37 @@ final class BackupClaimCommand implements Callable<Integer> {
   private static final Duration PAUSE = Duration.ofMillis(200);
   private static final int PAUSES_PER_REPORT = 50;
 
+  @Option(
+      names = "--force",
+      description = "Take over although another cluster has just used the archive.")
+  private boolean isForced;
+
   @Mixin private Client client = new Client();
 
   @Override
   public Integer call() throws InterruptedException {
-    String timeline =
-        client.store().admin().claimBackup(ClaimBackupRequest.getDefaultInstance()).getTimeline();
+    var claim =
+        client
+            .store()
+            .admin()
+            .claimBackup(ClaimBackupRequest.newBuilder().setForce(isForced).build());
+    String timeline = claim.getTimeline();
+    String archive =
+        "the %s archive %s"
+            .formatted(claim.getIsEncrypted() ? "encrypted" : "UNENCRYPTED", claim.getUrl());
+    if (claim.getFormerOwner().equals(timeline)) {
+      throw new CtlException(
+          "nothing to claim: this cluster already owns %s. To change the location or the key, first restart all members with the new flags"
+              .formatted(archive));
+    } else if (!claim.getFormerOwner().isEmpty()) {
+      client.out().println("Taking over from timeline " + claim.getFormerOwner());
+    }
     for (int pauses = 1; ; pauses++) {
       List<String> waiting = waitingMembers(timeline);
       if (waiting.isEmpty()) {
         client
             .out()
-            .println("This cluster owns the archive, and continues it in timeline " + timeline);
+            .println("This cluster owns " + archive + ", and continues it in timeline " + timeline);
         return 0;
       } else if (pauses % PAUSES_PER_REPORT == 0) {
         client

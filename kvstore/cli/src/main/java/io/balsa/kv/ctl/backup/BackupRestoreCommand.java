@@ -16,7 +16,6 @@ import io.balsa.raft.archive.TimelineHead;
 import io.balsa.raft.archive.TimelineReader;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -69,7 +68,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
     Moment moment = moment();
     MemberRestorer restorer = new MemberRestorer(MemberEnvironment.SYSTEM, Tuning.NONE);
     MemberRestorer.Options options = member.toOptions(false);
-    Path target = restorer.check(options);
+    var unused = restorer.check(options);
     TimelineReader timeline = archive.timeline(command, moment);
     PrintWriter err = command.commandLine().getErr();
     ArchiveHealth.complaint(timeline)
@@ -87,7 +86,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
     if (!output.isJson()) {
       describe(timeline, state.reached().checkpoint().index());
     }
-    print(timeline.id(), state.reached(), options.bump(state.defaultBump()), target, restored);
+    print(timeline.id(), state.reached(), options.bump(state.defaultBump()), restored);
     return 0;
   }
 
@@ -96,7 +95,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
     PrintWriter out = command.commandLine().getOut();
     Optional<TimelineHead> head = archive.open(command).ownership().head(timeline.id());
     out.printf(
-        "Restored from timeline %s%s, %s%n",
+        "Using timeline %s%s, %s%n",
         timeline.id(),
         head.flatMap(found -> found.timeline().parent())
             .map(parent -> ", which continues " + parent)
@@ -127,7 +126,6 @@ final class BackupRestoreCommand implements Callable<Integer> {
       String timeline,
       ArchivedState.Reached reached,
       long bump,
-      Path target,
       Optional<MemberRestorer.Result> restored) {
     PrintWriter out = command.commandLine().getOut();
     Checkpoint end = reached.checkpoint();
@@ -145,7 +143,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
     out.printf("Replayed the archive through %s, revision %d%n", at, end.revision());
     restored.ifPresentOrElse(
         result -> member.print(out, result, "archive"),
-        () -> out.println("Dry run: " + target + " wasn't created"));
+        () -> out.println("Dry run: no data directory was created"));
     out.printf(
         "For the same state on each member, use --timeline=%s --index=%d --bump-revision=%d%n",
         timeline, end.index(), bump);

@@ -113,6 +113,7 @@ public final class ArchiveWorkload implements Workload {
     oracle.awaitArchived(production);
     promise.await();
     if (oracle.isQuick() && run.enables("copied-cluster", 40)) {
+      site.stopFollowing(); // Until the fork is noticed, a follower may read the copy's entries.
       CopiedCluster.run(run, oracle, production);
     }
     site.takeOver();

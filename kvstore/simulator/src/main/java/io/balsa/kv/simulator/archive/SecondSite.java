@@ -55,6 +55,7 @@ final class SecondSite {
   private long index;
   private boolean isStandby;
   private boolean isFollowing;
+  private int followers;
   private boolean hasBranched;
 
   SecondSite(StoreRun run, ArchiveOracle oracle, Site production) {
@@ -115,6 +116,12 @@ final class SecondSite {
   }
 
   private void follow() {
+    followers++;
+    followUntilStopped();
+    followers--;
+  }
+
+  private void followUntilStopped() {
     send(FollowedChanges.getDefaultInstance()); // The recording begins with the first command.
     while (isFollowing && !hasBranched) {
       StandbyPosition start = recording.state.standby().orElseThrow();
@@ -165,6 +172,12 @@ final class SecondSite {
     run.after(
         random.nextLong(2 * SECOND),
         () -> client.call(Rpc.FOLLOW, changes, Duration.ofSeconds(1), reply -> {}));
+  }
+
+  /** Blocks until no follower runs. */
+  void stopFollowing() {
+    isFollowing = false;
+    run.awaitNone(() -> Optional.of("a follower runs").filter(any -> followers > 0));
   }
 
   private void cutPower() {

@@ -119,8 +119,7 @@ final class SimObjectStore implements ObjectStore {
 
   /** Returns whether an object is damaged that its writer hasn't read back. Only a replay can find that out. */
   boolean hasUnnoticedDamage() {
-    return damaged.entrySet().stream()
-        .anyMatch(object -> object.getValue().equals(objects.get(object.getKey())));
+    return damaged.entrySet().stream().anyMatch(object -> objects.entrySet().contains(object));
   }
 
   @Override

@@ -46,7 +46,9 @@ record Site(
   void claim() {
     for (int attempt = 0; ; attempt++) {
       Reply<Message> reply =
-          run.await(client.call(Rpc.CLAIM_BACKUP, ClaimBackupRequest.getDefaultInstance()));
+          run.await(
+              client.call(
+                  Rpc.CLAIM_BACKUP, ClaimBackupRequest.newBuilder().setForce(true).build()));
       if (reply.isOk()) {
         run.reach("archive claimed");
         return;
