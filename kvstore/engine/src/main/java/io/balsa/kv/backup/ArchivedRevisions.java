@@ -122,12 +122,18 @@ public final class ArchivedRevisions {
   /** A snapshot with exactly the revision may contain later changes of leases and users, so it is the last resort. */
   private static Optional<ArchivedObject> findSnapshot(TimelineReader timeline, long revision)
       throws IOException {
+    List<TimelineReader.Interval> periods = timeline.intervals();
     Optional<ArchivedObject> found = Optional.empty();
     for (ArchivedObject snapshot : timeline.snapshots()) {
+      long index = snapshot.last().index();
+      if (periods.stream()
+          .noneMatch(part -> part.first().index() <= index && index <= part.last().index())) {
+        continue; // It has lost a part, or follows a fork.
+      }
       long reached = of(timeline, snapshot).orElse(Long.MAX_VALUE);
       if (reached == revision) {
         boolean followsGap =
-            timeline.intervals().stream().anyMatch(part -> part.first().equals(snapshot.last()));
+            periods.stream().anyMatch(part -> part.first().equals(snapshot.last()));
         return followsGap || found.isEmpty() ? Optional.of(snapshot) : found;
       } else if (reached < revision) {
         found = Optional.of(snapshot);

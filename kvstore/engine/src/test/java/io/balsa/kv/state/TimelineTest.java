@@ -28,7 +28,9 @@ final class TimelineTest {
     var store =
         new HeapStore.Factory(Disk.ofSystem(), faults).open(dir, KvFixture.CONFIG.storeSettings());
     try (KvStateMachine machine = KvStateMachine.on(store, KvFixture.CONFIG)) {
-      var start = KvCommand.newBuilder().setTimelineStart(TimelineStart.newBuilder().setId("a"));
+      var start =
+          KvCommand.newBuilder()
+              .setTimelineStart(TimelineStart.newBuilder().setId("a").setIsNew(true));
       var unused = machine.apply(new EntryId(1, 1), CommandCodec.encode(start));
       isDamaged.set(true);
       assertThat(machine.timeline().getId()).isEqualTo("a");

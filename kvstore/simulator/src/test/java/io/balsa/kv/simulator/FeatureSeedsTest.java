@@ -14,6 +14,7 @@ import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.simulator.standby.StandbyWorkload;
 import io.balsa.raft.testkit.simulator.RunScope;
 import io.balsa.raft.testkit.world.World;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
@@ -51,7 +52,16 @@ final class FeatureSeedsTest {
   @Test
   void secondSiteContinuesTheArchivedHistory() {
     Set<String> reached = new TreeSet<>();
-    for (long seed : new long[] {1, 23}) {
+    List<String> wanted =
+        List.of(
+            "moment restored",
+            "archive expired",
+            "archive followed",
+            "archive's standby promoted",
+            "cluster restored from the archive",
+            "rehearsal",
+            "archive taken over");
+    for (long seed = 1; seed <= 30 && !reached.containsAll(wanted); seed++) {
       try (World world = new World(seed)) {
         StoreRun run = new StoreRun(world, RunScope.FULL);
         run.add(new LivenessOracle(run));
@@ -61,12 +71,6 @@ final class FeatureSeedsTest {
         reached.addAll(world.reached().keySet());
       }
     }
-    assertThat(reached)
-        .contains(
-            "moment restored",
-            "archive expired",
-            "archive followed",
-            "archive's standby promoted",
-            "cluster restored from the archive");
+    assertThat(reached).containsAll(wanted);
   }
 }

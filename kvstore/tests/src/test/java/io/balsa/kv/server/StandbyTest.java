@@ -46,6 +46,8 @@ final class StandbyTest {
       failOver(source, standby, from);
 
       standby.await(() -> Ctl.run("backup", "status", from).out().contains("10000000"));
+      Ctl.expectFailure("can't choose among the timelines", args(second, "standby follow " + from));
+      assertThat(ctl(standby, "backup claim --force")).contains("Taking over from timeline");
       Ctl.expectFailure("the archive is on timeline", args(second, "standby follow " + from));
       assertThat(ctl(second, "standby promote")).contains("after revision " + (2 * BUMP + 1));
     }

@@ -14,6 +14,7 @@ import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.FollowedChanges;
 import io.balsa.kv.proto.command.StandbyPosition;
 import io.balsa.raft.archive.ArchiveException;
+import io.balsa.raft.archive.Ownership;
 import io.balsa.raft.archive.TimelineReader;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
@@ -110,20 +111,34 @@ final class StandbyFollowCommand implements Callable<Integer> {
       throws IOException {
     CommandDone now = send(standby, FollowedChanges.getDefaultInstance());
     StandbyPosition at = now.getStandby();
-    TimelineReader current = archive.timeline(command, Moment.LATEST);
+    TimelineReader current;
+    try {
+      current = archive.timeline(command, Moment.LATEST);
+    } catch (IOException e) {
+      if (e.getCause() instanceof Ownership.AmbiguousException) {
+        recordSafeBump(archive, standby, now);
+      }
+      throw e;
+    }
     if (!current.id().equals(at.getTimeline())) {
-      // Clients may have seen the revisions of that timeline, so a promotion must exceed them.
-      long bump =
-          ArchivedRevisions.bumpBeyond(archive.open(command), now.getHeader().getRevision());
-      send(
-          standby,
-          FollowedChanges.newBuilder().setPosition(at.toBuilder().setSafeBump(bump)).build());
+      recordSafeBump(archive, standby, now);
       String own = at.getTimeline().isEmpty() ? "none" : at.getTimeline();
       throw new CtlException(
           "the archive is on timeline %s, but the standby cluster on %s%s"
               .formatted(current.id(), own, ADVICE));
     }
     return current;
+  }
+
+  /** Clients may have seen the revisions of another timeline, so a promotion must exceed them. */
+  private void recordSafeBump(ArchiveOptions archive, StandbyCluster standby, CommandDone now)
+      throws IOException {
+    long bump = ArchivedRevisions.bumpBeyond(archive.open(command), now.getHeader().getRevision());
+    send(
+        standby,
+        FollowedChanges.newBuilder()
+            .setPosition(now.getStandby().toBuilder().setSafeBump(bump))
+            .build());
   }
 
   /** Repeats the call until a member responds. */

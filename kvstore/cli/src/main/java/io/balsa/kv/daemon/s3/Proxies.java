@@ -1,6 +1,7 @@
 package io.balsa.kv.daemon.s3;
 
 import com.google.common.net.InetAddresses;
+import io.balsa.kv.api.HostAndPort;
 import java.math.BigInteger;
 import java.net.URI;
 import java.util.Arrays;
@@ -22,6 +23,12 @@ final class Proxies {
         .map(proxy -> URI.create(proxy.contains("://") ? proxy : "http://" + proxy));
   }
 
+  /** Returns the host and the port, or the scheme's default port; empty if the URL has a user or no host. */
+  static Optional<HostAndPort> address(URI url) {
+    int port = "https".equals(url.getScheme()) ? 443 : 80;
+    return HostAndPort.find(url).or(() -> HostAndPort.parse(url.getRawAuthority() + ":" + port));
+  }
+
   private static Optional<String> variable(String name, Map<String, String> environment) {
     return Stream.of(name, name.toUpperCase(Locale.ROOT))
         .map(environment::get)
@@ -31,9 +38,10 @@ final class Proxies {
 
   /** A pattern is {@code *}, a network, or a host or domain with an optional port. */
   private static boolean matches(String pattern, URI target) {
-    String host = target.getHost().toLowerCase(Locale.ROOT).replaceAll("[\\[\\]]", "");
-    int port =
-        target.getPort() > 0 ? target.getPort() : target.getScheme().equals("https") ? 443 : 80;
+    HostAndPort address =
+        address(target).orElseThrow(() -> new IllegalArgumentException("an endpoint needs a host"));
+    String host = address.host().toLowerCase(Locale.ROOT).replaceAll("[\\[\\]]", "");
+    int port = address.port();
     String name = pattern.replaceAll("^\\*?\\.|:" + port + "$|[\\[\\]]", "");
     return pattern.equals("*")
         || (!name.isEmpty() && ("." + host).endsWith("." + name))

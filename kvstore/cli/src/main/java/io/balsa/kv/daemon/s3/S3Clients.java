@@ -1,5 +1,6 @@
 package io.balsa.kv.daemon.s3;
 
+import io.balsa.kv.api.HostAndPort;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -75,16 +76,15 @@ final class S3Clients {
     Proxies.choose(target, System.getenv())
         .ifPresent(
             url -> {
-              if (url.getHost() == null
-                  || url.getUserInfo() != null
+              Optional<HostAndPort> address = Proxies.address(url);
+              if (address.isEmpty()
+                  || url.toString().contains("@")
                   || !url.getScheme().equals("http")) {
                 throw SdkClientException.create(
                     "the proxy for %s must be http://HOST:PORT, without a user"
                         .formatted(target.getScheme()));
               }
-              proxy.endpoint(
-                  URI.create(
-                      "http://" + url.getHost() + ":" + (url.getPort() < 0 ? 80 : url.getPort())));
+              proxy.endpoint(URI.create("http://" + address.get()));
             });
     return proxy.build();
   }

@@ -235,6 +235,17 @@ final class ArchiverTest {
     assertThat(group.leader().archiver().status().error()).isEmpty();
   }
 
+  /** docs/store/backup.md derives the requests of a month from this figure. */
+  @Test
+  void proofOfAnIdleGroupTakesAtMost17Listings() {
+    var group = new ArchivedGroup(runtime, 1, archive, FIRST, CONFIG.withRetention(SECOND));
+    group.write(150);
+    runtime.advance(Duration.ofMinutes(1));
+    store.listings = 0;
+    runtime.advance(CONFIG.proofInterval());
+    assertThat(store.listings).isBetween(1, 17);
+  }
+
   @Test
   void overlappingSegmentsOfTwoLeadersAreHarmless() throws IOException {
     ArchivedGroup group = start(3);

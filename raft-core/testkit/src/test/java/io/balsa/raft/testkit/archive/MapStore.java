@@ -20,6 +20,7 @@ public final class MapStore implements ObjectStore {
   boolean isDown;
   boolean refusesDeletes;
 
+  int listings;
   boolean damagesPuts;
   boolean repeatsStart;
   boolean ignoresTokens;
@@ -49,6 +50,7 @@ public final class MapStore implements ObjectStore {
   @Override
   public Page list(String prefix, String after, String token) throws IOException {
     onCall();
+    listings += token.isEmpty() ? 1 : 0;
     List<String> page = new ArrayList<>();
     String start = Collections.max(List.of(prefix, after, ignoresTokens ? "" : token));
     String name = repeatsStart ? objects.ceilingKey(start) : objects.higherKey(start);

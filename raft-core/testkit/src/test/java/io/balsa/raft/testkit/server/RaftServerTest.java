@@ -472,7 +472,7 @@ final class RaftServerTest {
     client.admin().awaitReady(Servers.PATIENCE);
     assertThat(world.join(client.group("a").propose(Bytes.ofLong(1))).getLong(0)).isEqualTo(1001);
 
-    world.sleep(5 * World.SECOND);
+    world.sleep(185 * World.SECOND); // The new cluster's timeline takes over.
     client.admin().deleteGroup("a");
     client.admin().restoreGroup("a", Instant.MAX);
     assertThat(world.join(client.group("a").propose(Bytes.ofLong(1))).getLong(0)).isEqualTo(1002);
