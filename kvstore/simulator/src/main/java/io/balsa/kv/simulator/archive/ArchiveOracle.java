@@ -95,6 +95,11 @@ final class ArchiveOracle {
     run.awaitNone(() -> lag(site.recording(), index).map(lag -> lag + "; " + site.error()));
   }
 
+  /** Returns whether a successor has taken a late put of its predecessor for a sign of life, and says so (decision 78). */
+  boolean isMisled(Site site) {
+    return bucket.hasLateHeartbeat() && site.asksForClaim();
+  }
+
   /** Requires that a restore without options would use the cluster's timeline, or refuse to choose. */
   void checkLatest(Site site) {
     compare(PromiseOracle.PROPERTY, latest().orElse(site.timeline()), site.timeline());

@@ -110,7 +110,12 @@ public final class ArchiveWorkload implements Workload {
         production.claim();
       }
     }
-    oracle.awaitArchived(production);
+    long index = recording.lastIndex();
+    run.awaitNone(() -> oracle.lag(recording, index).filter(lag -> !oracle.isMisled(production)));
+    if (oracle.isMisled(production)) {
+      production.claim();
+      oracle.awaitArchived(production);
+    }
     promise.await();
     if (oracle.isQuick() && run.enables("copied-cluster", 40)) {
       site.stopFollowing(); // Until the fork is noticed, a follower may read the copy's entries.

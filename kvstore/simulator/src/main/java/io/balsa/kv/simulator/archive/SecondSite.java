@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletionException;
+import java.util.function.BooleanSupplier;
 
 /** A cluster of one member that is restored from the archive, or follows it and is promoted. It uses the same bucket. */
 final class SecondSite {
@@ -138,7 +139,11 @@ final class SecondSite {
       } catch (SimObjectStore.Unavailable e) {
         run.sleep(200 * MILLI);
       } catch (IOException e) {
-        throw run.violation(FOLLOWS, "%s", e);
+        // Without a later head, lost segments look like an archive that ends early.
+        boolean hasLostEnd =
+            oracle.bucket.wasDisturbed() && String.valueOf(e.getMessage()).contains("ends before");
+        run.check(hasLostEnd, FOLLOWS, "%s", e);
+        isFollowing = false;
       }
     }
   }
@@ -241,7 +246,7 @@ final class SecondSite {
     oracle.awaitArchived(self);
     oracle.compare(BRANCHES, oracle.latest(), Optional.of(self.timeline()));
     if (oracle.isQuick()) {
-      awaitComplaint(production);
+      awaitComplaint(production, () -> false);
       oracle.compare(BRANCHES, oracle.latest(), Optional.of(self.timeline()));
     }
     run.reach(isStandby ? "archive's standby promoted" : "cluster restored from the archive");
@@ -249,8 +254,11 @@ final class SecondSite {
 
   /** The living cluster keeps its archive, and notices nothing. */
   private void rehearse() {
-    awaitComplaint(self);
+    awaitComplaint(self, () -> oracle.isMisled(production));
     run.sleep(random.nextLong(2 * oracle.config.proofAgeMax().toNanos()));
+    if (oracle.isMisled(production)) {
+      return;
+    }
     oracle.checkLatest(production);
     run.check(!production.asksForClaim(), "RehearsalIsSafe", "%s", production.error());
     run.reach("rehearsal");
@@ -264,7 +272,7 @@ final class SecondSite {
                 .filter(any -> !oracle.latest().equals(Optional.of(self.timeline()))));
     run.reach("archive taken over");
     oracle.bucket.cutOff(host -> false);
-    awaitComplaint(production);
+    awaitComplaint(production, () -> false);
     run.sleep(oracle.config.proofAgeMax().toNanos());
     if (self.asksForClaim()) {
       oracle.compare(PromiseOracle.PROPERTY, oracle.latest(), Optional.empty());
@@ -272,10 +280,12 @@ final class SecondSite {
     }
   }
 
-  private void awaitComplaint(Site site) {
+  private void awaitComplaint(Site site, BooleanSupplier isExcused) {
     run.check(
         run.world()
-            .await(site::asksForClaim, 2 * oracle.config.proofAgeMax().toNanos() + 5 * SECOND),
+            .await(
+                () -> site.asksForClaim() || isExcused.getAsBoolean(),
+                2 * oracle.config.proofAgeMax().toNanos() + 5 * SECOND),
         PromiseOracle.PROPERTY,
         "another cluster owns the archive, but this one reports %s",
         site.statuses());

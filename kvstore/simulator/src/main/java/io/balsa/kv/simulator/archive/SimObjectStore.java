@@ -38,6 +38,7 @@ final class SimObjectStore implements ObjectStore {
   private final boolean damagesPuts;
   private long downUntil;
   private boolean hasLostObjects;
+  private boolean hasLateHeartbeat;
 
   /** The host that sees an empty directory during the faults, and what it has written there. */
   private String unmountedHost = "";
@@ -85,6 +86,11 @@ final class SimObjectStore implements ObjectStore {
   /** Returns whether the archive may lack what a cluster has written, through no fault of the cluster. */
   boolean wasDisturbed() {
     return hasLostObjects || !unmountedHost.isEmpty();
+  }
+
+  /** Returns whether the put of a head has taken effect long after it failed, when its cluster may have had a successor. */
+  boolean hasLateHeartbeat() {
+    return hasLateHeartbeat;
   }
 
   private NavigableMap<String, Bytes> visible() {
@@ -163,6 +169,8 @@ final class SimObjectStore implements ObjectStore {
         nanos,
         () -> {
           run.world().trace().note("bucket", () -> request + " from " + host);
+          hasLateHeartbeat |=
+              timesOut && run.phase() == Phase.CHECKS && request.contains(" timelines/");
           effect.run();
         });
     if (timesOut) {
