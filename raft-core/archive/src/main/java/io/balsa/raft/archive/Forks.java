@@ -34,6 +34,23 @@ final class Forks {
     return marked;
   }
 
+  /** Returns the last entry before a segment that contradicts an entry of the leader's log, which has no segment of its own. */
+  static Optional<LogPoint> findAt(TimelineReader reader, LogPoint own) throws IOException {
+    for (ArchivedObject segment : reader.segments(own.index() - 1)) {
+      try {
+        if (segment.firstIndex() <= own.index()) {
+          SegmentBody body = reader.archive.get(segment.name(), ObjectCodec::segment);
+          return body.position(own.index())
+              .filter(found -> !found.point().equals(own))
+              .map(other -> body.previous().point());
+        }
+      } catch (ArchiveException damaged) {
+        // A restore reports it.
+      }
+    }
+    return Optional.empty();
+  }
+
   static Optional<LogPoint> marked(TimelineReader reader) throws IOException {
     return reader.list(ObjectNames.FORKS).stream().map(ArchivedObject::last).findFirst();
   }

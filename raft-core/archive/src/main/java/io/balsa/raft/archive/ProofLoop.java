@@ -26,7 +26,7 @@ final class ProofLoop {
   private LogPoint uploaded = new LogPoint(0, 0);
 
   /** The end of the latest gap in the uploaded log, or the entry at which this session began. */
-  private long gapIndex;
+  private LogPoint gap = uploaded;
 
   /** An entry that the store could restore at the latest check, or -1. */
   private long checkedIndex = -1;
@@ -66,7 +66,7 @@ final class ProofLoop {
   void onUploaded(LogPoint last, boolean followsGap) {
     uploaded = last;
     if (followsGap) {
-      gapIndex = last.index();
+      gap = last;
       lastEnd = lastEnd.index() == 0 ? last : lastEnd;
       check();
     }
@@ -75,7 +75,7 @@ final class ProofLoop {
 
   /** A proof says that all entries that were committed at its time can be restored. */
   private void report() {
-    if (checkedIndex < gapIndex) {
+    if (checkedIndex < gap.index()) {
       return;
     }
     session.archiver.onRestorable(session, uploaded);
@@ -99,10 +99,11 @@ final class ProofLoop {
     isChecking = true;
     checkAfter(config.proofInterval());
     LogPoint end = uploaded;
+    LogPoint gapEnd = gap;
     long comparedIndex = earlierEnd.index();
     session.then(
         "check the archive",
-        session.blocking(() -> inspect(end, comparedIndex)),
+        session.blocking(() -> inspect(end, gapEnd, comparedIndex)),
         finding -> onInspected(end, finding),
         () -> {
           isChecking = false;
@@ -202,7 +203,7 @@ final class ProofLoop {
             });
   }
 
-  private Finding inspect(LogPoint end, long comparedIndex) throws IOException {
+  private Finding inspect(LogPoint end, LogPoint gapEnd, long comparedIndex) throws IOException {
     TimelineReader reader = session.reader;
     session.requireLocation();
     Optional<String> conflict = session.claimant.check(session.archiver.archive.ownership());
@@ -216,6 +217,9 @@ final class ProofLoop {
       }
     }
     Optional<LogPoint> fork = Forks.find(reader, comparedIndex == 0 ? base : comparedIndex);
+    if (fork.isEmpty() && gapEnd.index() >= comparedIndex) {
+      fork = Forks.findAt(reader, gapEnd); // A copy's segment can fill the gap without any overlap.
+    }
     if (fork.isPresent()) {
       return refuseFork(fork.get());
     }

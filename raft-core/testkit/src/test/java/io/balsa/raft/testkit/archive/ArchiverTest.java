@@ -237,13 +237,13 @@ final class ArchiverTest {
 
   /** docs/store/backup.md derives the requests of a month from this figure. */
   @Test
-  void proofOfAnIdleGroupTakesAtMost17Listings() {
+  void proofOfAnIdleGroupTakesAtMost18Listings() {
     var group = new ArchivedGroup(runtime, 1, archive, FIRST, CONFIG.withRetention(SECOND));
     group.write(150);
     runtime.advance(Duration.ofMinutes(1));
     store.listings = 0;
     runtime.advance(CONFIG.proofInterval());
-    assertThat(store.listings).isBetween(1, 17);
+    assertThat(store.listings).isBetween(1, 18);
   }
 
   @Test
