@@ -85,6 +85,14 @@ class RevisionStampsTest {
   }
 
   @Test
+  void compactionDoesNotHideAClockThatWasBehind() {
+    LongStream.of(3 * HOUR, HOUR, HOUR + 1, 4 * HOUR)
+        .forEach(time -> apply(time, txn(putOp("k" + time, ""))));
+    kv.compactCompletely(3);
+    assertThat(revisionAt(3 * HOUR)).isEqualTo(KvError.COMPACTED);
+  }
+
+  @Test
   void revisionsFromEtcdHaveNoStamp() {
     apply(10, txn(putOp("a", "1")).setFromEtcd(true).setCaller(AuthCommandBuilders.caller("u", 1)));
     apply(20, txn(putOp("a", "2")));

@@ -40,6 +40,13 @@ public final class RevisionStamps {
     Map<Long, Long> soughtFrom = new HashMap<>();
     long low = Math.max(1, reader.compacted());
     long high = reader.revision();
+    // The history may begin while a clock was behind. Only keys that have outlived the compaction
+    // can reveal that.
+    for (long back = 1; back < low; back *= 2) {
+      first(low - back, low, reader)
+          .ifPresent(old -> times.put(old.revision(), old.stamp().timeMillis()));
+    }
+    first(1, low, reader).ifPresent(old -> times.put(old.revision(), old.stamp().timeMillis()));
     while (true) {
       long step = Math.max(0, high - low) / SAMPLES + 1;
       for (long at = high; at >= low; at = at == low ? low - 1 : Math.max(low, at - step)) {
@@ -61,7 +68,7 @@ public final class RevisionStamps {
       high = Math.min(high, soughtFrom.getOrDefault(after, high + 1) - 1);
       if (step > 1 && high - low <= width / 2) {
         continue;
-      } else if (unstamped > before || (before == 0 && reader.compacted() > 1)) {
+      } else if (unstamped > before || (reader.compacted() > 1 && before < reader.compacted())) {
         throw KvError.COMPACTED.exception();
       }
       return new LogTimes.Span(span.before(), span.after(), span.isResolved() && step == 1);
