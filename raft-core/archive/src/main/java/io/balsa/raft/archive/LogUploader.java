@@ -252,7 +252,8 @@ final class LogUploader {
         "find the end of the archive",
         session.blocking(() -> session.reader.endAfter(last)),
         end -> {
-          if (end.isPresent()) {
+          // Entries of a later term may come from a copy of this group.
+          if (end.isPresent() && end.get().term() <= node.status().term()) {
             enqueue(end.get(), Bytes.EMPTY);
             poll();
           } else {
