@@ -15,6 +15,7 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the commands of README.md and docs/store/backup.md with other ports and directories. */
@@ -33,31 +34,35 @@ class BackupReadmeProcessIT {
 
   @Test
   void lostClusterIsRestoredFromArchive() throws Exception {
-    int port = freeBasePort();
-    String page = "docs/store/backup.md";
-    String awaitUpload =
-        "until "
-            + bin
-            + "/balsactl backup restore --from $archive --revision=2 --dry-run; do :; done\n";
+    assertThat(withArchive("verify", "restore"))
+        .contains("LAST REVISION", " ok\n", "The revision is 1000000002")
+        .endsWith("greeting\nhello\n");
+  }
 
-    String out =
-        sh(
-            commands(page, "archive", port)
-                + awaitUpload
-                + commands(page, "verify", port)
-                + commands(page, "rehearsal", port)
-                + commands(page, "restore", port)
-                + commands(page, "new-key", port));
-
-    assertThat(out)
-        .contains(
-            "LAST REVISION",
-            " ok\n",
-            "The revision is 1000000002",
-            "This cluster owns the encrypted archive")
+  /** Takes minutes, because it starts more than twenty JVMs. */
+  @Test
+  @EnabledIfEnvironmentVariable(named = "BALSA_LONG_TESTS", matches = "true")
+  void rehearsalChangeOfKeyAndRestoreByTheChart() throws Exception {
+    assertThat(withArchive("verify", "rehearsal", "restore", "new-key"))
+        .contains("This cluster owns the encrypted archive")
         .containsSubsequence("greeting\nhello\n", "greeting\nhello\n")
         .endsWith(" ok\n");
     chartRestoresOnlyInitialMembersWithoutData();
+  }
+
+  /** Runs examples of the page after its first write is archived. */
+  private String withArchive(String... examples) throws Exception {
+    int port = freeBasePort();
+    String page = "docs/store/backup.md";
+    StringBuilder script = new StringBuilder(commands(page, "archive", port));
+    script.append(
+        "until "
+            + bin
+            + "/balsactl backup restore --from $archive --revision=2 --dry-run; do :; done\n");
+    for (String example : examples) {
+      script.append(commands(page, example, port));
+    }
+    return sh(script.toString());
   }
 
   private void chartRestoresOnlyInitialMembersWithoutData() throws Exception {
