@@ -16,6 +16,7 @@ import java.util.SortedSet;
 /**
  * A snapshot of a node's state, for operators.
  *
+ * @param baseTerm the term of the entry before {@code firstIndex}, which a snapshot has replaced
  * @param lastTerm the term of the entry {@code lastIndex}
  * @param persistedIndex the last entry that is durable on this node
  * @param queuedBytes the size of the requests and messages that wait for the event loop, which all groups of a host share
@@ -39,6 +40,7 @@ public record NodeStatus(
     long term,
     Optional<NodeId> leader,
     long firstIndex,
+    long baseTerm,
     long lastIndex,
     long lastTerm,
     long persistedIndex,

@@ -552,6 +552,7 @@ public final class RaftNode<R> implements AutoCloseable {
         status.term(),
         status.leader(),
         status.firstIndex(),
+        status.baseTerm(),
         status.last().index(),
         status.last().term(),
         status.persistedIndex(),

@@ -224,6 +224,7 @@ public final class LocalTestReplica implements Replica {
         log.term,
         leader(),
         1,
+        0,
         last,
         log.term,
         last,

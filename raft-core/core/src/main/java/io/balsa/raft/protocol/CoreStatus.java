@@ -13,6 +13,7 @@ import java.util.SortedSet;
  * A snapshot of a node's state for operators, tests and drivers.
  *
  * @param firstIndex the index of the log's first entry, or of the next entry if the log is empty
+ * @param baseTerm the term of the entry before {@code firstIndex}
  * @param last the last entry, durable or not
  * @param persistedIndex the index up to which the log is locally durable
  * @param membership the newest membership in the log
@@ -31,6 +32,7 @@ public record CoreStatus(
     Optional<NodeId> votedFor,
     Optional<NodeId> leader,
     long firstIndex,
+    long baseTerm,
     EntryId last,
     long persistedIndex,
     long commitIndex,

@@ -261,6 +261,7 @@ public final class RaftCore {
         state.votedFor(),
         leader(),
         state.log.firstIndex(),
+        state.log.base().term(),
         state.log.last(),
         state.writes.persistedIndex(),
         state.positions.commitIndex(),

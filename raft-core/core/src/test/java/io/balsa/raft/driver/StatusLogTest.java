@@ -132,6 +132,7 @@ class StatusLogTest {
         Optional.empty(),
         leader,
         1,
+        0,
         EntryId.ZERO,
         0,
         0,
