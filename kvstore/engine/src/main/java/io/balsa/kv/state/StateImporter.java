@@ -4,7 +4,6 @@ import io.balsa.kv.model.Stamp;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.auth.AuthTable;
-import io.balsa.kv.state.history.Compactor;
 import io.balsa.kv.state.mvcc.MvccWriter;
 import io.balsa.kv.state.rows.Alarm;
 import io.balsa.kv.state.rows.AlarmTable;
@@ -13,6 +12,8 @@ import io.balsa.kv.state.rows.BatchOverlay;
 import io.balsa.kv.state.rows.HistoryPosition;
 import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.kv.state.rows.LeaseTable;
+import io.balsa.kv.state.rows.RemovedHistoryRow;
+import io.balsa.kv.state.rows.RemovedTimes;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.VersionCache;
 import io.balsa.kv.state.store.OrderedStore;
@@ -109,7 +110,9 @@ public final class StateImporter implements AutoCloseable {
             continued.orElse(EntryId.ZERO), revision, compacted, hash, writtenBytes);
     rows.put(Tables.STATE, state.encode());
     if (removedBefore >= 0) {
-      rows.put(Tables.HISTORY_REMOVED, Compactor.encode(removedBefore, 0, 0));
+      rows.put(
+          Tables.HISTORY_REMOVED,
+          new RemovedHistoryRow(removedBefore, 0, 0, new RemovedTimes()).encode());
     }
     store.write(rows.writes());
     store.flush();

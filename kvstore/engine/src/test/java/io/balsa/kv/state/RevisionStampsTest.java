@@ -86,10 +86,35 @@ class RevisionStampsTest {
 
   @Test
   void compactionDoesNotHideAClockThatWasBehind() {
-    LongStream.of(3 * HOUR, HOUR, HOUR + 1, 4 * HOUR)
-        .forEach(time -> apply(time, txn(putOp("k" + time, ""))));
+    write(3 * HOUR, HOUR, HOUR + 1, 4 * HOUR);
     kv.compactCompletely(3);
     assertThat(revisionAt(3 * HOUR)).isEqualTo(KvError.COMPACTED);
+  }
+
+  @Test
+  void compactedClockThatWasAheadLeavesLaterTimesResolved() {
+    write(HOUR, 3 * HOUR, HOUR + 2, HOUR + 3, HOUR + 4, HOUR + 5);
+    kv.compactCompletely(5);
+    assertThat(revisionAt(HOUR + 4)).isEqualTo(6L);
+  }
+
+  @Test
+  void idlePauseDoesNotMakeACompactedClockThatWasAheadLookRight() {
+    write(HOUR, 3 * HOUR, 3 * HOUR + 10, 3 * HOUR + 20, HOUR + 30, 4 * HOUR);
+    kv.compactCompletely(4);
+    assertThat(revisionAt(3 * HOUR + 15)).isNotEqualTo(4L);
+  }
+
+  @Test
+  void clockThatWasFarAheadDoesNotHideOneThatWasBehind() {
+    write(3 * HOUR, 1000 * HOUR, HOUR, HOUR + 1, HOUR + 2, 4 * HOUR);
+    kv.compactCompletely(5);
+    assertThat(revisionAt(2 * HOUR)).isEqualTo(KvError.COMPACTED);
+  }
+
+  /** Writes one key at each time, from revision 2 on. */
+  private void write(long... times) {
+    LongStream.of(times).forEach(time -> apply(time, txn(putOp("k", ""))));
   }
 
   @Test

@@ -10,7 +10,6 @@ import io.balsa.kv.maintenance.bbolt.BboltEntry;
 import io.balsa.kv.maintenance.etcd.EtcdSchema.RevisionKey;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.etcd.Lease;
-import io.balsa.kv.state.history.Compactor;
 import io.balsa.kv.state.history.EtcdKeyValue;
 import io.balsa.kv.state.history.PublishedState;
 import io.balsa.kv.state.rows.Alarm;
@@ -19,6 +18,7 @@ import io.balsa.kv.state.rows.EventRow;
 import io.balsa.kv.state.rows.HistoryPosition;
 import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.kv.state.rows.LeaseTable;
+import io.balsa.kv.state.rows.RemovedHistoryRow;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.Tables.Span;
 import io.balsa.kv.state.rows.TimelineTable;
@@ -210,7 +210,7 @@ public final class EtcdExport {
     // If the removal of compacted history is still in progress, etcd continues it after the
     // restore.
     long compacted = state.state().compacted();
-    long removed = Math.min(compacted, Compactor.removedBefore(state.snapshot()));
+    long removed = Math.min(compacted, RemovedHistoryRow.load(state.snapshot()).before());
     if (compacted >= 0) {
       entries.add(entry(EtcdSchema.SCHEDULED_COMPACTION, revision(compacted)));
     }

@@ -3,6 +3,8 @@ package io.balsa.kv.state.history;
 import io.balsa.kv.model.KvFailpoint;
 import io.balsa.kv.state.rows.EventRow;
 import io.balsa.kv.state.rows.HistoryPosition;
+import io.balsa.kv.state.rows.RemovedHistoryRow;
+import io.balsa.kv.state.rows.RemovedTimes;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.Tables.Span;
 import io.balsa.kv.state.store.OrderedReader;
@@ -14,7 +16,6 @@ import io.balsa.kv.state.store.StoreWrites;
 import io.balsa.raft.failpoint.Failpoints;
 import io.balsa.raft.model.NodeStoppedException;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -62,6 +63,9 @@ public final class Compactor {
   /** See {@link #keptDeletionBytes()}. Stored with {@link #removedBefore}. */
   private volatile long keptDeletionBytes;
 
+  /** Stored with {@link #removedBefore}. */
+  private RemovedTimes times = new RemovedTimes();
+
   /** The position after a step, and the new value of {@link #keptDeletionBytes}. */
   private record Step(HistoryPosition next, long keptDeletionBytes) {}
 
@@ -90,11 +94,13 @@ public final class Compactor {
 
   /** Reloads the progress of the removal from the store. */
   synchronized void reload() {
-    removedBytes = publisher.read(now -> storedSize(now.snapshot(), 1));
-    removedBefore = publisher.read(now -> removedBefore(now.snapshot()));
+    RemovedHistoryRow stored = publisher.read(now -> RemovedHistoryRow.load(now.snapshot()));
+    removedBytes = stored.removedBytes();
+    removedBefore = stored.before();
+    times = stored.times();
     isFinished = removedBefore >= publisher.state().compacted();
     // An unfinished scan is repeated, and counts the deletions again.
-    keptDeletionBytes = isFinished ? publisher.read(now -> storedSize(now.snapshot(), 2)) : 0;
+    keptDeletionBytes = isFinished ? stored.keptDeletionBytes() : 0;
     hashes.clear();
     scanTarget = removedBefore;
     resumeAt = startOf(removedBefore);
@@ -201,7 +207,9 @@ public final class Compactor {
     HistoryPosition next = step.next();
     long removed = Math.max(removedBefore, next.revision() - 1);
     long bytes = removedBytes + deletedEventBytes(writes);
-    writes.put(Tables.HISTORY_REMOVED, encode(removed, bytes, step.keptDeletionBytes()));
+    writes.put(
+        Tables.HISTORY_REMOVED,
+        new RemovedHistoryRow(removed, bytes, step.keptDeletionBytes(), times).encode());
     store.write(writes);
     removedBytes = bytes;
     keptDeletionBytes = step.keptDeletionBytes();
@@ -221,7 +229,9 @@ public final class Compactor {
         if (scanned == config.scanRows() || writes.bytes() >= STEP_BYTES_MAX) {
           return new Step(at, kept);
         }
-        EventRow header = EventRow.decodeHeader(cursor.valuePrefix(EventRow.HEADER_BYTES));
+        byte[] start = cursor.valuePrefix(EventRow.TIME_END);
+        EventRow header = EventRow.decodeHeader(start);
+        times.add(at.revision(), EventRow.timeIn(start));
         byte[] row = header.isIndexed() ? cursor.value() : Tables.EMPTY_VALUE;
         addDeletions(at, header.isIndexed() ? EventRow.decode(row) : header, writes);
         if (header.isDelete()) {
@@ -273,11 +283,6 @@ public final class Compactor {
     return keptDeletionBytes;
   }
 
-  private static long storedSize(OrderedReader rows, int field) {
-    byte[] row = rows.get(Tables.HISTORY_REMOVED);
-    return row == null ? 0 : ByteBuffer.wrap(row).getLong(field * Long.BYTES);
-  }
-
   /** Returns a future that completes when the history before a revision is removed. Doesn't wait for a step. */
   public CompletableFuture<Void> whenRemoved(long revision) {
     return waiters.add(revision);
@@ -287,20 +292,5 @@ public final class Compactor {
   public synchronized void close() {
     closed = true;
     waiters.close();
-  }
-
-  /** Returns the row {@link Tables#HISTORY_REMOVED}. */
-  public static byte[] encode(long revision, long removedBytes, long keptDeletionBytes) {
-    return ByteBuffer.allocate(3 * Long.BYTES)
-        .putLong(revision)
-        .putLong(removedBytes)
-        .putLong(keptDeletionBytes)
-        .array();
-  }
-
-  /** Returns the revision before which history is removed; -1 before the first compaction. */
-  public static long removedBefore(OrderedReader rows) {
-    byte[] row = rows.get(Tables.HISTORY_REMOVED);
-    return row == null ? -1 : ByteBuffer.wrap(row).getLong();
   }
 }

@@ -5,6 +5,7 @@ import io.balsa.kv.state.mvcc.MvccReader;
 import io.balsa.kv.state.mvcc.VersionCursor;
 import io.balsa.kv.state.rows.EventRow;
 import io.balsa.kv.state.rows.HistoryPosition;
+import io.balsa.kv.state.rows.RemovedHistoryRow;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.Tables.Span;
 import io.balsa.kv.state.store.OrderedReader;
@@ -106,7 +107,8 @@ public final class StateHash {
     if (compacted < 1) {
       return superseded;
     }
-    Span events = Tables.log(Math.max(1, Compactor.removedBefore(rows)), 0, referenceRevision);
+    Span events =
+        Tables.log(Math.max(1, RemovedHistoryRow.load(rows).before()), 0, referenceRevision);
     try (StoreCursor cursor = rows.uncachedCursor(events.fromKey(), events.toKey())) {
       while (cursor.next()) {
         failIfInterrupted();

@@ -3,18 +3,19 @@ package io.balsa.kv.state.mvcc;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.model.Stamp;
 import io.balsa.kv.state.rows.EventRow;
+import io.balsa.kv.state.rows.RemovedHistoryRow;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.Tables.Span;
 import io.balsa.kv.state.store.OrderedReader.Direction;
 import io.balsa.kv.state.store.StoreCursor;
 import io.balsa.raft.archive.LogPoint;
 import io.balsa.raft.archive.LogTimes;
+import io.balsa.raft.model.Entry;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.TreeMap;
 
 /** Reads the times and users of revisions from their events. Stateless. */
 public final class RevisionStamps {
@@ -35,18 +36,16 @@ public final class RevisionStamps {
    * @return points whose indexes are revisions. Without a point before the time, the store was still empty
    */
   public static LogTimes.Span locate(long timeMillis, long nowMillis, MvccReader reader) {
-    NavigableMap<Long, Long> times = new TreeMap<>();
+    // The history may begin while a clock was behind, which only earlier times reveal.
+    RemovedHistoryRow removed = RemovedHistoryRow.load(reader.rows());
+    NavigableMap<Long, Long> times = removed.times().toMap();
+    if (timeMillis <= nowMillis) { // A clock that was far ahead must not cast doubt forever.
+      times.values().removeIf(time -> time - Entry.SKEW_MILLIS > nowMillis);
+    }
     // For each sampled revision, the lowest one that leads to it. No event lies between them.
     Map<Long, Long> soughtFrom = new HashMap<>();
-    long low = Math.max(1, reader.compacted());
+    long low = Math.max(1, removed.before());
     long high = reader.revision();
-    // The history may begin while a clock was behind. Only keys that have outlived the compaction
-    // can reveal that.
-    for (long back = 1; back < low; back *= 2) {
-      first(low - back, low, reader)
-          .ifPresent(old -> times.put(old.revision(), old.stamp().timeMillis()));
-    }
-    first(1, low, reader).ifPresent(old -> times.put(old.revision(), old.stamp().timeMillis()));
     while (true) {
       long step = Math.max(0, high - low) / SAMPLES + 1;
       for (long at = high; at >= low; at = at == low ? low - 1 : Math.max(low, at - step)) {

@@ -40,6 +40,9 @@ public record EventRow(
   /** The size of a row without its stamp, its key and its value. */
   public static final int HEADER_BYTES = 41;
 
+  /** The size of the part of a row that {@link #timeIn} reads. */
+  public static final int TIME_END = HEADER_BYTES + Long.BYTES;
+
   /** The size of the part of a row that {@link #prevIn} reads. */
   public static final int PREV_END = 1 + Long.BYTES + Integer.BYTES;
 
@@ -156,7 +159,12 @@ public record EventRow(
       return Stamp.NONE;
     }
     String user = new String(row, USER_AT, keyAt(row) - USER_AT, StandardCharsets.UTF_8);
-    return new Stamp(ByteBuffer.wrap(row).getLong(HEADER_BYTES), user);
+    return new Stamp(timeIn(row), user);
+  }
+
+  /** Returns the time of a row's stamp; 0 if it has none. */
+  public static long timeIn(byte[] row) {
+    return (row[0] & STAMPED) == 0 ? 0 : ByteBuffer.wrap(row).getLong(HEADER_BYTES);
   }
 
   /** Decodes a row of which only the first {@link #HEADER_BYTES} were read. The key and the value are empty. */

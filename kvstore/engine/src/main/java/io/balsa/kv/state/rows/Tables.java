@@ -27,7 +27,7 @@ public final class Tables {
    *   'M' | 'd'                                    ->  DowngradeInfo, while a downgrade is enabled
    *   'M' | 's'                                    ->  applied entry, revision, compacted revision    (AppliedStateRow)
    *   'M' | 'f'                                    ->  StandbyPosition: this is a standby cluster, which follows another one
-   *   'M' | 'h'                                    ->  the revision before which history is removed (8) | the sizes of all removed events (8) and of kept deletions (8)
+   *   'M' | 'h'                                    ->  what the compaction has removed                (RemovedHistoryRow)
    *   'M' | 'u'                                    ->  empty; exists while a batch is partly written  (UndoLog)
    *   'Z' | the key of another row                 ->  that row before the partly written batch       (UndoLog)
    *
