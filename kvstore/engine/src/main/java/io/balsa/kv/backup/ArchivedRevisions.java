@@ -42,6 +42,14 @@ public final class ArchivedRevisions {
         timeline, objects.stream().filter(object -> object.last().equals(point)).toList());
   }
 
+  /** Returns the revision of the last readable snapshot through an entry; 0 if there is none. */
+  public static long atOrBefore(TimelineReader timeline, long index) throws IOException {
+    List<ArchivedObject> snapshots = new ArrayList<>(timeline.snapshots());
+    snapshots.removeIf(snapshot -> snapshot.last().index() > index);
+    Collections.reverse(snapshots);
+    return firstOf(timeline, snapshots).orElse(0L);
+  }
+
   /** Describes the end of an object for operators. */
   public static String describe(TimelineReader timeline, LogPoint point) throws IOException {
     return "%s (%sindex %d)"

@@ -21,10 +21,12 @@ import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.Archiver;
 import io.balsa.raft.archive.Ownership;
 import io.balsa.raft.archive.Timeline;
+import io.balsa.raft.archive.Writer;
 import io.balsa.raft.spi.RaftRuntime;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -96,15 +98,34 @@ public final class BackupFeature implements Feature {
   }
 
   private Optional<Archiver.Target> target() {
-    return current().filter(row -> !row.getHasDiverged()).map(BackupFeature::target);
+    return current().filter(row -> !row.getHasDiverged()).map(this::target);
   }
 
-  private static Archiver.Target target(TimelineRow row) {
+  private Archiver.Target target(TimelineRow row) {
     Optional<String> parent = Optional.of(row.getParent()).filter(id -> !id.isEmpty());
     Archiver.Mode first = row.getTakesOver() ? Archiver.Mode.TAKE_OVER : Archiver.Mode.BEGIN;
     return new Archiver.Target(
         new Timeline(row.getId(), row.getHistory(), parent, row.getBranchIndex()),
-        row.getIsArchived() ? Archiver.Mode.CONTINUE : first);
+        row.getIsArchived() ? Archiver.Mode.CONTINUE : first,
+        Optional.of(new Writers(member, row)));
+  }
+
+  /** Records the writers of a timeline in its row. */
+  private record Writers(MemberContext member, TimelineRow row) implements Writer.Registry {
+    @Override
+    public List<Writer> writers() {
+      return TimelineTable.writers(row);
+    }
+
+    @Override
+    public CompletableFuture<?> add(Writer writer) {
+      TimelineStart.Builder update =
+          TimelineStart.newBuilder()
+              .setId(row.getId())
+              .setClusterId(row.getClusterId())
+              .setWriter(TimelineTable.encode(writer));
+      return member.router().propose(KvCommand.newBuilder().setTimelineStart(update));
+    }
   }
 
   private void tick() {
@@ -120,23 +141,34 @@ public final class BackupFeature implements Feature {
       }
     }
     long now = member.runtime().nanoTime();
-    if (now >= nextWarningNanos) {
-      Optional.of(status().getError())
-          .filter(error -> error.contains(CLAIM) || wrongSetting().isPresent())
-          .ifPresent(
-              error -> {
-                log.warn("archive: {}", error);
-                nextWarningNanos = now + WARNING_PAUSE.toNanos();
-              });
+    Optional<String> refusal = wrongSetting().or(this::refusal);
+    if (now >= nextWarningNanos && refusal.isPresent()) {
+      log.warn("archive: {}", refusal.get());
+      nextWarningNanos = now + WARNING_PAUSE.toNanos();
     }
+  }
+
+  /** Returns the status of the archiver, unless it is still about a former timeline. */
+  private Optional<Archiver.Status> archiverStatus() {
+    return Optional.ofNullable(archiver)
+        .map(Archiver::status)
+        .filter(
+            status ->
+                current().isEmpty() || status.timeline().equals(current().map(TimelineRow::getId)));
+  }
+
+  /** Returns the archiver's error if a claim can end it. */
+  private Optional<String> refusal() {
+    return archiverStatus()
+        .filter(Archiver.Status::isRefused)
+        .flatMap(Archiver.Status::error)
+        .map(error -> error + CLAIM);
   }
 
   /** Replicates what the leader has found out, so that a leader with other settings can't start afresh. */
   private void record(TimelineRow row) {
     Optional<Archiver.Status> now =
-        Optional.ofNullable(archiver)
-            .map(Archiver::status)
-            .filter(status -> status.timeline().equals(Optional.of(row.getId())));
+        archiverStatus().filter(status -> status.timeline().equals(Optional.of(row.getId())));
     TimelineStart update =
         TimelineStart.newBuilder()
             .setId(row.getId())
@@ -176,7 +208,7 @@ public final class BackupFeature implements Feature {
 
   private static void reportLoss(Archive archive, TimelineRow row) {
     try {
-      NewHistory.loss(archive, row.getParent(), row.getBranchIndex())
+      NewHistory.loss(archive, row.getParent(), row.getBranchIndex(), row.getId())
           .ifPresent(
               loss ->
                   log.warn(
@@ -205,10 +237,11 @@ public final class BackupFeature implements Feature {
     }
     return CompletableFuture.supplyAsync(() -> consult(archive, request), consultations)
         .thenCompose(
-            owner -> {
+            found -> {
+              Optional<String> owner = found.map(Owner::timeline);
               boolean isOwn =
                   owner.equals(current().map(TimelineRow::getId))
-                      && owner.isPresent()
+                      && found.filter(Owner::isUncontested).isPresent()
                       && status().getError().isEmpty();
               TimelineStart.Builder start = newTimeline().setTakesOver(true);
               CompletableFuture<?> begun =
@@ -228,8 +261,19 @@ public final class BackupFeature implements Feature {
             });
   }
 
+  /** @param isUncontested whether a restore would use it to its end. The leader notices the opposite only at its next proof */
+  private record Owner(String timeline, boolean isUncontested) {}
+
+  private static boolean isUncontested(Archive archive) throws IOException {
+    try {
+      return !archive.readLatest().isForked();
+    } catch (Ownership.AmbiguousException e) {
+      return false;
+    }
+  }
+
   /** Returns the archive's owner, unless the claim must be refused. Blocks. */
-  private Optional<String> consult(Archive archive, ClaimBackupRequest request) {
+  private Optional<Owner> consult(Archive archive, ClaimBackupRequest request) {
     Optional<String> obstacle;
     try {
       Ownership now = archive.ownership();
@@ -240,7 +284,10 @@ public final class BackupFeature implements Feature {
               request.getForce(),
               member.runtime().currentTimeMillis());
       if (obstacle.isEmpty()) {
-        return now.owner();
+        Optional<String> owner = now.owner();
+        return owner.isEmpty()
+            ? Optional.empty()
+            : Optional.of(new Owner(owner.get(), isUncontested(archive)));
       }
     } catch (IOException e) {
       obstacle = Optional.of(String.valueOf(e.getMessage()));
@@ -279,21 +326,20 @@ public final class BackupFeature implements Feature {
   public BackupStatus status() {
     BackupStatus.Builder status = BackupStatus.newBuilder();
     current().map(TimelineRow::getId).ifPresent(status::setTimeline);
-    Archiver running = archiver;
-    if (running != null) {
-      Archiver.Status now = running.status();
-      status
-          .setArchivedIndex(now.restorable().index())
-          .setArchivedUnixMs(now.restorable().timeMillis())
-          .setLagMs(now.lag().toMillis())
-          .setProofAgeMs(now.proofAge().toMillis())
-          .setError(now.error().map(error -> now.isRefused() ? error + CLAIM : error).orElse(""));
-      boolean isCurrent = now.timeline().equals(Optional.of(status.getTimeline()));
-      status.setIsReached(isCurrent && now.isReached());
-      if (!isCurrent && !status.getTimeline().isEmpty()) {
-        status.clearArchivedIndex().clearArchivedUnixMs().clearError();
-      }
-    }
+    archiverStatus()
+        .ifPresent(
+            now ->
+                status
+                    .setArchivedIndex(now.restorable().index())
+                    .setArchivedUnixMs(now.restorable().timeMillis())
+                    .setLagMs(now.lag().toMillis())
+                    .setProofAgeMs(now.proofAge().toMillis())
+                    .setIsReached(
+                        now.isReached() && now.timeline().equals(Optional.of(status.getTimeline())))
+                    .setError(
+                        now.error()
+                            .map(error -> now.isRefused() ? error + CLAIM : error)
+                            .orElse("")));
     wrongSetting().ifPresent(status::setError);
     return status.build();
   }

@@ -4,9 +4,13 @@ import io.balsa.kv.proto.command.TimelineRow;
 import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.ArchiverConfig;
 import io.balsa.raft.archive.Ownership;
+import io.balsa.raft.archive.Timeline;
+import io.balsa.raft.archive.TimelineHead;
 import io.balsa.raft.archive.TimelineReader;
 import io.balsa.raft.model.EntryId;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -14,17 +18,37 @@ import java.util.Optional;
  * the methods block.
  */
 public final class NewHistory {
+  private static final String LATER = "the archive has later changes, ";
+
   private NewHistory() {}
 
   /** Describes the archived changes that don't precede an entry of a timeline. */
   public static Optional<String> loss(Archive archive, String timeline, long index)
       throws IOException {
-    Optional<TimelineReader> owner = owner(archive);
-    if (owner.isEmpty()) {
-      return Optional.empty();
+    return loss(archive, timeline, index, "");
+  }
+
+  /** Like {@link #loss(Archive, String, long)}, for a cluster that already writes the timeline {@code except}. */
+  static Optional<String> loss(Archive archive, String timeline, long index, String except)
+      throws IOException {
+    Ownership ownership = archive.ownership();
+    Optional<Timeline> own = ownership.head(timeline).map(TimelineHead::timeline);
+    List<String> later = new ArrayList<>();
+    for (String id : ownership.timelines()) {
+      Ownership.Role role = ownership.role(id);
+      long included =
+          id.equals(timeline)
+              ? index
+              : own.filter(child -> child.parent().equals(Optional.of(id)))
+                  .map(Timeline::branchIndex)
+                  .orElse(0L);
+      if ((role == Ownership.Role.OWNER || role == Ownership.Role.CANDIDATE)
+          && !id.equals(except)
+          && archive.read(id).end().index() > included) {
+        later.add(describe(archive.read(id)));
+      }
     }
-    boolean hasAll = owner.get().id().equals(timeline) && owner.get().end().index() <= index;
-    return hasAll ? Optional.empty() : Optional.of(describe(owner.get()));
+    return later.isEmpty() ? Optional.empty() : Optional.of(LATER + String.join(" and ", later));
   }
 
   /** Describes the archived changes that a survivor's log lacks. Its state may not know its timeline yet. */
@@ -34,7 +58,26 @@ public final class NewHistory {
         owner.isEmpty()
             || (owner.get().end().index() <= last.index()
                 && owner.get().head().endTerm() <= last.term());
-    return hasAll ? Optional.empty() : Optional.of(describe(owner.get()));
+    return hasAll ? Optional.empty() : Optional.of(LATER + describe(owner.get()));
+  }
+
+  /** Returns the timeline that an earlier restore of this entry has begun, unless that was a rehearsal. */
+  public static Optional<String> earlierRestore(Archive archive, String timeline, long index)
+      throws IOException {
+    Ownership ownership = archive.ownership();
+    for (String id : ownership.timelines()) {
+      if (ownership.role(id) != Ownership.Role.REHEARSAL
+          && ownership
+              .head(id)
+              .map(TimelineHead::timeline)
+              .filter(
+                  child ->
+                      child.parent().equals(Optional.of(timeline)) && child.branchIndex() == index)
+              .isPresent()) {
+        return Optional.of(id);
+      }
+    }
+    return Optional.empty();
   }
 
   private static Optional<TimelineReader> owner(Archive archive) throws IOException {
@@ -43,7 +86,7 @@ public final class NewHistory {
 
   /** Returns why a cluster with this row must not take over an archive; empty if it may. */
   static Optional<String> obstacle(
-      Ownership archive, TimelineRow own, boolean isForced, long nowMillis) {
+      Ownership archive, TimelineRow own, boolean isForced, long nowMillis) throws IOException {
     for (String id : archive.timelines()) {
       if (archive
           .head(id)
@@ -53,22 +96,36 @@ public final class NewHistory {
             "the archive contains another cluster's history: restore from it, or use an empty location");
       }
     }
-    return archive
-        .owner()
-        .filter(owner -> !isForced && !owner.equals(own.getId()))
-        .flatMap(archive::head)
-        .filter(
-            head ->
-                nowMillis - head.provenMillis() <= ArchiverConfig.DEFAULT.proofAgeMax().toMillis())
-        .map(
-            head ->
-                ("the archive belongs to timeline %s, whose cluster was running %d s ago. If this cluster is a rehearsal, do nothing."
-                        + " Otherwise, stop that cluster, and add --force")
-                    .formatted(head.timeline().id(), (nowMillis - head.provenMillis()) / 1000));
+    for (String id : isForced ? List.<String>of() : archive.timelines()) {
+      Ownership.Role role = archive.role(id);
+      boolean mayWrite = role != Ownership.Role.FORMER && role != Ownership.Role.REHEARSAL;
+      Optional<String> life =
+          mayWrite && !id.equals(own.getId())
+              ? signOfLife(archive.head(id), nowMillis)
+              : Optional.empty();
+      if (life.isPresent()) {
+        return Optional.of(
+            ("the archive is used by timeline %s, whose cluster %s. If this cluster is a rehearsal, do nothing."
+                    + " Otherwise, stop that cluster, and add --force")
+                .formatted(id, life.get()));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Returns empty only if a head shows that its cluster has been silent. */
+  private static Optional<String> signOfLife(Optional<TimelineHead> head, long nowMillis) {
+    if (head.isEmpty()) {
+      return Optional.of("may be running: its head is missing or damaged");
+    }
+    long ageMillis = nowMillis - Math.max(head.get().provenMillis(), head.get().end().timeMillis());
+    return ageMillis <= ArchiverConfig.DEFAULT.proofAgeMax().toMillis()
+        ? Optional.of("was running " + Math.max(0, ageMillis / 1000) + " s ago")
+        : Optional.empty();
   }
 
   private static String describe(TimelineReader owner) throws IOException {
-    return "the archive has later changes, in timeline %s through %s"
+    return "in timeline %s through %s"
         .formatted(owner.id(), ArchivedRevisions.describe(owner, owner.end()));
   }
 }

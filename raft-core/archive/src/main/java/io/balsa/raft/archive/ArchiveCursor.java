@@ -190,13 +190,12 @@ public final class ArchiveCursor {
     SegmentBody body =
         early.isPresent() ? early.get() : reader.archive.get(object.name(), ObjectCodec::segment);
     List<Entry> entries = body.entries();
-    Position last = Position.of(entries.get(entries.size() - 1));
+    Position last = body.last();
     if (body.previous().index() + 1 != object.firstIndex() || !last.point().equals(object.last())) {
       throw new ArchiveException(object.name(), "contains other entries than its name says");
     }
     int known = (int) (position.index() - body.previous().index());
-    Position previous = known == 0 ? body.previous() : Position.of(entries.get(known - 1));
-    if (position.term() != 0 && previous.term() != 0 && !previous.equals(position)) {
+    if (body.contradicts(position)) {
       throw new ArchiveException(object.name(), "continues another cluster's log");
     }
     List<Entry> unread = entries.subList(known, entries.size());

@@ -5,5 +5,12 @@ package io.balsa.raft.archive;
  *
  * @param firstIndex a segment's first entry; 0 for a snapshot
  * @param sizeBytes the size of the entries or of the state
+ * @param writer the leader that has uploaded it
  */
-public record ArchivedObject(String name, long firstIndex, LogPoint last, long sizeBytes) {}
+public record ArchivedObject(
+    String name, long firstIndex, LogPoint last, long sizeBytes, Writer writer) {
+  /** Returns the first entry of a segment, or the last one of a snapshot. */
+  long startIndex() {
+    return firstIndex == 0 ? last.index() : firstIndex;
+  }
+}

@@ -92,8 +92,12 @@ public final class Archiver implements AutoCloseable {
     CONTINUE
   }
 
-  /** The timeline that a group archives. */
-  public record Target(Timeline timeline, Mode mode) {}
+  /**
+   * The timeline that a group archives.
+   *
+   * @param registry without one, a copy of the group stays unnoticed if it writes only entries that the group has compacted
+   */
+  public record Target(Timeline timeline, Mode mode, Optional<Writer.Registry> registry) {}
 
   /**
    * The state of an archiver.
@@ -296,8 +300,9 @@ public final class Archiver implements AutoCloseable {
     return target.get().filter(any -> wanted.isEmpty());
   }
 
-  boolean isTarget(Timeline timeline) {
-    return target.get().filter(now -> now.timeline().equals(timeline)).isPresent();
+  /** Returns the target unless it has changed to another timeline. */
+  Optional<Target> targetOf(Timeline timeline) {
+    return target.get().filter(now -> now.timeline().equals(timeline));
   }
 
   boolean hasMode(Mode mode) {

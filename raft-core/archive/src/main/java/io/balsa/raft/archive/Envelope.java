@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Envelope {
   private static final int MAGIC = 0x42415243; // "BARC"
-  private static final byte VERSION = 2;
+  private static final byte VERSION = 3;
   private static final int NONCE_BYTES = 12;
   private static final int HEADER_BYTES = 6 + NONCE_BYTES;
   private static final int TAG_BYTES = 16;

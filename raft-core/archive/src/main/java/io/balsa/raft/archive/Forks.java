@@ -2,78 +2,120 @@ package io.balsa.raft.archive;
 
 import io.balsa.raft.archive.ObjectCodec.SegmentBody;
 import java.io.IOException;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the place from which two logs share a timeline, as after the start of a copied disk. Both logs then have segments for
- * the same entries. A leader that notices the other log also leaves a marker. Stateless; the methods block.
+ * Finds the place from which two logs share a timeline, as after the start of a copied disk. Their segments then contradict each
+ * other, or a known entry. A leader that notices the other log also leaves a marker. For one thread; the methods block.
  */
 final class Forks {
-  private Forks() {}
+  private final TimelineReader reader;
+  private final List<Position> known;
+  private Optional<LogPoint> first;
+  private @Nullable ArchivedObject previous;
+
+  /** @param known entries of the log that may have no segment of their own */
+  Forks(TimelineReader reader, List<Position> known) throws IOException {
+    this.reader = reader;
+    this.known = known;
+    this.first = marked(reader);
+  }
 
   /** Returns the last entry before the fork, if a marker or the segments after an index reveal one. */
   static Optional<LogPoint> find(TimelineReader reader, long afterIndex) throws IOException {
-    Optional<LogPoint> marked = marked(reader);
-    ArchivedObject previous = null;
-    Listing listing = reader.listSegments(afterIndex);
-    for (List<String> page = listing.next(); !page.isEmpty(); page = listing.next()) {
-      for (ArchivedObject segment : ObjectNames.parse(page)) {
-        if (previous != null && segment.firstIndex() <= previous.last().index()) {
-          Optional<LogPoint> fork = compare(reader.archive, previous, segment);
-          if (fork.isPresent()) {
-            return Stream.concat(fork.stream(), marked.stream())
-                .min(Comparator.comparingLong(LogPoint::index));
-          }
-        }
-        previous = segment;
-      }
-    }
-    return marked;
-  }
-
-  /** Returns the last entry before a segment that contradicts an entry of the leader's log, which has no segment of its own. */
-  static Optional<LogPoint> findAt(TimelineReader reader, LogPoint own) throws IOException {
-    for (ArchivedObject segment : reader.segments(own.index() - 1)) {
-      try {
-        if (segment.firstIndex() <= own.index()) {
-          SegmentBody body = reader.archive.get(segment.name(), ObjectCodec::segment);
-          return body.position(own.index())
-              .filter(found -> !found.point().equals(own))
-              .map(other -> body.previous().point());
-        }
-      } catch (ArchiveException damaged) {
-        // A restore reports it.
-      }
-    }
-    return Optional.empty();
+    Forks forks = new Forks(reader, List.of());
+    reader.forEachSegment(afterIndex, forks::compare);
+    return forks.first();
   }
 
   static Optional<LogPoint> marked(TimelineReader reader) throws IOException {
     return reader.list(ObjectNames.FORKS).stream().map(ArchivedObject::last).findFirst();
   }
 
-  /** Segments that agree on one entry agree on all earlier ones (Log Matching). Damage is left to the restore. */
-  private static Optional<LogPoint> compare(Archive archive, ArchivedObject a, ArchivedObject b)
-      throws IOException {
-    try {
-      SegmentBody first = archive.get(a.name(), ObjectCodec::segment);
-      SegmentBody second = archive.get(b.name(), ObjectCodec::segment);
-      if (first.position(a.last().index()).equals(second.position(a.last().index()))) {
-        return Optional.empty();
-      }
-      return Optional.of((a.firstIndex() < b.firstIndex() ? first : second).previous().point());
-    } catch (ArchiveException e) {
-      return Optional.empty();
+  /** Returns the last entry before the earliest fork that was found. */
+  Optional<LogPoint> first() {
+    return first;
+  }
+
+  /**
+   * Compares the next segment of a listing with its predecessor, and with the known entries. Logs that agree on one entry agree on
+   * all earlier ones (Log Matching).
+   */
+  void compare(ArchivedObject segment) throws IOException {
+    ArchivedObject earlier = previous;
+    previous = segment;
+    if (precedes(segment)) {
+      return;
     }
+    try {
+      for (Position own : known) {
+        if (segment.firstIndex() - 1 <= own.index()
+            && own.index() <= segment.last().index()
+            && read(segment).contradicts(own)) {
+          add(before(reader, segment));
+        }
+      }
+      if (earlier != null
+          && segment.firstIndex() <= earlier.last().index()
+          && read(segment).contradicts(read(earlier).last())) {
+        add(before(reader, earlier.firstIndex() < segment.firstIndex() ? earlier : segment));
+      }
+    } catch (ArchiveException damaged) {
+      // A restore reports it.
+    }
+  }
+
+  private SegmentBody read(ArchivedObject segment) throws IOException {
+    return reader.archive.get(segment.name(), ObjectCodec::segment);
+  }
+
+  private void add(LogPoint fork) {
+    first = first.filter(found -> found.index() <= fork.index()).or(() -> Optional.of(fork));
+  }
+
+  /** Returns the last entry before all objects of writers that the group hasn't recorded, but no later one than {@code latest}. */
+  static LogPoint beforeForeign(TimelineReader reader, List<Writer> recorded, LogPoint latest)
+      throws IOException {
+    Forks forks = new Forks(reader, List.of());
+    forks.add(latest);
+    TimelineReader.Visitor exclude =
+        object -> {
+          if (object.writer().isForeignTo(recorded) && !forks.precedes(object)) {
+            forks.add(before(reader, object));
+          }
+        };
+    for (ArchivedObject snapshot : reader.snapshots()) {
+      exclude.visit(snapshot);
+    }
+    reader.forEachSegment(0, exclude);
+    return forks.first.orElseThrow();
+  }
+
+  private boolean precedes(ArchivedObject object) {
+    return first.filter(fork -> fork.index() < object.startIndex()).isPresent();
+  }
+
+  /** Returns the entry before a segment, or before the end of a snapshot. If its time is unknown, that of the object stands in. */
+  private static LogPoint before(TimelineReader reader, ArchivedObject object) throws IOException {
+    long index = object.startIndex() - 1;
+    long millis = 0;
+    try {
+      if (object.firstIndex() != 0) {
+        millis =
+            reader.archive.get(object.name(), ObjectCodec::segment).previous().point().timeMillis();
+      }
+    } catch (ArchiveException damaged) {
+      // The index is what limits a restore.
+    }
+    return new LogPoint(index, millis == 0 ? object.last().timeMillis() : millis);
   }
 
   static ArchiveException error(TimelineReader reader, LogPoint fork) {
     return new ArchiveException(
             reader.names.prefix(ObjectNames.LOG) + "*",
-            "was written by two clusters after entry %d: a copy of a member's disk was started"
+            "was written by two clusters after entry %d: a copy of a member's disk was started. Stop the copy, and let the other cluster claim the archive, unless a later timeline exists"
                 .formatted(fork.index()))
         .withRestorable(fork);
   }

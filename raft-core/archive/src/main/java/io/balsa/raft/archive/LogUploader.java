@@ -1,6 +1,7 @@
 package io.balsa.raft.archive;
 
 import io.balsa.raft.LogBatch;
+import io.balsa.raft.NodeStatus;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
@@ -14,6 +15,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,6 +27,7 @@ final class LogUploader {
   private static final Logger logger = LoggerFactory.getLogger(LogUploader.class);
   private static final int READS_PER_UPLOAD = 25;
   private static final String READ = "read the log";
+  private static final String REGISTER = "record this leader in the group";
 
   private final UploadSession session;
   private final RaftNode<?> node;
@@ -42,6 +45,11 @@ final class LogUploader {
   private long dueNanos;
   private long startMillis;
 
+  /** The outcome of the latest attempt to record this leader. */
+  private CompletableFuture<String> registration = CompletableFuture.completedFuture("");
+
+  private int registrationPolls;
+
   /** The proof in the latest head that this session has written. */
   private long writtenProofMillis;
 
@@ -50,9 +58,9 @@ final class LogUploader {
   /**
    * A segment. Without a body, only the head moves to {@code last}.
    *
-   * @param followsGap whether the archive may lack earlier entries
+   * @param afterGap the first known entry, if the archive may lack earlier ones
    */
-  private record Upload(long firstIndex, Position last, Bytes body, boolean followsGap) {}
+  private record Upload(long firstIndex, Position last, Bytes body, Optional<Position> afterGap) {}
 
   /** The entry with which the open segment will end. */
   private record Cut(long index, Bytes checkpoint) {}
@@ -69,8 +77,9 @@ final class LogUploader {
         READ,
         node.queryApplied(Position::of),
         state -> {
-          if (state.term() >= session.term && session.archiver.isTarget(session.timeline)) {
-            open();
+          var target = session.archiver.targetOf(session.timeline);
+          if (state.term() >= session.term && target.isPresent()) {
+            target.get().registry().ifPresentOrElse(this::register, this::open);
           } else {
             pause(this::start);
           }
@@ -78,9 +87,45 @@ final class LogUploader {
         this::start);
   }
 
+  /**
+   * Waits until the group has recorded a writer in this term, which no copy of the group can know. A node that loses its quorum
+   * before that still uploads what it has acknowledged, as the last recorded writer.
+   */
+  private void register(Writer.Registry registry) {
+    NodeStatus now = node.status();
+    Optional<Writer> last = registry.writers().stream().reduce((earlier, later) -> later);
+    boolean isSlow = ++registrationPolls > READS_PER_UPLOAD / 2;
+    boolean isEnding = !now.isLeader() || (isSlow && session.archiver.isFlushRequested());
+    if (last.isPresent() && (last.get().term() >= session.term || isEnding)) {
+      session.archiver.onOutcome(REGISTER, null);
+      session.writer = last.get();
+      open();
+      return;
+    }
+    // The first attempts may meet the end of an election, or another change.
+    if (registrationPolls % (5 * READS_PER_UPLOAD) == 0) {
+      session.archiver.onOutcome(
+          REGISTER, new IOException(registration.getNow("no majority has responded")));
+    }
+    if (now.isLeader() && registration.isDone()) {
+      registration =
+          registry
+              .add(new Writer(now.term(), node.runtime().secureRandom().nextLong()))
+              .handle(
+                  (result, failure) ->
+                      String.valueOf(failure == null ? result : UploadSession.cause(failure)));
+    }
+    pause(this::start);
+  }
+
   private void open() {
     var opened = session.blocking(session::open).thenCompose(this::compareWithLog);
     session.then(Archiver.OPEN, opened.thenCompose(this::claim), this::resume, this::open);
+  }
+
+  /** Returns the entry before the first one in the log. Its time is unknown. */
+  private static Position base(NodeStatus status) {
+    return new Position(status.baseTerm(), new LogPoint(status.firstIndex() - 1, 0));
   }
 
   private CompletableFuture<Optional<TimelineHead>> claim(Optional<TimelineHead> head) {
@@ -97,17 +142,20 @@ final class LogUploader {
       return CompletableFuture.completedFuture(head);
     }
     Position end = new Position(head.get().endTerm(), head.get().end());
+    BooleanSupplier isForeign = () -> head.get().writer().isForeignTo(session.writers());
     // The barrier needs a quorum, which the last node of a stopping group lacks.
-    boolean isApplied = end.index() <= node.status().appliedIndex();
+    boolean isApplied = end.index() <= node.status().appliedIndex() && !isForeign.getAsBoolean();
     return (isApplied ? CompletableFuture.completedFuture(end.index()) : node.readBarrier())
         .thenCompose(applied -> read(Math.min(applied, end.index())))
         .thenApply(
             log -> {
+              NodeStatus now = node.status();
               boolean isOtherLog =
                   log.isEmpty()
-                      ? end.index() > node.status().appliedIndex()
+                      ? end.index() > now.appliedIndex()
+                          || (end.index() == now.firstIndex() - 1 && end.contradicts(base(now)))
                       : !Position.of(log.get(0)).equals(end);
-              if (isOtherLog) {
+              if (isOtherLog || isForeign.getAsBoolean()) {
                 String problem =
                     "timeline %s continues another log, up to %s: this cluster or that one was started from a copied disk. It needs a new timeline"
                         .formatted(session.timeline.id(), end.point());
@@ -126,7 +174,7 @@ final class LogUploader {
       sealed = new Position(head.get().endTerm(), head.get().end());
       writtenProofMillis = head.get().provenMillis();
       session.provenMillis = writtenProofMillis;
-      proofs.onUploaded(sealed.point(), /* followsGap= */ true);
+      proofs.onUploaded(sealed.point(), Optional.of(sealed));
       poll();
     }
   }
@@ -149,14 +197,15 @@ final class LogUploader {
 
   /** Continues at the oldest entry of the log, because another leader may be uploading an earlier state than this one. */
   private void skipToOldest(Position state) {
+    Position base = base(node.status());
     session.then(
         READ,
-        read(Math.max(sealed.index() + 1, Math.min(state.index(), node.status().firstIndex()))),
+        read(Math.min(state.index(), base.index() + 1)),
         oldest -> {
           if (oldest.isEmpty() || sealed.index() == 0) {
             enqueue(oldest.isEmpty() ? state : Position.of(oldest.get(0)), Bytes.EMPTY);
-          } else { // An archived snapshot may end just before this entry.
-            sealed = new Position(0, new LogPoint(oldest.get(0).index() - 1, 0));
+          } else { // An archived object may end just before this entry.
+            sealed = base;
             append(oldest.get(0));
             seal(Bytes.EMPTY);
           }
@@ -238,46 +287,33 @@ final class LogUploader {
     }
   }
 
-  /**
-   * Waits until the store has accepted all earlier entries. Another leader may have uploaded the compacted ones: the head
-   * lags behind the segments after a crash or a late put.
-   */
+  /** Waits until the store has accepted all earlier entries, and then leaves out the compacted ones. */
   private void skipCompacted() {
     if (!queue.isEmpty() || session.archiver.hasSuccessor()) { // whose log may be longer
       pause(this::skipCompacted);
-      return;
+    } else {
+      logger.warn(
+          "archive: entry {} was compacted before this node could upload it; continuing after a gap, unless another leader has uploaded it",
+          sealed.index() + 1);
+      skipToOldest();
     }
-    long last = sealed.index();
-    session.then(
-        "find the end of the archive",
-        session.blocking(() -> session.reader.endAfter(last)),
-        end -> {
-          // Entries of a later term may come from a copy of this group.
-          if (end.isPresent() && end.get().term() <= node.status().term()) {
-            enqueue(end.get(), Bytes.EMPTY);
-            poll();
-          } else {
-            logger.warn(
-                "archive: entry {} was compacted before its upload; continuing with a new snapshot",
-                last + 1);
-            skipToOldest();
-          }
-        },
-        this::skipCompacted);
   }
 
   private void enqueue(Position last, Bytes body) {
     long firstIndex = sealed.index() + 1;
-    boolean followsGap = body.isEmpty() || sealed.term() == 0;
+    Optional<Position> afterGap =
+        body.isEmpty()
+            ? Optional.of(last)
+            : Optional.of(sealed).filter(base -> base.point().timeMillis() == 0);
     sealed = last;
-    enqueue(new Upload(firstIndex, last, body, followsGap));
+    enqueue(new Upload(firstIndex, last, body, afterGap));
   }
 
   /** Every upload writes the head, so only an idle group needs one for this purpose. */
   private void writeHeartbeat() {
     isHeartbeatDue = !queue.isEmpty();
     if (queue.isEmpty() && sealed.term() != 0) {
-      enqueue(new Upload(sealed.index() + 1, sealed, Bytes.EMPTY, false));
+      enqueue(new Upload(sealed.index() + 1, sealed, Bytes.EMPTY, Optional.empty()));
     }
   }
 
@@ -307,18 +343,18 @@ final class LogUploader {
           } else if (isHeartbeatDue) {
             writeHeartbeat();
           }
-          proofs.onUploaded(last, upload.followsGap());
+          proofs.onUploaded(last, upload.afterGap());
         },
         this::uploadFirst);
   }
 
   /** Runs on the pool. */
   private LogPoint put(Upload upload, long provenMillis) throws IOException {
-    ObjectNames names = session.reader.names;
     LogPoint last = upload.last().point();
     Bytes body = upload.body();
     if (!body.isEmpty()) {
-      session.putVerified(names.of(ObjectNames.LOG, upload.firstIndex(), last, body.size()), body);
+      session.putVerified(
+          session.nameOf(ObjectNames.LOG, upload.firstIndex(), last, body.size()), body);
     }
     long beat = node.runtime().secureRandom().nextLong();
     TimelineHead head =
@@ -328,9 +364,10 @@ final class LogUploader {
             startMillis,
             last,
             upload.last().term(),
+            session.writer,
             beat,
             provenMillis);
-    var unused = session.put(names.head(), ObjectCodec.encode(head));
+    var unused = session.put(session.reader.names.head(), ObjectCodec.encode(head));
     return last;
   }
 

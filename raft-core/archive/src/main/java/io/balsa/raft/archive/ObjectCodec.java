@@ -17,8 +17,16 @@ import java.util.TreeMap;
 final class ObjectCodec {
   /** Consecutive entries after {@code previous}, at least one. */
   record SegmentBody(Position previous, List<Entry> entries, Bytes checkpoint) {
-    Optional<Position> position(long index) {
-      return entries.stream().filter(entry -> entry.index() == index).map(Position::of).findFirst();
+    Position last() {
+      return Position.of(entries.get(entries.size() - 1));
+    }
+
+    /** Returns whether this segment has or follows another entry at the same index. */
+    boolean contradicts(Position other) {
+      long offset = other.index() - previous.index();
+      return offset >= 0
+          && offset <= entries.size()
+          && other.contradicts(offset == 0 ? previous : Position.of(entries.get((int) offset - 1)));
     }
   }
 
@@ -29,9 +37,10 @@ final class ObjectCodec {
 
   static Bytes encode(TimelineHead head) {
     Timeline timeline = head.timeline();
-    Writer out = new Writer().put(timeline.id()).put(timeline.history());
+    Encoder out = new Encoder().put(timeline.id()).put(timeline.history());
     out.put(timeline.parent().orElse("")).put(timeline.branchIndex()).put(head.cluster());
     out.put(head.startMillis()).put(head.end()).put(head.endTerm());
+    out.put(head.writer().term()).put(head.writer().nonce());
     return out.put(head.beat()).put(head.provenMillis()).finish();
   }
 
@@ -40,11 +49,18 @@ final class ObjectCodec {
         new Timeline(
             text(in), text(in), Optional.of(text(in)).filter(id -> !id.isEmpty()), in.getLong());
     return new TimelineHead(
-        timeline, in.getLong(), in.getLong(), point(in), in.getLong(), in.getLong(), in.getLong());
+        timeline,
+        in.getLong(),
+        in.getLong(),
+        point(in),
+        in.getLong(),
+        new Writer(in.getLong(), in.getLong()),
+        in.getLong(),
+        in.getLong());
   }
 
   static Bytes encode(SortedMap<String, Long> beats) {
-    Writer out = new Writer();
+    Encoder out = new Encoder();
     beats.forEach((timeline, beat) -> out.put(timeline).put(beat));
     return out.finish();
   }
@@ -59,7 +75,8 @@ final class ObjectCodec {
 
   static Bytes encode(SegmentBody segment) {
     Position previous = segment.previous();
-    Writer out = new Writer().put(previous.term()).put(previous.point()).put(segment.checkpoint());
+    Encoder out =
+        new Encoder().put(previous.term()).put(previous.point()).put(segment.checkpoint());
     for (Entry entry : segment.entries()) {
       out.put(entry.term()).put(entry.kind().code()).put(entry.payload()).put(entry.timeMillis());
     }
@@ -80,7 +97,7 @@ final class ObjectCodec {
   static Bytes encode(Manifest manifest) {
     SnapshotMeta meta = manifest.meta();
     MembershipEntry members = meta.membership();
-    Writer out = new Writer().put(meta.last().term()).put(meta.index());
+    Encoder out = new Encoder().put(meta.last().term()).put(meta.index());
     out.put(members.id().term()).put(members.id().index()).put(members.membership().encode());
     out.put(meta.timeMillis()).put(manifest.partPrefix()).put(manifest.parts());
     return out.put(manifest.checkpoint()).finish();
@@ -110,24 +127,24 @@ final class ObjectCodec {
     return bytes;
   }
 
-  private static final class Writer {
+  private static final class Encoder {
     private ByteBuffer out = ByteBuffer.allocate(256);
 
-    Writer put(long number) {
+    Encoder put(long number) {
       reserve(Long.BYTES).putLong(number);
       return this;
     }
 
-    Writer put(Bytes bytes) {
+    Encoder put(Bytes bytes) {
       bytes.writeTo(reserve(Integer.BYTES + bytes.size()).putInt(bytes.size()));
       return this;
     }
 
-    Writer put(String text) {
+    Encoder put(String text) {
       return put(Bytes.utf8(text));
     }
 
-    Writer put(LogPoint point) {
+    Encoder put(LogPoint point) {
       return put(point.index()).put(point.timeMillis());
     }
 

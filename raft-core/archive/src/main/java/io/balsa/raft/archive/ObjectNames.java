@@ -11,12 +11,12 @@ import java.util.regex.Pattern;
  * The names of a timeline's objects. Numbers are hexadecimal, and names are ordered by their last entry.
  *
  * <pre>
- * timelines/ID                         the head
- * log/ID/LAST-FIRST-TIME-SIZE          a segment; slashes in LAST keep directories small
- * snapshots/ID/LAST-0-TIME-SIZE        a snapshot's manifest, written after its parts
- * forks/ID/LAST-0-TIME-0               marks that two logs have written the entries after LAST
- * claims/EPOCH-KIND-ID                 a {@link Claim}
- * parts/ID/LAST-UPLOAD/NUMBER          a part of a snapshot
+ * timelines/ID                           the head
+ * log/ID/LAST-FIRST-TIME-SIZE-WRITER     a segment; slashes in LAST keep directories small
+ * snapshots/ID/LAST-0-TIME-SIZE-WRITER   a snapshot's manifest, written after its parts
+ * forks/ID/LAST-0-TIME-0-WRITER          marks that two logs have written the entries after LAST
+ * claims/EPOCH-KIND-ID                   a {@link Claim}
+ * parts/ID/LAST-UPLOAD/NUMBER            a part of a snapshot
  * </pre>
  */
 record ObjectNames(String id) {
@@ -29,7 +29,7 @@ record ObjectNames(String id) {
 
   private static final Pattern OBJECT =
       Pattern.compile(
-          "\\w+/[\\w-]+/(0H{9})/?(H{3})/?(H{3})-(H{1,15})-(H{1,15})-(H{1,15})"
+          "\\w+/[\\w-]+/(0H{9})/?(H{3})/?(H{3})-(H{1,15})-(H{1,15})-(H{1,15})-(H{1,16})-(H{1,16})"
               .replace("H", "[0-9a-f]"));
 
   ObjectNames {
@@ -57,9 +57,15 @@ record ObjectNames(String id) {
     return prefix(kind) + (kind.equals(LOG) ? digits.insert(13, '/').insert(10, '/') : digits);
   }
 
-  String of(String kind, long firstIndex, LogPoint last, long sizeBytes) {
-    return "%s-%x-%x-%x"
-        .formatted(prefix(kind, last.index()), firstIndex, last.timeMillis(), sizeBytes);
+  String of(String kind, long firstIndex, LogPoint last, long sizeBytes, Writer writer) {
+    return "%s-%x-%x-%x-%x-%x"
+        .formatted(
+            prefix(kind, last.index()),
+            firstIndex,
+            last.timeMillis(),
+            sizeBytes,
+            writer.term(),
+            writer.nonce());
   }
 
   /** Omits stray files, such as temporary ones. */
@@ -74,10 +80,12 @@ record ObjectNames(String id) {
     }
     long index = hex(match.group(1) + match.group(2) + match.group(3));
     LogPoint last = new LogPoint(index, hex(match.group(5)));
-    return Optional.of(new ArchivedObject(name, hex(match.group(4)), last, hex(match.group(6))));
+    Writer writer = new Writer(hex(match.group(7)), hex(match.group(8)));
+    return Optional.of(
+        new ArchivedObject(name, hex(match.group(4)), last, hex(match.group(6)), writer));
   }
 
   private static long hex(String digits) {
-    return Long.parseLong(digits, 16);
+    return Long.parseUnsignedLong(digits, 16);
   }
 }

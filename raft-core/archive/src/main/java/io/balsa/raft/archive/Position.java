@@ -6,7 +6,7 @@ import io.balsa.raft.model.SnapshotMeta;
 /**
  * Identifies an entry. The time distinguishes entries of unrelated logs, whose terms and indexes often agree.
  *
- * @param term 0 if only the index is known
+ * @param term 0 if it is unknown, like the time
  */
 record Position(long term, LogPoint point) {
   static Position of(Entry entry) {
@@ -15,6 +15,14 @@ record Position(long term, LogPoint point) {
 
   static Position of(SnapshotMeta meta) {
     return new Position(meta.last().term(), new LogPoint(meta.index(), meta.timeMillis()));
+  }
+
+  /** Returns whether this and another position of the same index can't be the same entry. */
+  boolean contradicts(Position other) {
+    long millis = point.timeMillis();
+    long otherMillis = other.point.timeMillis();
+    return (term != 0 && other.term != 0 && term != other.term)
+        || (millis != 0 && otherMillis != 0 && millis != otherMillis);
   }
 
   long index() {

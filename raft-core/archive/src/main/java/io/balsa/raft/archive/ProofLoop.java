@@ -4,8 +4,12 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.spi.RaftRuntime;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ProofLoop {
   private static final String OWN = "own the archive";
+  private static final String CHECK = "check the archive";
+  private static final String CONFIRM = "confirm the leadership";
   private static final String SNAPSHOT = "upload a snapshot";
   private static final int RETRIES_PER_PROOF = 4;
 
@@ -25,35 +31,50 @@ final class ProofLoop {
 
   private LogPoint uploaded = new LogPoint(0, 0);
 
-  /** The end of the latest gap in the uploaded log, or the entry at which this session began. */
-  private LogPoint gap = uploaded;
+  /** The first known entry after the latest gap in the uploaded log, or the entry at which this session began. */
+  private Position gap = new Position(0, uploaded);
 
   /** An entry that the store could restore at the latest check, or -1. */
   private long checkedIndex = -1;
 
-  /** The ends of the log at the last two checks. A copy of the group writes only until its own next check. */
-  private LogPoint lastEnd = uploaded;
-
-  private LogPoint earlierEnd = uploaded;
+  /** The recent checks that have found no other log. Only the first may be old enough to be final. */
+  private final Deque<Passed> passed = new ArrayDeque<>();
 
   /** A proof that waits for the upload of its entry. */
   private Optional<LogPoint> pending = Optional.empty();
 
+  private Check check = Check.IDLE;
+  private Upload upload = Upload.IDLE;
   private RaftRuntime.@Nullable Timer timer;
   private int failures;
-  private boolean isChecking;
-  private boolean isCheckDue;
-  private boolean isUploading;
-  private boolean hasJustUploaded;
 
+  private enum Check {
+    IDLE,
+    RUNNING,
+    /** Running, and to be repeated because the archive has changed meanwhile. */
+    OUTDATED
+  }
+
+  /** The upload of a snapshot. */
+  private enum Upload {
+    IDLE,
+    /** Running, or waiting for its next attempt. */
+    RUNNING,
+    /** Finished, but not yet seen by a check. */
+    FINISHED
+  }
+
+  /** Whether the archive needs a snapshot. */
   private enum Need {
     NONE,
     DUE,
     MISSING
   }
 
-  /** @param lastIndex the last entry of any object */
-  private record Finding(Need need, long lastIndex, Optional<String> conflict) {}
+  private record Passed(long nanos, long index) {}
+
+  /** @param end the last entry that was uploaded before the inspection */
+  private record Finding(LogPoint end, Inspection listed, Optional<String> conflict) {}
 
   /** @param heartbeat writes the head soon */
   ProofLoop(UploadSession session, Runnable heartbeat) {
@@ -63,11 +84,11 @@ final class ProofLoop {
     this.heartbeat = heartbeat;
   }
 
-  void onUploaded(LogPoint last, boolean followsGap) {
+  /** @param afterGap the first known entry of this upload, if the archive may lack earlier ones */
+  void onUploaded(LogPoint last, Optional<Position> afterGap) {
     uploaded = last;
-    if (followsGap) {
-      gap = last;
-      lastEnd = lastEnd.index() == 0 ? last : lastEnd;
+    if (afterGap.isPresent()) {
+      gap = afterGap.get();
       check();
     }
     report();
@@ -92,160 +113,174 @@ final class ProofLoop {
   }
 
   private void check() {
-    isCheckDue = isChecking;
-    if (isChecking) {
+    if (check != Check.IDLE) {
+      check = Check.OUTDATED;
       return;
     }
-    isChecking = true;
+    check = Check.RUNNING;
     checkAfter(config.proofInterval());
     LogPoint end = uploaded;
-    LogPoint gapEnd = gap;
-    long comparedIndex = earlierEnd.index();
+    Position afterGap = gap;
+    long comparedIndex = comparedIndex();
     session.then(
-        "check the archive",
-        session.blocking(() -> inspect(end, gapEnd, comparedIndex)),
-        finding -> onInspected(end, finding),
-        () -> {
-          isChecking = false;
-          check();
-        });
+        CHECK,
+        session.blocking(() -> inspect(end, afterGap, comparedIndex)),
+        this::judge,
+        this::checkAgain);
   }
 
-  private void onInspected(LogPoint end, Finding finding) {
+  private void checkAgain() {
+    check = Check.IDLE;
+    check();
+  }
+
+  /** Returns an entry before which no copy of the group writes any more, because it would have stopped at its own check. */
+  private long comparedIndex() {
+    long finalNanos = session.node.runtime().nanoTime() - config.proofAgeMax().toNanos();
+    while (passed.stream().skip(1).anyMatch(later -> later.nanos() <= finalNanos)) {
+      passed.removeFirst();
+    }
+    return passed.isEmpty() || passed.getFirst().nanos() > finalNanos
+        ? 0
+        : passed.getFirst().index();
+  }
+
+  private Finding inspect(LogPoint end, Position afterGap, long comparedIndex) throws IOException {
+    List<ArchivedObject> snapshots = session.requireLocation();
+    Optional<String> conflict = session.claimant.check(session.archiver.archive.ownership());
+    return new Finding(
+        end, new Inspection(session.reader, snapshots, afterGap, comparedIndex), conflict);
+  }
+
+  /** A writer that this node doesn't know may be its successor, so only a read barrier proves that it is foreign. */
+  private void judge(Finding finding) {
+    Inspection listed = finding.listed();
+    BooleanSupplier hasForeignWriter = () -> listed.hasWriterForeignTo(session.writers());
+    Runnable decide =
+        () -> {
+          if (listed.fork.isPresent() || hasForeignWriter.getAsBoolean()) {
+            markFork(listed.fork.orElse(finding.end()));
+          } else {
+            onInspected(finding);
+          }
+        };
+    if (hasForeignWriter.getAsBoolean()) {
+      session.then(
+          CONFIRM,
+          session.node.readBarrier().handle((applied, failure) -> failure == null),
+          isCurrent -> {
+            if (isCurrent) {
+              decide.run();
+            } else {
+              onConfirmed(finding, Optional.empty(), 0);
+            }
+          },
+          () -> {});
+    } else {
+      decide.run();
+    }
+  }
+
+  private void onInspected(Finding finding) {
     session.archiver.onOutcome(OWN, finding.conflict().map(RefusedException::new).orElse(null));
-    checkedIndex = finding.need() == Need.MISSING ? -1 : end.index();
+    Need need = need(finding.listed(), finding.end());
+    checkedIndex = need == Need.MISSING ? -1 : finding.end().index();
     pending = pending.filter(proof -> checkedIndex >= 0);
     report();
-    if (!isUploading) {
-      upload(finding.need());
+    if (upload != Upload.RUNNING) {
+      upload(need);
     }
-    if (finding.need() != Need.MISSING) {
+    if (need != Need.MISSING) {
       retention.run();
     }
     long millis = session.node.runtime().currentTimeMillis();
-    var committed =
+    CompletableFuture<Optional<Long>> committed =
         session
             .node
             .readIndex(session.archiver.lane)
             .thenApply(Optional::of)
             .exceptionally(e -> Optional.empty());
-    session.then(
-        "confirm the leadership",
-        committed,
-        index -> onConfirmed(end, finding, index, millis),
-        () -> {});
+    session.then(CONFIRM, committed, index -> onConfirmed(finding, index, millis), () -> {});
   }
 
   /** A node without a majority writes no heartbeat, because it can't tell what the group has committed. */
-  private void onConfirmed(LogPoint end, Finding finding, Optional<Long> committed, long millis) {
+  private void onConfirmed(Finding finding, Optional<Long> committed, long millis) {
     if (committed.isEmpty()) {
       checkAfter(config.proofInterval().dividedBy(RETRIES_PER_PROOF));
-    } else if (finding.lastIndex() > committed.get()) {
-      markFork(end);
+    } else if (finding.listed().lastIndex > committed.get()) {
+      markFork(finding.end());
       return;
     } else {
-      earlierEnd = lastEnd;
-      lastEnd = end;
+      passed.add(new Passed(session.node.runtime().nanoTime(), finding.end().index()));
       // An older proof that still waits keeps its place, or slow uploads would never prove
       // anything.
-      pending =
-          pending.or(
-              () ->
-                  Optional.of(new LogPoint(committed.get(), millis))
-                      .filter(proof -> checkedIndex >= 0));
+      if (pending.isEmpty() && checkedIndex >= 0) {
+        pending = Optional.of(new LogPoint(committed.get(), millis));
+      }
       report();
       if (pending.isPresent() || checkedIndex < 0) {
         heartbeat.run(); // Even without a proof, this timeline is alive.
       }
     }
-    isChecking = false;
-    if (isCheckDue) {
-      check();
+    if (check == Check.OUTDATED) {
+      checkAgain();
+    } else {
+      check = Check.IDLE;
     }
   }
 
-  private void markFork(LogPoint safe) {
+  /** Leaves a marker for readers and for the other writer, and ends the session. */
+  private void markFork(LogPoint latest) {
     session.then(
-        "check the archive",
-        session.blocking(() -> refuseFork(safe)),
+        CHECK,
+        session.blocking(
+            () -> {
+              LogPoint safe = Forks.beforeForeign(session.reader, session.writers(), latest);
+              session.putVerified(session.nameOf(ObjectNames.FORKS, 0, safe, 0), Bytes.EMPTY);
+              throw UploadSession.forked(safe);
+            }),
         never -> {},
-        () -> markFork(safe));
+        () -> markFork(latest));
   }
 
   private void upload(Need need) {
-    isUploading = need != Need.NONE;
+    boolean hasJustFinished = upload == Upload.FINISHED;
+    upload = need == Need.NONE ? Upload.IDLE : Upload.RUNNING;
     if (need == Need.NONE) {
       failures = 0;
       session.archiver.onOutcome(SNAPSHOT, null); // A failed upload can still have arrived.
-    } else if (hasJustUploaded) {
+    } else if (hasJustFinished) {
       failures = need == Need.MISSING ? failures : 0;
       backOff(); // The listing may lag, or the store may keep losing objects.
     } else {
-      session.then(SNAPSHOT, session.uploadSnapshot(), this::onSnapshot, this::backOff);
+      session.then(
+          SNAPSHOT, session.uploadSnapshot(), point -> checkAs(Upload.FINISHED), this::backOff);
     }
-    hasJustUploaded = false;
-  }
-
-  private void onSnapshot(LogPoint point) {
-    hasJustUploaded = true;
-    isUploading = false;
-    check();
   }
 
   private void backOff() {
     int pauses = Math.min(++failures, ArchiverConfig.UPLOADS_PER_PROOF);
     var unused =
-        session.later(
-            config.uploadInterval().multipliedBy(pauses),
-            () -> {
-              isUploading = false;
-              check();
-            });
+        session.later(config.uploadInterval().multipliedBy(pauses), () -> checkAs(Upload.IDLE));
   }
 
-  private Finding inspect(LogPoint end, LogPoint gapEnd, long comparedIndex) throws IOException {
-    TimelineReader reader = session.reader;
-    session.requireLocation();
-    Optional<String> conflict = session.claimant.check(session.archiver.archive.ownership());
-    List<ArchivedObject> snapshots = reader.snapshots();
-    long base = snapshots.isEmpty() ? 0 : snapshots.get(snapshots.size() - 1).last().index();
-    Optional<ArchivedObject> newest = Optional.empty();
-    for (ArchivedObject snapshot : snapshots) {
-      // The repair of an idle group's snapshot has the same index.
-      if (snapshot.last().index() == base && reader.isComplete(snapshot)) {
-        newest = Optional.of(snapshot);
-      }
-    }
-    Optional<LogPoint> fork = Forks.find(reader, comparedIndex == 0 ? base : comparedIndex);
-    if (fork.isEmpty() && gapEnd.index() >= comparedIndex) {
-      fork = Forks.findAt(reader, gapEnd); // A copy's segment can fill the gap without any overlap.
-    }
-    if (fork.isPresent()) {
-      return refuseFork(fork.get());
-    }
-    List<ArchivedObject> runs = reader.runs(base);
-    long lastIndex = runs.stream().mapToLong(run -> run.last().index()).max().orElse(base);
-    return new Finding(
-        newest.isEmpty() ? Need.MISSING : need(newest.get(), runs, end), lastIndex, conflict);
+  private void checkAs(Upload next) {
+    upload = next;
+    check();
   }
 
-  /** Leaves a marker for readers and for the other writer, and always throws. */
-  private Finding refuseFork(LogPoint safe) throws IOException {
-    session.putVerified(session.reader.names.of(ObjectNames.FORKS, 0, safe, 0), Bytes.EMPTY);
-    throw UploadSession.forked(safe);
-  }
-
-  private Need need(ArchivedObject newest, List<ArchivedObject> runs, LogPoint end) {
-    if (TimelineReader.reach(newest.last(), runs).index() < end.index()) {
+  private Need need(Inspection listed, LogPoint end) {
+    ArchivedObject newest = listed.snapshot.orElse(null);
+    if (newest == null || listed.runs.reach(newest.last()).index() < end.index()) {
       return Need.MISSING;
     }
-    long logBytes = runs.stream().mapToLong(ArchivedObject::sizeBytes).sum();
     // After a wrong clock, the age can be negative. A snapshot with a correct time is then due.
     long ageMillis =
         end.index() > newest.last().index()
             ? Math.abs(end.timeMillis() - newest.last().timeMillis())
             : 0;
-    boolean isLong = logBytes >= Math.max(config.snapshotLogBytes(), newest.sizeBytes());
+    boolean isLong =
+        listed.runs.sizeBytes() >= Math.max(config.snapshotLogBytes(), newest.sizeBytes());
     long intervals =
         Math.max(
             1,

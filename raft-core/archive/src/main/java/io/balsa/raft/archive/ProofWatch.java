@@ -50,7 +50,7 @@ final class ProofWatch {
     TimelineReader reader = archiver.archive.read(target.timeline().id());
     Optional<TimelineHead> head = reader.intactHead();
     if (head.isEmpty() && target.mode() == Archiver.Mode.CONTINUE) {
-      UploadSession.requirePresent(reader);
+      var unused = UploadSession.requirePresent(reader);
     }
     return head.map(TimelineHead::provenMillis);
   }

@@ -87,7 +87,8 @@ final class Retention {
         trusted.stream().takeWhile(base -> base.timeMillis() <= cutoff).toList();
     List<ArchivedObject> snapshots = expired.isEmpty() ? List.of() : reader.snapshots();
     for (int i = snapshots.size() - 1; i >= 0; i--) {
-      if (expired.contains(snapshots.get(i).last()) && reader.isComplete(snapshots.get(i))) {
+      if (expired.contains(snapshots.get(i).last())
+          && reader.complete(snapshots.get(i)).isPresent()) {
         deleteBefore(reader, snapshots.get(i).last().index());
         return;
       }

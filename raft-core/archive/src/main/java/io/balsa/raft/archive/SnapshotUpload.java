@@ -60,7 +60,7 @@ final class SnapshotUpload {
     }
     LogPoint last = Position.of(meta).point();
     Bytes manifest = ObjectCodec.encode(new ObjectCodec.Manifest(meta, prefix, parts, checkpoint));
-    session.putVerified(names.of(ObjectNames.SNAPSHOTS, 0, last, sizeBytes), manifest);
+    session.putVerified(session.nameOf(ObjectNames.SNAPSHOTS, 0, last, sizeBytes), manifest);
     logger.info("archive: uploaded a snapshot of {} with {} bytes", last, sizeBytes);
     return last;
   }

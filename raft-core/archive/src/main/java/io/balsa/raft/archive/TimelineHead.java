@@ -15,5 +15,6 @@ public record TimelineHead(
     long startMillis,
     LogPoint end,
     long endTerm,
+    Writer writer,
     long beat,
     long provenMillis) {}

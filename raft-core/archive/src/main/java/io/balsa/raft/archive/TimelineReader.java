@@ -16,10 +16,8 @@ import io.balsa.raft.spi.SnapshotStore;
 import io.balsa.raft.spi.StateMachine;
 import java.io.IOException;
 import java.time.Instant;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -66,9 +64,9 @@ public final class TimelineReader {
   /** Returns the last entry that was uploaded, even if it can't be restored. */
   public LogPoint end() throws IOException {
     LogPoint recorded = intactHead().map(TimelineHead::end).orElse(new LogPoint(0, 0));
-    return runs(recorded.index()).stream()
-        .map(ArchivedObject::last)
-        .reduce(recorded, (earlier, later) -> later);
+    Runs runs = new Runs();
+    forEachSegment(recorded.index(), runs::add);
+    return runs.lastOr(recorded);
   }
 
   /** Lists the snapshots, the oldest first. */
@@ -102,14 +100,21 @@ public final class TimelineReader {
   /** Returns the restorable moments in order. Notices missing and contradicting objects, but reads too few to notice damage. */
   public List<Interval> intervals() throws IOException {
     List<ArchivedObject> snapshots = snapshots();
-    List<ArchivedObject> runs = runs(0);
-    LogPoint fork = Forks.find(this, 0).orElse(LogPoint.LATEST);
+    Runs runs = new Runs();
+    Forks forks = new Forks(this, List.of());
+    forEachSegment(
+        0,
+        segment -> {
+          runs.add(segment);
+          forks.compare(segment);
+        });
+    LogPoint fork = forks.first().orElse(LogPoint.LATEST);
     List<Interval> intervals = new ArrayList<>();
     long covered = -1;
     for (ArchivedObject snapshot : snapshots) {
       long first = snapshot.last().index();
-      if (first > covered && first <= fork.index() && isComplete(snapshot)) {
-        LogPoint last = reach(snapshot.last(), runs);
+      if (first > covered && first <= fork.index() && complete(snapshot).isPresent()) {
+        LogPoint last = runs.reach(snapshot.last());
         intervals.add(new Interval(snapshot.last(), last.index() > fork.index() ? fork : last));
         covered = last.index();
       }
@@ -117,35 +122,42 @@ public final class TimelineReader {
     return intervals;
   }
 
-  /** Merges the segments after an index into runs without gaps. */
-  List<ArchivedObject> runs(long afterIndex) throws IOException {
-    Deque<ArchivedObject> runs = new ArrayDeque<>();
+  interface Visitor {
+    void visit(ArchivedObject object) throws IOException;
+  }
+
+  /** Visits the segments that end after an index, in the order of their ends. */
+  void forEachSegment(long afterIndex, Visitor visitor) throws IOException {
     Listing listing = listSegments(afterIndex);
     for (var page = nextSegments(listing); !page.isEmpty(); page = nextSegments(listing)) {
       for (ArchivedObject segment : page) {
-        long first = segment.firstIndex();
-        long size = segment.sizeBytes();
-        while (!runs.isEmpty() && runs.getLast().last().index() + 1 >= first) {
-          first = Math.min(first, runs.getLast().firstIndex());
-          size += runs.removeLast().sizeBytes();
-        }
-        runs.add(new ArchivedObject(segment.name(), first, segment.last(), size));
+        visitor.visit(segment);
       }
     }
-    return List.copyOf(runs);
   }
 
   /** Returns the ends of the objects on both sides of a time. Lists the whole timeline. */
   public LogTimes.Span locate(long timeMillis) throws IOException {
     List<LogPoint> points = new ArrayList<>();
     snapshots().forEach(snapshot -> points.add(snapshot.last()));
-    Listing listing = listSegments(0);
-    for (var page = nextSegments(listing); !page.isEmpty(); page = nextSegments(listing)) {
-      page.forEach(segment -> points.add(segment.last()));
-    }
+    Forks forks = new Forks(this, List.of());
+    forEachSegment(
+        0,
+        segment -> {
+          points.add(segment.last());
+          forks.compare(segment);
+        });
     Optional<TimelineHead> head = intactHead();
     // Its end reveals missing last segments.
     head.ifPresent(found -> points.add(found.end()));
+    // The times of two logs would look like a wrong clock. Later times lead to the fork's error.
+    forks
+        .first()
+        .ifPresent(
+            fork -> {
+              points.removeIf(point -> point.index() > fork.index());
+              points.add(new LogPoint(fork.index() + 1, fork.timeMillis() + 1));
+            });
     points.sort(Comparator.comparingLong(LogPoint::index));
     long lastMillis = points.isEmpty() ? 0 : points.get(points.size() - 1).timeMillis();
     long nowMillis = Math.max(lastMillis, head.map(TimelineHead::provenMillis).orElse(0L));
@@ -192,29 +204,6 @@ public final class TimelineReader {
     return last;
   }
 
-  /** Returns the end of the last segment, if that is intact and ends after the index. */
-  Optional<Position> endAfter(long index) throws IOException {
-    List<ArchivedObject> runs = runs(index);
-    if (runs.isEmpty()) {
-      return Optional.empty();
-    }
-    try {
-      var entries = archive.get(runs.get(runs.size() - 1).name(), ObjectCodec::segment).entries();
-      return Optional.of(Position.of(entries.get(entries.size() - 1)));
-    } catch (ArchiveException e) {
-      return Optional.empty();
-    }
-  }
-
-  static LogPoint reach(LogPoint from, List<ArchivedObject> runs) {
-    for (ArchivedObject run : runs) {
-      if (run.firstIndex() <= from.index() + 1 && run.last().index() > from.index()) {
-        return run.last();
-      }
-    }
-    return from;
-  }
-
   /** Reads the application's checkpoint for the object's last entry. It is empty in segments that ended at their size limit. */
   public Bytes checkpoint(ArchivedObject object) throws IOException {
     return object.firstIndex() == 0
@@ -230,6 +219,11 @@ public final class TimelineReader {
   public ArchiveCursor after(long index) throws IOException {
     return new ArchiveCursor(
         this, new Position(0, new LogPoint(index, 0)), fork(snapshots(), index));
+  }
+
+  /** Returns whether two logs have written this timeline, as far as a restore of its end would notice. */
+  public boolean isForked() throws IOException {
+    return !fork(snapshots(), Long.MAX_VALUE).equals(LogPoint.LATEST);
   }
 
   /** Returns the last entry before a fork; {@link LogPoint#LATEST} if there is none. A snapshot can follow an unmarked one. */
@@ -343,15 +337,17 @@ public final class TimelineReader {
     return last.point();
   }
 
-  /** Returns whether a snapshot's manifest is intact and all its parts exist. */
-  boolean isComplete(ArchivedObject snapshot) throws IOException {
+  /** Returns a snapshot's manifest if it is intact and all its parts exist. */
+  Optional<Manifest> complete(ArchivedObject snapshot) throws IOException {
     try {
       Manifest manifest = manifest(snapshot);
       Set<String> parts = Listing.all(archive.store, manifest.partPrefix());
-      return LongStream.range(0, manifest.parts())
-          .allMatch(part -> parts.contains(manifest.partPrefix() + part));
+      boolean isComplete =
+          LongStream.range(0, manifest.parts())
+              .allMatch(part -> parts.contains(manifest.partPrefix() + part));
+      return isComplete ? Optional.of(manifest) : Optional.empty();
     } catch (ArchiveException e) {
-      return false;
+      return Optional.empty();
     }
   }
 

@@ -28,6 +28,9 @@ final class UploadSession {
   /** The time of the latest proof, for the next head. */
   volatile long provenMillis;
 
+  /** Set before the first upload. */
+  volatile Writer writer = Writer.NONE;
+
   private volatile boolean isStopped;
   private volatile @Nullable SnapshotUpload upload;
 
@@ -43,7 +46,7 @@ final class UploadSession {
 
   /** Checks that the timeline belongs in this location, and returns its head unless that is missing or damaged. Blocks. */
   Optional<TimelineHead> open() throws IOException {
-    requireLocation();
+    var unused = requireLocation();
     Ownership all = archiver.archive.ownership();
     for (String id : all.timelines()) {
       if (all.head(id)
@@ -75,19 +78,19 @@ final class UploadSession {
     }
   }
 
-  /** Refuses a location that lacks the timeline, such as the directory below a missing mount. Blocks. */
-  void requireLocation() throws IOException {
-    if (archiver.hasMode(Archiver.Mode.CONTINUE)) {
-      requirePresent(reader);
-    }
+  /** Returns the snapshots. Refuses a location that lacks the timeline, such as the directory below a missing mount. Blocks. */
+  List<ArchivedObject> requireLocation() throws IOException {
+    return archiver.hasMode(Archiver.Mode.CONTINUE) ? requirePresent(reader) : reader.snapshots();
   }
 
-  static void requirePresent(TimelineReader reader) throws IOException {
-    if (reader.snapshots().isEmpty()) {
+  static List<ArchivedObject> requirePresent(TimelineReader reader) throws IOException {
+    List<ArchivedObject> snapshots = reader.snapshots();
+    if (snapshots.isEmpty()) {
       throw new RefusedException(
           "this node's location lacks timeline %s, which the cluster has archived. Check the location and its mount"
               .formatted(reader.id()));
     }
+    return snapshots;
   }
 
   static RefusedException forked(LogPoint fork) {
@@ -95,6 +98,19 @@ final class UploadSession {
         "a copy of this cluster has written to the same timeline after %s. Stop the copy"
             .formatted(fork),
         RefusedException.Remedy.NEW_TIMELINE);
+  }
+
+  /** Returns none if the group records none, or has left the timeline. */
+  List<Writer> writers() {
+    return archiver
+        .targetOf(timeline)
+        .flatMap(Archiver.Target::registry)
+        .map(Writer.Registry::writers)
+        .orElse(List.of());
+  }
+
+  String nameOf(String kind, long firstIndex, LogPoint last, long sizeBytes) {
+    return reader.names.of(kind, firstIndex, last, sizeBytes, writer);
   }
 
   boolean isStopped() {

@@ -65,7 +65,7 @@ final class Archives {
                       node,
                       archive,
                       server.settings().archiverConfig,
-                      () -> GroupTags.target(node.status().membership()),
+                      () -> GroupTags.target(node),
                       () -> Bytes.EMPTY);
               archivers.put(name, archiver);
               var unused =
@@ -115,22 +115,28 @@ final class Archives {
         restore.getRestoreTimeline().isEmpty()
             ? read(name, () -> archive.readAt(restore.getRestoreMillis()))
             : archive.read(restore.getRestoreTimeline());
+    if (restore.getRestoreMillis() != Long.MAX_VALUE) {
+      requireMoment(name, reader, restore.getRestoreMillis());
+    }
+    return read(name, reader::head).timeline().id();
+  }
+
+  private static void requireMoment(String name, TimelineReader reader, long millis) {
     List<ArchivedObject> snapshots = read(name, reader::snapshots);
-    LogTimes.Span span = read(name, () -> reader.locate(restore.getRestoreMillis()));
+    LogTimes.Span span = read(name, () -> reader.locate(millis));
     boolean isEarly =
         span.after().isPresent()
             && span.isResolved()
             && !snapshots.isEmpty()
             && span.after().get().index() <= snapshots.get(0).last().index();
-    if (!span.isResolved() && restore.getRestoreMillis() != Long.MAX_VALUE) {
-      var unused = read(name, () -> reader.lastIndex(restore.getRestoreMillis(), span)); // Throws.
+    if (!span.isResolved()) {
+      var unused = read(name, () -> reader.lastIndex(millis, span)); // Throws.
     } else if (isEarly) {
       throw new IllegalStateException(
           "the archive of %s doesn't reach back that far: its timeline %s can be restored from %s. Nothing was changed"
               .formatted(
                   name, reader.id(), Instant.ofEpochMilli(snapshots.get(0).last().timeMillis())));
     }
-    return read(name, reader::head).timeline().id();
   }
 
   private Archive require(String name) {

@@ -1,12 +1,18 @@
 package io.balsa.raft.server;
 
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.RaftNode;
 import io.balsa.raft.archive.Archiver;
 import io.balsa.raft.archive.Timeline;
+import io.balsa.raft.archive.Writer;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.MembershipChange;
 import io.balsa.raft.server.wire.ClusterWire.GroupTag;
+import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 
 /** Converts the {@link GroupTag} in a group's membership. */
 final class GroupTags {
@@ -21,15 +27,16 @@ final class GroupTags {
   }
 
   /** Returns the timeline, or empty if the membership is still unknown. */
-  static Optional<Archiver.Target> target(Membership membership) {
-    GroupTag tag = of(membership);
+  static Optional<Archiver.Target> target(RaftNode<?> node) {
+    GroupTag tag = of(node.status().membership());
     Optional<String> parent = Optional.of(tag.getParent()).filter(id -> !id.isEmpty());
     return tag.getTimeline().isEmpty()
         ? Optional.empty()
         : Optional.of(
             new Archiver.Target(
                 new Timeline(tag.getTimeline(), tag.getHistory(), parent, tag.getBranchIndex()),
-                tag.getSucceeds() ? Archiver.Mode.SUCCEED : Archiver.Mode.BEGIN));
+                tag.getSucceeds() ? Archiver.Mode.SUCCEED : Archiver.Mode.BEGIN,
+                Optional.of(new Writers(node))));
   }
 
   /** Returns the tag of a group that continues another timeline after the entry {@code index}. */
@@ -39,6 +46,36 @@ final class GroupTags {
         .setParent(parent.getTimeline())
         .setBranchIndex(index)
         .clearSucceeds()
+        .clearWriters()
         .build();
+  }
+
+  /** Records the writers of a group's archive in its tag. */
+  private record Writers(RaftNode<?> node) implements Writer.Registry {
+    @Override
+    public List<Writer> writers() {
+      return writersOf(of(node.status().committedMembership()));
+    }
+
+    @Override
+    public CompletableFuture<?> add(Writer writer) {
+      NodeStatus now = node.status();
+      GroupTag old = of(now.membership());
+      GroupTag.Builder tag = old.toBuilder().clearWriters();
+      for (Writer each : writer.addedTo(writersOf(old))) {
+        tag.addWritersBuilder().setTerm(each.term()).setNonce(each.nonce());
+      }
+      return tag.build().equals(old)
+          ? CompletableFuture.completedFuture(null)
+          : node.changeMembership(
+              MembershipChange.keepingMembers(now.membershipId(), now.membership())
+                  .withData(data(tag.build())));
+    }
+
+    private static List<Writer> writersOf(GroupTag tag) {
+      return tag.getWritersList().stream()
+          .map(each -> new Writer(each.getTerm(), each.getNonce()))
+          .toList();
+    }
   }
 }

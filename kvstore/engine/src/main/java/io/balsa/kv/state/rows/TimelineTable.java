@@ -1,11 +1,14 @@
 package io.balsa.kv.state.rows;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.balsa.kv.proto.command.ArchiveWriter;
 import io.balsa.kv.proto.command.TimelineRow;
 import io.balsa.kv.proto.command.TimelineStart;
 import io.balsa.kv.state.store.OrderedReader;
 import io.balsa.kv.state.store.StoreWrites;
+import io.balsa.raft.archive.Writer;
 import io.balsa.raft.model.DataCorruptionException;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -57,11 +60,29 @@ public final class TimelineTable {
   }
 
   public static TimelineRow updated(TimelineRow row, TimelineStart update) {
-    return row.toBuilder()
-        .setIsArchived(row.getIsArchived() || update.getIsArchived())
+    TimelineRow.Builder next = row.toBuilder();
+    if (update.hasWriter()) {
+      next.clearWriters();
+      for (Writer writer : writerOf(update.getWriter()).addedTo(writers(row))) {
+        next.addWriters(encode(writer));
+      }
+    }
+    return next.setIsArchived(row.getIsArchived() || update.getIsArchived())
         .setHasDiverged(row.getHasDiverged() || update.getHasDiverged())
         .setIsOff(update.getIsOff())
         .build();
+  }
+
+  public static List<Writer> writers(TimelineRow row) {
+    return row.getWritersList().stream().map(TimelineTable::writerOf).toList();
+  }
+
+  private static Writer writerOf(ArchiveWriter writer) {
+    return new Writer(writer.getTerm(), writer.getNonce());
+  }
+
+  public static ArchiveWriter encode(Writer writer) {
+    return ArchiveWriter.newBuilder().setTerm(writer.term()).setNonce(writer.nonce()).build();
   }
 
   /** Makes a restored state leave its timeline after an entry, unless it has already left it. */

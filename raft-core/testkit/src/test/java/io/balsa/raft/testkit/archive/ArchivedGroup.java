@@ -11,6 +11,7 @@ import io.balsa.raft.archive.ArchiverConfig;
 import io.balsa.raft.archive.LogPoint;
 import io.balsa.raft.archive.Timeline;
 import io.balsa.raft.archive.TimelineReader;
+import io.balsa.raft.archive.Writer;
 import io.balsa.raft.memory.MemoryLogStore;
 import io.balsa.raft.memory.MemoryNetwork;
 import io.balsa.raft.memory.MemorySnapshotStore;
@@ -38,6 +39,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 
 /** A group with archivers in virtual time, which records the state after each command. */
 final class ArchivedGroup {
@@ -49,6 +51,29 @@ final class ArchivedGroup {
   final MemoryNetwork network;
   final List<Member> members = new ArrayList<>();
   final NavigableMap<Long, Long> states = new TreeMap<>(Map.of(0L, 0L));
+
+  boolean hasStalledRegistry;
+
+  /** Stands in for a part of the state, so that the tests' indexes don't depend on it. */
+  private final Optional<Writer.Registry> registry =
+      Optional.of(
+          new Writer.Registry() {
+            private List<Writer> writers = List.of();
+
+            @Override
+            public List<Writer> writers() {
+              return writers;
+            }
+
+            @Override
+            public CompletableFuture<?> add(Writer writer) {
+              if (hasStalledRegistry) {
+                return new CompletableFuture<>();
+              }
+              writers = writer.addedTo(writers);
+              return CompletableFuture.completedFuture(null);
+            }
+          });
 
   record Member(RaftNode<Long> node, Hash machine, Archiver archiver) {}
 
@@ -125,7 +150,7 @@ final class ArchivedGroup {
               node,
               archive,
               config,
-              () -> Optional.of(new Archiver.Target(timeline, Archiver.Mode.BEGIN)),
+              () -> Optional.of(new Archiver.Target(timeline, Archiver.Mode.BEGIN, registry)),
               () -> Bytes.ofLong(machine.value));
       members.add(new Member(node, machine, archiver));
     }

@@ -123,7 +123,9 @@ final class ArchiverTest {
                   node,
                   archive,
                   CONFIG,
-                  () -> Optional.of(new Archiver.Target(FIRST, Archiver.Mode.BEGIN)),
+                  () ->
+                      Optional.of(
+                          new Archiver.Target(FIRST, Archiver.Mode.BEGIN, Optional.empty())),
                   () -> Bytes.EMPTY);
           runtime.advance(Duration.ofSeconds(3));
           archiver.close();
@@ -200,6 +202,19 @@ final class ArchiverTest {
   }
 
   @Test
+  void leaderThatCannotRecordItselfSaysSoAndUploadsBeforeItStops() throws IOException {
+    ArchivedGroup group = start(3);
+    group.hasStalledRegistry = true;
+    runtime.join(group.leader().node().transferLeadership());
+    long last = group.write(24);
+    assertThat(group.leader().archiver().status().error().orElseThrow())
+        .contains("can't record this leader");
+    assertThat(reader.end().index()).isLessThan(last);
+    group.flush();
+    assertThat(group.restore(reader, LogPoint.LATEST).index()).isEqualTo(last);
+  }
+
+  @Test
   void largeStateWithFewWritesIsCopiedRarely() throws IOException {
     var config = new ArchiverConfig(SECOND, SECOND, 400, Duration.ofDays(1), 2000);
     var group = new ArchivedGroup(runtime, 1, archive, FIRST, config);
@@ -237,13 +252,13 @@ final class ArchiverTest {
 
   /** docs/store/backup.md derives the requests of a month from this figure. */
   @Test
-  void proofOfAnIdleGroupTakesAtMost18Listings() {
+  void proofOfAnIdleGroupTakesAtMost16Listings() {
     var group = new ArchivedGroup(runtime, 1, archive, FIRST, CONFIG.withRetention(SECOND));
     group.write(150);
     runtime.advance(Duration.ofMinutes(1));
     store.listings = 0;
     runtime.advance(CONFIG.proofInterval());
-    assertThat(store.listings).isBetween(1, 18);
+    assertThat(store.listings).isBetween(1, 16);
   }
 
   @Test

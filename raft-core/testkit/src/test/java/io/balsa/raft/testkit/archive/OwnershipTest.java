@@ -5,13 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.archive.Archive;
+import io.balsa.raft.archive.ArchivedObject;
 import io.balsa.raft.archive.LogPoint;
 import io.balsa.raft.archive.Timeline;
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -121,6 +125,65 @@ final class OwnershipTest {
     assertThat(error(production)).contains("a copy of this cluster");
     assertThatThrownBy(() -> production.restore(archive.readLatest(), LogPoint.LATEST))
         .hasMessageContaining("written by two clusters");
+  }
+
+  /** The log that would contradict the copy is gone, and no segments overlap. */
+  @Test
+  void copyThatWritesOnlyIntoAGapIsNoticed() throws IOException {
+    long common = production.write(4);
+    production.flush();
+    productionsView.isDown = true;
+    compactAway(100);
+    productionsView.isDown = false;
+    production.write(4);
+    production.flush();
+    long gapStart = archive.read("t1").intervals().get(0).last().index();
+    assertThat(gapStart).isGreaterThanOrEqualTo(common);
+
+    store.objects.putAll(objectsOfACopy(gapStart, 8));
+    runtime.advance(MINUTE);
+    assertThat(error(production)).contains("a copy of this cluster");
+    assertThat(archive.read("t1").intervals().get(0).last().index()).isEqualTo(gapStart);
+  }
+
+  @Test
+  void leaderThatHasCompactedTheEndOfTheArchiveDoesNotContinueACopy() throws IOException {
+    productionsView.isDown = true;
+    MapStore other = new MapStore();
+    ArchivedGroup copy =
+        new ArchivedGroup(runtime, 1, new Archive(other, Optional.empty()), FIRST, CONFIG);
+    copy.write(8);
+    copy.flush();
+    copy.leader().archiver().close();
+    store.objects.clear();
+    store.objects.putAll(other.objects);
+    compactAway(40);
+    runtime.join(production.leader().node().transferLeadership());
+    runtime.advance(MINUTE);
+    productionsView.isDown = false;
+    runtime.advance(MINUTE);
+    assertThat(error(production)).contains("needs a new timeline");
+    assertThat(store.objects).isEqualTo(other.objects);
+  }
+
+  private void compactAway(int commands) {
+    production.write(commands);
+    production.members.forEach(member -> runtime.join(member.node().takeSnapshot()));
+    production.write(2);
+  }
+
+  /** Returns the segments that another log of the timeline has directly after an index. */
+  private Map<String, Bytes> objectsOfACopy(long afterIndex, int commands) throws IOException {
+    MapStore other = new MapStore();
+    Archive own = new Archive(other, Optional.empty());
+    ArchivedGroup copy = new ArchivedGroup(runtime, 1, own, FIRST, CONFIG);
+    copy.write((int) afterIndex - 1);
+    copy.flush();
+    copy.write(commands);
+    copy.flush();
+    return own.read("t1").segments(afterIndex).stream()
+        .collect(
+            Collectors.toMap(ArchivedObject::name, segment -> other.objects.get(segment.name())));
   }
 
   @Test

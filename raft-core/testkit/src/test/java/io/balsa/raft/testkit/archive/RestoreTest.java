@@ -175,7 +175,7 @@ final class RestoreTest {
         node,
         archive,
         ArchiverConfig.DEFAULT,
-        () -> Optional.of(new Archiver.Target(timeline, Archiver.Mode.BEGIN)),
+        () -> Optional.of(new Archiver.Target(timeline, Archiver.Mode.BEGIN, Optional.empty())),
         () -> Bytes.EMPTY);
   }
 

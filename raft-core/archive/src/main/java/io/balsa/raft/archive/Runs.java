@@ -1,0 +1,39 @@
+package io.balsa.raft.archive;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+
+/** Merges the segments of a listing into runs without gaps. Not thread-safe. */
+final class Runs {
+  private final Deque<Run> runs = new ArrayDeque<>();
+  private long sizeBytes;
+
+  private record Run(long firstIndex, LogPoint last) {}
+
+  void add(ArchivedObject segment) {
+    long first = segment.firstIndex();
+    while (!runs.isEmpty() && runs.getLast().last().index() + 1 >= first) {
+      first = Math.min(first, runs.removeLast().firstIndex());
+    }
+    runs.add(new Run(first, segment.last()));
+    sizeBytes += segment.sizeBytes();
+  }
+
+  /** Returns the last entry that follows this one without a gap. */
+  LogPoint reach(LogPoint from) {
+    return runs.stream()
+        .filter(run -> run.firstIndex() <= from.index() + 1 && run.last().index() > from.index())
+        .map(Run::last)
+        .findFirst()
+        .orElse(from);
+  }
+
+  /** Returns the last entry of any segment, or else the given one. */
+  LogPoint lastOr(LogPoint none) {
+    return runs.isEmpty() ? none : runs.getLast().last();
+  }
+
+  long sizeBytes() {
+    return sizeBytes;
+  }
+}

@@ -1,0 +1,44 @@
+package io.balsa.raft.archive;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * A leader that archives. Its group records it before its first upload, and the names of its objects contain it. An object of an
+ * unrecorded writer therefore reveals a copy of the group, even after the log was compacted (decision 78).
+ *
+ * @param nonce a random number, because a copy can reach the same term
+ */
+public record Writer(long term, long nonce) {
+  /** The writer of a group without a {@link Registry}. */
+  static final Writer NONE = new Writer(0, 0);
+
+  private static final int RECORDED_MAX = 32;
+
+  /** The part of a group's replicated state that records the writers of its timeline. Thread-safe. Methods don't block. */
+  public interface Registry {
+    /** Returns the committed writers in the order of their terms. After a read barrier, none is missing. */
+    List<Writer> writers();
+
+    /** Proposes to replace the writers by {@link Writer#addedTo}. The archiver tries again until it finds the writer. */
+    CompletableFuture<?> add(Writer writer);
+  }
+
+  /** Returns the writers with this one at the end, unless its term is too old. Keeps the last 32. */
+  public List<Writer> addedTo(List<Writer> writers) {
+    if (!writers.isEmpty() && writers.get(writers.size() - 1).term() >= term) {
+      return writers;
+    }
+    List<Writer> all = new ArrayList<>(writers);
+    all.add(this);
+    return List.copyOf(all.subList(Math.max(0, all.size() - RECORDED_MAX), all.size()));
+  }
+
+  /** Returns whether the group with these writers has certainly never recorded this one. */
+  boolean isForeignTo(List<Writer> writers) {
+    boolean isUnknowable =
+        writers.isEmpty() || (writers.size() >= RECORDED_MAX && term < writers.get(0).term());
+    return !equals(NONE) && !isUnknowable && !writers.contains(this);
+  }
+}
