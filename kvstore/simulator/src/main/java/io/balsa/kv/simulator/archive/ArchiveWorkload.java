@@ -3,11 +3,13 @@ package io.balsa.kv.simulator.archive;
 import static io.balsa.raft.testkit.world.World.MILLI;
 import static io.balsa.raft.testkit.world.World.SECOND;
 
+import io.balsa.kv.simulator.member.MemberProcess;
 import io.balsa.kv.simulator.member.SimMember;
 import io.balsa.kv.simulator.run.Phase;
 import io.balsa.kv.simulator.run.SimCluster;
 import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.simulator.run.Workload;
+import io.balsa.raft.model.Entry;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -15,6 +17,8 @@ import java.util.SplittableRandom;
 
 /** Archives the cluster throughout the run, and ends with a copy of it, or with a second site that continues its history. */
 public final class ArchiveWorkload implements Workload {
+  private static final long DAY_MILLIS = Duration.ofDays(1).toMillis();
+
   private final StoreRun run;
   private final ArchiveOracle oracle;
   private final Recording recording = new Recording(this::onStep);
@@ -69,7 +73,25 @@ public final class ArchiveWorkload implements Workload {
     if (oracle.isQuick() && founders.size() > 1 && run.enables("missing-mount", 40)) {
       oracle.bucket.unmountOn(founders.get(0).name());
     }
+    if (run.enables("corrected-clock", 25)) {
+      run.script("corrected-clock", this::setClockWrongForAWhile);
+    }
     run.script("backup-operator", this::followAdvice);
+  }
+
+  /** Moves the leader's wall clock by up to a day in either direction, and corrects it within seconds. */
+  private void setClockWrongForAWhile() {
+    SplittableRandom random = run.world().random("corrected clock");
+    run.sleep(random.nextLong(2 * SECOND, 15 * SECOND));
+    long millis =
+        random.nextLong(2 * Entry.SKEW_MILLIS, DAY_MILLIS) * (random.nextBoolean() ? 1 : -1);
+    var leader = run.cluster().leader().flatMap(SimMember::process).map(MemberProcess::runtime);
+    if (leader.isPresent() && run.phase() == Phase.FAULTS) {
+      leader.get().jumpWallClock(millis);
+      run.sleep(random.nextLong(5 * SECOND));
+      leader.get().jumpWallClock(-millis);
+      recording.onClockCorrected();
+    }
   }
 
   /** A cluster may ask for help only if its archive was disturbed. */

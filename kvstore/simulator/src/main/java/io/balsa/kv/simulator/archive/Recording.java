@@ -32,6 +32,8 @@ final class Recording implements MemberListener {
   /** Until the first command. A stopping process may apply it when its engine is no longer offered. */
   private final Map<MemberProcess, KvStateMachine> opened = new HashMap<>();
 
+  private long wrongClockIndex;
+
   /** @param isTimely whether the command's leader had the right time */
   record Step(long index, long timeMillis, boolean isTimely, long hash, Content content) {}
 
@@ -87,17 +89,25 @@ final class Recording implements MemberListener {
   }
 
   private boolean isTimely(Entry entry) {
-    return nodes.entrySet().stream()
-        .filter(
-            node ->
-                node.getValue().status().isLeader()
-                    && node.getValue().status().term() == entry.term())
-        .anyMatch(leader -> leader.getKey().runtime().hasRightWallClock());
+    return entry.index() > wrongClockIndex
+        && nodes.entrySet().stream()
+            .filter(
+                node ->
+                    node.getValue().status().isLeader()
+                        && node.getValue().status().term() == entry.term())
+            .anyMatch(leader -> leader.getKey().runtime().hasRightWallClock());
+  }
+
+  /** Distrusts the times of all entries so far. They may be applied after the correction. */
+  void onClockCorrected() {
+    wrongClockIndex =
+        nodes.values().stream().mapToLong(node -> node.status().lastIndex()).max().orElse(0) + 1;
   }
 
   /** Returns whether any process of the cluster has had a wrong clock. */
   boolean hadWrongClock() {
-    return nodes.keySet().stream().anyMatch(process -> !process.runtime().hasRightWallClock());
+    return wrongClockIndex > 0
+        || nodes.keySet().stream().anyMatch(process -> !process.runtime().hasRightWallClock());
   }
 
   Collection<Step> steps() {
