@@ -71,7 +71,7 @@ class BackupReadmeProcessIT {
     String out =
         sh(
             """
-            PATH=%s:$PATH
+            PATH=%s:$PATH; set -- --endpoints=127.0.0.1:1
             export ETCD_BALSA_BACKUP_URL=file://$PWD/.balsa/archive2 ETCD_BALSA_BACKUP_KEY_FILE=.balsa/backup2.key
             export ETCD_INITIAL_CLUSTER=a=http://a:2380,b=http://b:2380 ETCD_INITIAL_ADVERTISE_PEER_URLS=http://b:2380
             RESTORE_OPTIONS=$(balsactl backup restore --dry-run --from $ETCD_BALSA_BACKUP_URL --key-file $ETCD_BALSA_BACKUP_KEY_FILE | sed -n 's/.*, use //p')
@@ -79,9 +79,10 @@ class BackupReadmeProcessIT {
               ETCD_DATA_DIR=pod-$ETCD_NAME
               %s
             done
+            (ETCD_NAME=b ETCD_DATA_DIR=pod-b RESTORE_OPTIONS=other; %2$s) 2>&1 || true
             """
                 .formatted(bin, script));
-    assertThat(out).containsOnlyOnce("Created ").contains("for member b");
+    assertThat(out).containsOnlyOnce("Created ").contains("for member b", "has data from before");
   }
 
   @Test

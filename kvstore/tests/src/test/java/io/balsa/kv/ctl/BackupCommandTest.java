@@ -43,6 +43,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -193,6 +194,23 @@ final class BackupCommandTest {
     assertThat(column(Ctl.expectSuccess(backup("status")), "lastRevision"))
         .containsExactly("6", "1000000006");
     Ctl.expectFailure("set --timeline", backup("restore", "--dry-run", "--index=4"));
+  }
+
+  @Test
+  void optionsOfAFinishedRestoreAreRefused() throws IOException {
+    JsonObject first = restore("a", "--dry-run");
+    String[] options = {
+      "--dry-run",
+      "--timeline=" + timeline(archive()).id(),
+      "--index=" + first.get("index"),
+      "--bump-revision=" + first.get("bumpRevision")
+    };
+    restore("a", options);
+    branch("second", 1_000_000_006, (cluster, server) -> {});
+    Ctl.expectFailure("already restored with these options", backup("restore", options));
+    restore("a", ObjectArrays.concat(options, "--late"));
+    assertThat(restore("a", Arrays.copyOf(options, 3)).get("bumpRevision").getAsLong())
+        .isEqualTo(2_000_000_000L);
   }
 
   @Test

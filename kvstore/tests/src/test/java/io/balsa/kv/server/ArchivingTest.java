@@ -204,6 +204,37 @@ final class ArchivingTest {
   }
 
   @Test
+  void claimTakesNoSilenceForEvidence() throws IOException {
+    try (Cluster cluster = TestClusters.start(dir.resolve("cluster"), 3, flag())) {
+      ClusterMember leader = cluster.member(0);
+      lead(cluster, leader);
+      cluster.await(() -> hasRecordedArchive(leader));
+      cluster.member(2).stop();
+      Files.writeString(dir.resolve("archive/timelines/other"), "cut off");
+      String endpoint = "--endpoints=" + leader.endpoint();
+      Ctl.expectFailure("its head is missing or damaged", "backup", "claim", endpoint);
+      Ctl forced = Ctl.run("backup", "claim", "--force", endpoint);
+      assertThat(forced.exitCode()).as(forced.err()).isZero();
+      assertThat(forced.err()).contains("m2 doesn't answer");
+      assertThat(ArchiveLocation.open(url(), Optional.empty()).readLatest().intervals())
+          .isNotEmpty();
+    }
+  }
+
+  @Test
+  void claimRepairsAForkThatTheLeaderHasNotNoticedYet() throws IOException {
+    try (Cluster cluster = TestClusters.start(dir.resolve("cluster"), 1, flag())) {
+      cluster.await(() -> hasRecordedArchive(cluster.member(0)));
+      Timeline first = awaitTimeline(cluster);
+      Path marker = dir.resolve("archive/forks/" + first.id() + "/0000000000000001-0-1-0-1-1");
+      Files.createDirectories(marker.getParent());
+      Files.createFile(marker);
+      Ctl.expectSuccess("backup", "claim", "--endpoints=" + cluster.member(0).endpoint());
+      assertThat(awaitTimeline(cluster).parent()).contains(first.id());
+    }
+  }
+
+  @Test
   void onlyRootLearnsWhyArchivingFails() throws IOException {
     Files.writeString(Files.createDirectory(dir.resolve("archive")).resolve("timelines"), "");
     try (Cluster cluster =

@@ -119,6 +119,7 @@ final class SnapshotExportTest {
       Ctl.expectSuccess(export(member));
 
       Path moved = Files.move(wal, dir.resolve("moved"));
+      Files.delete(Path.of(file()));
       Ctl.expectFailure("name its location with --wal-dir", export(member));
       assertThat(Ctl.expectSuccess(export(member, "--wal-dir=" + moved)).out())
           .contains("Exported revision " + revision);
@@ -132,6 +133,8 @@ final class SnapshotExportTest {
     }
     Ctl.expectFailure("contains no member", "snapshot", "export", "--data-dir=" + dir, file());
     assertThat(Path.of(file())).doesNotExist();
+    Ctl.expectFailure(
+        "choose another name", "snapshot", "export", "--data-dir=" + dir, dir.toString());
   }
 
   /** Returns the last revision. */

@@ -49,7 +49,8 @@ final class StandbyTest {
       Ctl.expectFailure("can't choose among the timelines", args(second, "standby follow " + from));
       assertThat(ctl(standby, "backup claim --force")).contains("Taking over from timeline");
       Ctl.expectFailure("the archive is on timeline", args(second, "standby follow " + from));
-      assertThat(ctl(second, "standby promote")).contains("after revision " + (2 * BUMP + 1));
+      assertThat(ctl(second, "standby promote --force"))
+          .contains("after revision " + (2 * BUMP + 1));
     }
   }
 
@@ -115,6 +116,7 @@ final class StandbyTest {
     try (Cluster source = TestClusters.start(dir.resolve("source"), 1);
         Cluster standby = TestClusters.stopped(dir.resolve("standby"), 1)) {
       restore(standby, "snapshot restore " + snapshot(source));
+      Ctl.expectFailure("has never followed", args(standby, "standby promote"));
       FollowedChanges.Builder seen = FollowedChanges.newBuilder();
       seen.getPositionBuilder().setCompleteMillis(System.currentTimeMillis());
       follow(standby, seen);

@@ -8,6 +8,7 @@ import io.balsa.kv.ctl.output.Printer;
 import io.balsa.kv.proto.admin.BackupStatus;
 import io.balsa.kv.proto.admin.ClaimBackupRequest;
 import io.balsa.kv.proto.admin.ClusterStatusRequest;
+import io.balsa.kv.proto.admin.ClusterStatusResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +26,7 @@ import picocli.CommandLine.Option;
       """
       Use it after a change of the archive's location or key, or if another cluster owns the archive. \
       That cluster stops archiving, and restores then use this one: never run it in a rehearsal. \
-      Nothing is deleted, but a standby that follows the archive must be restored again. Waits until a snapshot is uploaded, and each member has found it.\
+      Nothing is deleted, but a standby that follows the archive must be restored again. Waits until a snapshot is uploaded, and each member that answers has found it.\
       """
     })
 @OutputFormats(Printer.Format.simple)
@@ -59,8 +60,18 @@ final class BackupClaimCommand implements Callable<Integer> {
       client.out().println("Taking over from timeline " + claim.getFormerOwner());
     }
     for (int pauses = 1; ; pauses++) {
-      List<String> waiting = waitingMembers(timeline);
+      var status = client.store().admin().clusterStatus(ClusterStatusRequest.getDefaultInstance());
+      List<String> waiting = waitingMembers(status, timeline);
       if (waiting.isEmpty()) {
+        for (var member : status.getMembersList()) {
+          if (!member.hasDetails()) {
+            client
+                .err()
+                .println(
+                    "warning: %s doesn't answer. Give it the same flags before it starts"
+                        .formatted(member.getMember().getName()));
+          }
+        }
         client
             .out()
             .println("This cluster owns " + archive + ", and continues it in timeline " + timeline);
@@ -75,13 +86,17 @@ final class BackupClaimCommand implements Callable<Integer> {
     }
   }
 
-  /** Returns the running members that haven't reached the timeline. Fails if one of them reports an error. */
-  private List<String> waitingMembers(String timeline) {
-    var status = client.store().admin().clusterStatus(ClusterStatusRequest.getDefaultInstance());
+  /**
+   * Returns the running members that haven't reached the timeline, or else a leader that hasn't confirmed its upload. Fails if a
+   * member reports an error.
+   */
+  private static List<String> waitingMembers(ClusterStatusResponse status, String timeline) {
     List<String> waiting = new ArrayList<>();
+    boolean isArchived = false;
     for (var member : status.getMembersList()) {
       BackupStatus backup = member.getDetails().getBackup();
       boolean isCurrent = backup.getTimeline().equals(timeline);
+      isArchived |= isCurrent && backup.getArchivedIndex() > 0;
       if (isCurrent && !backup.getError().isEmpty()) {
         throw new CtlException(
             "the cluster has begun timeline %s, but %s reports: %s"
@@ -90,6 +105,6 @@ final class BackupClaimCommand implements Callable<Integer> {
         waiting.add(member.getMember().getName());
       }
     }
-    return waiting;
+    return waiting.isEmpty() && !isArchived ? List.of("the leader") : waiting;
   }
 }

@@ -1,5 +1,6 @@
 package io.balsa.kv.ctl.backup;
 
+import io.balsa.kv.backup.ArchivedRevisions;
 import io.balsa.kv.backup.ArchivedState;
 import io.balsa.kv.backup.Checkpoint;
 import io.balsa.kv.backup.Moment;
@@ -58,6 +59,11 @@ final class BackupRestoreCommand implements Callable<Integer> {
   @Option(names = "--dry-run", description = "Replay into --work-dir, and create no member.")
   private boolean isDryRun;
 
+  @Option(
+      names = "--late",
+      description = "The other members were restored with the same options, and already run.")
+  private boolean isLate;
+
   @Mixin private ArchiveOptions archive = new ArchiveOptions();
   @Mixin private RestoreOptions member = new RestoreOptions();
   @Mixin private Output output = new Output();
@@ -70,6 +76,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
     MemberRestorer.Options options = member.toOptions(false);
     var unused = restorer.check(options);
     TimelineReader timeline = archive.timeline(command, moment);
+    refuseRepetition(timeline, options);
     PrintWriter err = command.commandLine().getErr();
     ArchiveHealth.complaint(timeline)
         .filter(any -> moment.equals(Moment.LATEST))
@@ -88,6 +95,27 @@ final class BackupRestoreCommand implements Callable<Integer> {
     }
     print(timeline.id(), state.reached(), options.bump(state.defaultBump()), restored);
     return 0;
+  }
+
+  /** Options that were left in a script would roll the restored cluster back, and reuse its revisions. */
+  private void refuseRepetition(TimelineReader timeline, MemberRestorer.Options options)
+      throws IOException {
+    Optional<String> earlier =
+        index.isEmpty() || isLate
+            ? Optional.empty()
+            : NewHistory.earlierRestore(archive.open(command), timeline.id(), index.get());
+    if (earlier.isEmpty()) {
+      return;
+    }
+    long revision = ArchivedRevisions.atOrBefore(timeline, index.get());
+    long safe = ArchivedRevisions.bumpBeyond(archive.open(command), revision);
+    long bump = options.bump(safe);
+    if (bump > 0 && bump < safe) {
+      throw new CtlException(
+          ("a cluster was already restored with these options, and has continued in timeline %s. If it still runs, and this"
+                  + " is one of its members, add --late. Otherwise, restore that timeline, or this moment again without --bump-revision. Nothing was changed")
+              .formatted(earlier.get()));
+    }
   }
 
   /** Says whose data this is, and what it lacks. */

@@ -75,6 +75,13 @@ final class BackupVerifyCommand implements Callable<Integer> {
         command.commandLine().getOut(),
         List.of("timeline", "from", "to", "revision", "hash", "result"),
         rows);
+    if (rows.stream().anyMatch(row -> row.get(2) == null) && !output.isJson()) {
+      command
+          .commandLine()
+          .getErr()
+          .println(
+              "The periods with \"ok\" can be restored. To leave out known damage until it expires, set --since or --timeline");
+    }
     return hasFailed ? CtlException.FAILED : 0;
   }
 

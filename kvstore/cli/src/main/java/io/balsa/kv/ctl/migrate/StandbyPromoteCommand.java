@@ -72,7 +72,9 @@ final class StandbyPromoteCommand implements Callable<Integer> {
       description = "Must exceed the number of lost revisions (1000000000 or more).")
   private Optional<Long> givenBump = Optional.empty();
 
-  @Option(names = "--force", description = "Promote although the source ran a moment ago.")
+  @Option(
+      names = "--force",
+      description = "Promote although the source ran a moment ago, or was never followed.")
   private boolean isForced;
 
   @Option(names = "--dry-run", description = "Only check, and show what would happen.")
@@ -123,7 +125,11 @@ final class StandbyPromoteCommand implements Callable<Integer> {
     out.print(StandbyCommand.describe(state));
     out.println("A promotion loses all later changes of the source");
     long silenceMillis = System.currentTimeMillis() - state.getStandby().getCompleteMillis();
-    if (silenceMillis < SILENCE_MIN.toMillis() && !isForced) {
+    if (state.getStandby().getCompleteMillis() == 0 && !isForced) {
+      throw new CtlException(
+          "nothing changed, because this cluster has never followed its source, and lacks all changes since its restore."
+              + " Run 'balsactl standby follow' first, or add --force");
+    } else if (silenceMillis < SILENCE_MIN.toMillis() && !isForced) {
       throw new CtlException(
           "nothing changed, because the source ran within the last %d s. If it still runs, add --planned --from-cluster=URL. If it is stopped, add --force"
               .formatted(SILENCE_MIN.toSeconds()));

@@ -1,11 +1,13 @@
 package io.balsa.kv.ctl.snapshot;
 
+import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.output.FormatOption;
 import io.balsa.kv.ctl.output.Output;
 import io.balsa.kv.server.MemberExporter;
 import io.balsa.kv.server.config.JvmHeap;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -33,7 +35,7 @@ import picocli.CommandLine.Spec;
       which needs as much space in --work-dir."""
     })
 final class SnapshotExportCommand implements Callable<Integer> {
-  @Parameters(paramLabel = "FILE", description = "File to create.")
+  @Parameters(paramLabel = "FILE", description = "File to create; must not exist.")
   private Path file = Path.of("");
 
   @Option(
@@ -56,6 +58,11 @@ final class SnapshotExportCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
+    if (Files.exists(file)) {
+      throw new CtlException(
+          file
+              + " exists, and may be the export of a member with later changes: choose another name");
+    }
     MemberExporter exporter = new MemberExporter(workDirectory.create(file), JvmHeap.stateOfTool());
     print(exporter.export(dataDir, walDir, file));
     return 0;
