@@ -70,7 +70,6 @@
     <clojure.version>1.12.4</clojure.version>
     <data.json.version>2.5.1</data.json.version>
     <!-- The latest version for Java 17. -->
-    <graalvm.sdk.version>23.1.7</graalvm.sdk.version>
     <grpc.version>1.85.1</grpc.version>
     <!-- The stub generator for linux-x86_64 isn't published for 1.84 and 1.85; stubs run on any later runtime. -->
     <grpc.generator.version>1.83.0</grpc.generator.version>
@@ -272,11 +271,6 @@
         <groupId>at.favre.lib</groupId>
         <artifactId>bcrypt</artifactId>
         <version>${bcrypt.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.graalvm.sdk</groupId>
-        <artifactId>nativeimage</artifactId>
-        <version>${graalvm.sdk.version}</version>
       </dependency>
       <dependency>
         <groupId>com.nimbusds</groupId>

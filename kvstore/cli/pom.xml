@@ -23,12 +23,6 @@
       <groupId>io.balsa</groupId>
       <artifactId>balsa-kv</artifactId>
     </dependency>
-    <!-- Calls of the C library in the native executable, which contains its own version. -->
-    <dependency>
-      <groupId>org.graalvm.sdk</groupId>
-      <artifactId>nativeimage</artifactId>
-      <scope>provided</scope>
-    </dependency>
     <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>

@@ -3,15 +3,12 @@
 #
 #   balsa-VERSION-linux-x64.tar.gz              contains a Java runtime
 #   balsa-VERSION-linux-x64-no-runtime.tar.gz   needs an installed Java, version 17 or newer
-#   balsa-VERSION-linux-x64-native.tar.gz       machine code that needs no Java; built with -Ppackages,native
 #   balsa_VERSION_amd64.deb                     for Debian and Ubuntu; built if dpkg-deb is installed
 #   balsa-etcd_VERSION_all.deb                  adds the names etcd, etcdctl and etcdutl to it
 #   balsa-VERSION-linux-x64-image.tar           container image; built if mmdebstrap, umoci and jq are installed
-#   balsa-VERSION-linux-x64-native-image.tar    container image of the native package, with the tag VERSION-native
 #
 #   RUNTIME_JDK        JDK whose runtime the packages contain, version 25 or newer; default: the first such JDK in JAVA_HOME, on the
 #                      PATH and in /usr/lib/jvm
-#   NATIVE_EXECUTABLE  the executable that the profile native has compiled; set by Maven
 set -eu
 
 version=$1
@@ -21,7 +18,6 @@ packages=$module/target/packages
 work=$packages/staging
 name=balsa-$version-linux-x64
 home=$work/$name
-image_glibc_minor=36 # Debian 12
 # All files have the same time, so that the same sources give the same packages.
 SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git -C "$module" log -1 --format=%ct 2>/dev/null || date +%s)}
 export SOURCE_DATE_EPOCH
@@ -105,40 +101,12 @@ add_runtime() {
   set_times "$home"
 }
 
-build_native() {
-  native=$work/$name-native
-  mkdir -p "$native/bin" "$native/lib"
-  cp "$NATIVE_EXECUTABLE" "$native/lib/balsa-native"
-  cp "$home/bin/balsa" "$home/bin/balsactl" "$native/bin/"
-  cp -R "$home/lib/native" "$native/lib/"
-  cp -RP "$home/etcd-bin" "$home/LICENSE" "$home/monitoring" "$native/"
-  "$packaging/native/check.sh" "$native" "$home"
-  chmod -R u=rwX,go=rX "$native"
-  set_times "$native"
-}
-
-# The executable needs the C library with which it was built, or a newer one.
-build_native_image() {
-  needed=$(objdump -T "$native/lib/balsa-native" | grep -o 'GLIBC_2\.[0-9]*' | cut -d . -f 2 | sort -n | tail -n 1)
-  if [ "$needed" -le "$image_glibc_minor" ]; then
-    "$packaging/image/build.sh" "$native" "$version" "$packages" native
-  else
-    echo "packages: skipped the native container image, because the executable needs glibc 2.$needed; build it on Debian 12"
-  fi
-}
-
 rm -rf "$packages"
 mkdir -p "$work"
 find_jdk
 echo "packages: using the runtime of $jdk"
 copy_distribution
 archive "$packages/$name-no-runtime.tar.gz"
-if [ -n "${NATIVE_EXECUTABLE:-}" ]; then
-  build_native
-  archive "$packages/$name-native.tar.gz" "$name-native"
-else
-  echo "packages: skipped the native package, which needs GraalVM and -Ppackages,native"
-fi
 add_runtime
 archive "$packages/$name.tar.gz"
 if is_installed dpkg-deb; then
@@ -148,7 +116,6 @@ else
 fi
 if is_installed mmdebstrap umoci jq; then
   "$packaging/image/build.sh" "$home" "$version" "$packages"
-  [ -z "${NATIVE_EXECUTABLE:-}" ] || build_native_image
 else
   echo "packages: skipped the container image, because mmdebstrap, umoci or jq isn't installed"
 fi

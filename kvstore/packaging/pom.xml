@@ -16,8 +16,6 @@
 
   <properties>
     <dist>${project.basedir}/../target/dist</dist>
-    <!-- Set by the profile native. -->
-    <native.executable/>
   </properties>
 
   <dependencies>
@@ -144,93 +142,9 @@
                     <argument>${project.basedir}/build.sh</argument>
                     <argument>${project.version}</argument>
                   </arguments>
-                  <environmentVariables>
-                    <NATIVE_EXECUTABLE>${native.executable}</NATIVE_EXECUTABLE>
-                  </environmentVariables>
                 </configuration>
               </execution>
             </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <!-- The executable for Linux on x64 (docs/decisions/0027). Needs GraalVM 25 in GRAALVM_HOME or JAVA_HOME, and 4 GB of memory. -->
-    <profile>
-      <id>native</id>
-      <properties>
-        <native.executable>${project.build.directory}/balsa-native</native.executable>
-      </properties>
-      <build>
-        <plugins>
-          <!-- GraalVM needs the C compiler in any case, as its linker. -->
-          <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>exec-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>crc32c</id>
-                <phase>process-classes</phase>
-                <goals>
-                  <goal>exec</goal>
-                </goals>
-                <configuration>
-                  <executable>gcc</executable>
-                  <commandlineArgs>-O2 -fPIC -c -o "${project.build.directory}/crc32c.o" native/crc32c.c</commandlineArgs>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.graalvm.buildtools</groupId>
-            <artifactId>native-maven-plugin</artifactId>
-            <version>1.1.18</version>
-            <executions>
-              <execution>
-                <id>executable</id>
-                <!-- Before the profile packages, which packs and checks the executable. -->
-                <phase>prepare-package</phase>
-                <goals>
-                  <goal>compile-no-fork</goal>
-                </goals>
-              </execution>
-            </executions>
-            <configuration>
-              <imageName>balsa-native</imageName>
-              <mainClass>io.balsa.kv.executable.NativeMain</mainClass>
-              <classesDirectory>${project.build.outputDirectory}</classesDirectory>
-              <!-- balsa-kv-cli contains the metadata for the versions of our dependencies. -->
-              <metadataRepository>
-                <enabled>false</enabled>
-              </metadataRepository>
-              <!-- The package has these libraries as files in lib/native. -->
-              <exclusions>
-                <exclusion>
-                  <groupId>io.netty</groupId>
-                  <artifactId>netty-transport-native-epoll</artifactId>
-                </exclusion>
-                <exclusion>
-                  <groupId>io.netty</groupId>
-                  <artifactId>netty-tcnative-boringssl-static</artifactId>
-                </exclusion>
-              </exclusions>
-              <buildArgs>
-                <buildArg>-O3</buildArg>
-                <!-- The default would require AVX2. -->
-                <buildArg>-march=compatibility</buildArg>
-                <buildArg>-Dbalsa.native.crc32c=true</buildArg>
-                <buildArg>-H:NativeLinkerOption=${project.build.directory}/crc32c.o</buildArg>
-                <buildArg>--enable-native-access=ALL-UNNAMED</buildArg>
-                <!-- For the S3 client. -->
-                <buildArg>--enable-url-protocols=http,https</buildArg>
-                <!-- Netty uses sun.misc.Unsafe without warnings, and allocates buffers without clearing them. -->
-                <buildArg>-J--sun-misc-unsafe-memory-access=allow</buildArg>
-                <buildArg>--add-opens=java.base/java.nio=ALL-UNNAMED</buildArg>
-                <!-- Without Netty's own settings, its classes are initialized at run time, as in a JVM. -->
-                <buildArg>--exclude-config</buildArg>
-                <buildArg>netty-.*[.]jar</buildArg>
-                <buildArg>META-INF/native-image/.*/native-image[.]properties</buildArg>
-              </buildArgs>
-            </configuration>
           </plugin>
         </plugins>
       </build>

@@ -90,11 +90,6 @@
           <scope>test</scope>
         </dependency>
         <dependency>
-          <groupId>org.graalvm.sdk</groupId>
-          <artifactId>nativeimage</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
           <groupId>io.netty</groupId>
           <artifactId>netty-pkitesting</artifactId>
           <scope>test</scope>

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Builds the container image as an OCI archive, without a container engine. Arguments: the directory of the distribution, the version,
-# the output directory, and "native" for the native package.
+# and the output directory.
 #
 # The image contains Debian's C and C++ libraries, busybox, and the distribution. "docker load" of older versions needs manifest.json,
 # which isn't part of an OCI archive.
@@ -12,9 +12,7 @@ output=$3
 source=$(cd "$(dirname "$0")" && pwd)
 work=$output/staging/image
 name=localhost/balsa
-variant=${4:+-$4}
-tag=$version$variant
-libraries=libc6,libgcc-s1,libstdc++6${4:+,zlib1g}
+libraries=libc6,libgcc-s1,libstdc++6
 mkdir -p "$work/application/usr/lib"
 
 # Scanners read the versions of the packages from var/lib/dpkg/status.d.
@@ -42,13 +40,13 @@ umoci config --image "$layout:latest" --architecture amd64 --os linux --created 
 umoci gc --layout "$layout"
 
 # umoci names images by a tag only.
-jq --compact-output --arg name "$name:$tag" '.manifests[0].annotations["org.opencontainers.image.ref.name"] = $name' \
+jq --compact-output --arg name "$name:$version" '.manifests[0].annotations["org.opencontainers.image.ref.name"] = $name' \
   "$layout/index.json" >"$work/index.json"
 mv "$work/index.json" "$layout/index.json"
 manifest=$(jq --raw-output '.manifests[0].digest | sub(":"; "/")' "$layout/index.json")
-jq --compact-output --arg name "$name:$tag" \
+jq --compact-output --arg name "$name:$version" \
   'def path: "blobs/" + (.digest | sub(":"; "/")); [{Config: (.config | path), RepoTags: [$name], Layers: [.layers[] | path]}]' \
   "$layout/blobs/$manifest" >"$layout/manifest.json"
 tar --create --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" --directory="$layout" \
-  --file="$output/balsa-$version-linux-x64$variant-image.tar" .
+  --file="$output/balsa-$version-linux-x64-image.tar" .
 rm -r "$work"

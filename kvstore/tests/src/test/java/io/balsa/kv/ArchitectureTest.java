@@ -65,7 +65,6 @@ final class ArchitectureTest {
           "embedded",
           "daemon",
           "ctl",
-          "executable",
           "testkit");
 
   private static final JavaClasses CLASSES =

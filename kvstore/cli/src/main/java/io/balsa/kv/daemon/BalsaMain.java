@@ -72,23 +72,17 @@ public final class BalsaMain {
     if (Boolean.getBoolean(CompilerAdvice.PROPERTY)) {
       runPeriodically(CompilerAdvice.ofProcess(), CompilerAdvice.PERIOD.toSeconds());
     }
-    runAndExit(args);
-  }
-
-  /** Runs a task that looks after the process, such as its memory. A JVM and the native executable need different ones. */
-  public static void runPeriodically(Runnable task, long periodSeconds) {
-    var unused =
-        HOUSEKEEPING.scheduleWithFixedDelay(task, periodSeconds, periodSeconds, TimeUnit.SECONDS);
-  }
-
-  /** Runs the program without the periodic tasks of a JVM. */
-  public static void runAndExit(String[] args) {
     Thread.setDefaultUncaughtExceptionHandler(BalsaMain::onUncaught);
     disableDnsCache();
     int code = run(List.of(args), MemberEnvironment.SYSTEM);
     if (code != STOPPED) {
       System.exit(code);
     }
+  }
+
+  private static void runPeriodically(Runnable task, long periodSeconds) {
+    var unused =
+        HOUSEKEEPING.scheduleWithFixedDelay(task, periodSeconds, periodSeconds, TimeUnit.SECONDS);
   }
 
   /**

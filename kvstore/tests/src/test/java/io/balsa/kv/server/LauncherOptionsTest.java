@@ -91,17 +91,6 @@ final class LauncherOptionsTest {
     assertThat(jvmArguments(Map.of("BALSA_HEAP", "2g"), dir.resolve("bin/balsa"))).contains(trim);
   }
 
-  /** The native package contains no Java. */
-  @Test
-  void nativeExecutableIsPreferred() throws IOException {
-    install(dir);
-    printingProgram(dir.resolve("lib/balsa-native"));
-    assertThat(jvmArguments(dir.resolve("bin/balsa"), "--name=n1"))
-        .contains("-Djava.library.path=" + dir.resolve("lib/native"))
-        .noneMatch(argument -> argument.startsWith("io.balsa"))
-        .endsWith("--name=n1");
-  }
-
   /** Installs the scripts with a program in place of Java that prints its arguments. */
   private static void install(Path home) throws IOException {
     for (String directory : new String[] {"bin", "lib", "runtime/bin"}) {

@@ -92,7 +92,7 @@ public final class Profiler {
    * Runs a round while each member records itself, and writes the recordings to {@code NAME-MEMBER.jfr} or {@code .pprof}.
    *
    * @param duration the length of the recordings, which is rounded up to seconds
-   * @return false if the members have no profiler, like those of the native package
+   * @return false if the members have no profiler
    */
   public boolean record(
       String name, Cluster cluster, Format format, Duration duration, Consumer<Runnable> round) {

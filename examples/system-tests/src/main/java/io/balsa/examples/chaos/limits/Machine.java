@@ -92,10 +92,6 @@ record Machine(ClusterMember member) {
 
   /** Collects the garbage, and returns the size of the remaining objects. Leaves their histogram in {@code heap.txt}. */
   long liveHeapBytes() {
-    Path executable = Trees.unchecked(() -> Files.readSymbolicLink(proc("exe")));
-    if (!executable.endsWith("java")) {
-      return 0; // The native package has no attach mechanism.
-    }
     String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
     String histogram =
         run(

@@ -60,7 +60,7 @@ public final class DebugPages {
     }
   }
 
-  /** Returns the stacks of all threads without their locks, which the native executable doesn't report. */
+  /** Returns the stacks of all threads without their locks, for JVMs other than HotSpot. */
   private static String stacks() {
     StringBuilder text = new StringBuilder();
     Thread.getAllStackTraces()

@@ -46,8 +46,7 @@ final class FlightRecorderPage implements HttpHandler {
     } else if (!FlightRecorder.isAvailable()) {
       exchange.respond(
           HttpReply.text(
-              HttpResponseStatus.NOT_IMPLEMENTED,
-              "this Java runtime or native package has no Flight Recorder\n"));
+              HttpResponseStatus.NOT_IMPLEMENTED, "this Java runtime has no Flight Recorder\n"));
     } else if (isBusy.compareAndSet(false, true)) {
       threads.execute(() -> record(exchange, seconds));
     } else {
