@@ -16,7 +16,6 @@
   <properties>
     <aeron.version>1.49.3</aeron.version>
     <jraft.version>1.4.1</jraft.version>
-    <microraft.version>0.9</microraft.version>
     <ratis.version>3.3.0</ratis.version>
     <ratis.thirdparty.version>1.1.0</ratis.thirdparty.version>
   </properties>
@@ -187,18 +186,6 @@
       <artifactId>aeron-all</artifactId>
       <version>${aeron.version}</version>
       <scope>provided</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.microraft</groupId>
-      <artifactId>microraft</artifactId>
-      <version>${microraft.version}</version>
-      <scope>provided</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <dependency>
       <groupId>ch.qos.logback</groupId>
@@ -395,18 +382,6 @@
                   <artifactId>aeron-all</artifactId>
                   <version>${aeron.version}</version>
                   <outputDirectory>${project.build.directory}/dist/peers/aeron</outputDirectory>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>io.microraft</groupId>
-                  <artifactId>microraft</artifactId>
-                  <version>${microraft.version}</version>
-                  <outputDirectory>${project.build.directory}/dist/peers/microraft</outputDirectory>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>org.slf4j</groupId>
-                  <artifactId>slf4j-api</artifactId>
-                  <version>${slf4j.version}</version>
-                  <outputDirectory>${project.build.directory}/dist/peers/microraft</outputDirectory>
                 </artifactItem>
               </artifactItems>
             </configuration>

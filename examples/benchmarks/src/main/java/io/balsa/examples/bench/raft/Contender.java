@@ -17,8 +17,7 @@ enum Contender {
   BALSA_ROCKSDB("balsa, rocksdb", "", ""),
   SOFAJRAFT("sofajraft", "sofajraft", "jraft-core"),
   RATIS("ratis", "ratis", "ratis-server"),
-  AERON("aeron", "aeron", "aeron-all"),
-  MICRORAFT("microraft*", "microraft", "microraft");
+  AERON("aeron", "aeron", "aeron-all");
 
   private static final Pattern TRIAL_NEEDS =
       Pattern.compile("(examples-[a-z]+|balsa-kv-testkit|HdrHistogram|gson)-[0-9].*[.]jar");

@@ -29,14 +29,10 @@ import picocli.CommandLine.Option;
           + " machine and a log that is flushed before each acknowledgement. A fixed number of"
           + " proposals is in flight at the leader. Each library runs in its own JVM with the same"
           + " options and its own dependencies. All settings have their defaults, except the limits"
-          + " of proposals in flight, the election timeout (one second for all) and snapshots. Only"
-          + " MicroRaft takes snapshots, which are empty.",
+          + " of proposals in flight, the election timeout (one second for all) and snapshots, which are off.",
       "",
       "Aeron Cluster uses UDP, has longer timeouts, and is tuned for the number of processors. Its threads poll, so its"
-          + " CPU time includes waiting. --jvm=-Dbench.aeron.idle=NAME selects another idle strategy: spin, yield, backoff or sleep-ns.",
-      "",
-      "* MicroRaft has neither a transport nor a store. Its nodes call each other without serialization, and its log is a"
-          + " plain file that is flushed. Its figures show the cost of protocol and disk without a network, and aren't comparable."
+          + " CPU time includes waiting. --jvm=-Dbench.aeron.idle=NAME selects another idle strategy: spin, yield, backoff or sleep-ns."
     },
     footerHeading = "%nFigures (medians of the rounds):%n",
     footer = {
@@ -87,7 +83,7 @@ public final class RaftCommand extends BenchCommand {
       names = "--systems",
       paramLabel = "NAME",
       split = ",",
-      description = "balsa-file, balsa-rocksdb, sofajraft, ratis, aeron, microraft (default: all).")
+      description = "balsa-file, balsa-rocksdb, sofajraft, ratis, aeron (default: all).")
   private List<String> systems = List.of();
 
   @Option(

@@ -94,7 +94,6 @@ public final class TrialMain {
       case "sofajraft" -> new SofaTrio(workload, dir, ports);
       case "ratis" -> new RatisTrio(workload, dir, ports);
       case "aeron" -> new AeronTrio(dir, ports.size());
-      case "microraft" -> new MicroTrio(dir, ports);
       default -> throw new IllegalArgumentException(library);
     };
   }

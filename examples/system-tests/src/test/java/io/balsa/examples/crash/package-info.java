@@ -1,5 +1,0 @@
-/** Tests of {@code examples/bin/crash-rounds}. */
-@NullMarked
-package io.balsa.examples.crash;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.balsa.examples.failover;
-
-import org.jspecify.annotations.NullMarked;
