@@ -264,12 +264,17 @@ final class SecondSite {
     run.reach("rehearsal");
   }
 
-  /** The site takes over without help. If the other cluster returns, both complain, and a restore refuses to choose. */
+  /** The site takes over without help, unless a late put misleads it. If the other cluster returns, both complain, and a restore refuses to choose. */
   private void succeedSilentCluster() {
+    BooleanSupplier isOwner = () -> oracle.latest().equals(Optional.of(self.timeline()));
     run.awaitNone(
         () ->
             Optional.of("not the owner: " + self.error())
-                .filter(any -> !oracle.latest().equals(Optional.of(self.timeline()))));
+                .filter(any -> !isOwner.getAsBoolean() && !oracle.isMisled(self)));
+    if (!isOwner.getAsBoolean()) {
+      oracle.bucket.cutOff(host -> false);
+      return;
+    }
     run.reach("archive taken over");
     oracle.bucket.cutOff(host -> false);
     awaitComplaint(production, () -> false);
