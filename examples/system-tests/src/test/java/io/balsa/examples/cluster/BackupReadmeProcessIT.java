@@ -122,7 +122,8 @@ class BackupReadmeProcessIT {
             + "/bin/"
             + example("README.md", "run-counter").replace("kvstore/", bin + "/../../kvstore/");
 
-    assertThat(sh(run + run)).contains("n3 reads 5\n", "n3 reads 10\n");
+    assertThat(sh((run + run).replace("| grep '^n'", ""))) // The pipe would hide a failure.
+        .contains("n3 reads 5\n", "n3 reads 10\n");
   }
 
   /** Returns the block of code after the marker. */
