@@ -89,7 +89,7 @@ final class LogUploader {
 
   /**
    * Waits until the group has recorded a writer in this term, which no copy of the group can know. A node that loses its quorum
-   * before that still uploads what it has acknowledged, as the last recorded writer.
+   * before that still uploads what it has acknowledged, as the last recorded writer. Such a session ends if the node continues to lead.
    */
   private void register(Writer.Registry registry) {
     NodeStatus now = node.status();
@@ -99,6 +99,7 @@ final class LogUploader {
     if (last.isPresent() && (last.get().term() >= session.term || isEnding)) {
       session.archiver.onOutcome(REGISTER, null);
       session.writer = last.get();
+      session.hasEarlierWriter = last.get().term() < session.term;
       open();
       return;
     }

@@ -31,6 +31,9 @@ final class UploadSession {
   /** Set before the first upload. */
   volatile Writer writer = Writer.NONE;
 
+  /** Whether the writer is that of an earlier term, which a copy of the group may know, too. */
+  volatile boolean hasEarlierWriter;
+
   private volatile boolean isStopped;
   private volatile @Nullable SnapshotUpload upload;
 

@@ -40,6 +40,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
 
 /** A group with archivers in virtual time, which records the state after each command. */
 final class ArchivedGroup {
@@ -68,7 +69,7 @@ final class ArchivedGroup {
             @Override
             public CompletableFuture<?> add(Writer writer) {
               if (hasStalledRegistry) {
-                return new CompletableFuture<>();
+                return CompletableFuture.failedFuture(new TimeoutException());
               }
               writers = writer.addedTo(writers);
               return CompletableFuture.completedFuture(null);

@@ -215,6 +215,23 @@ final class ArchiverTest {
   }
 
   @Test
+  void leaderThatContinuesAfterItsLastUploadRecordsItself() throws IOException {
+    ArchivedGroup group = start(3);
+    group.hasStalledRegistry = true;
+    runtime.join(group.leader().node().transferLeadership());
+    group.write(8);
+    group.flush();
+    long term = group.leader().node().status().term();
+    assertThat(archive.read(FIRST.id()).head().writer().term()).isLessThan(term);
+
+    group.hasStalledRegistry = false;
+    long last = group.write(8);
+    group.flush();
+    assertThat(archive.read(FIRST.id()).head().writer().term()).isEqualTo(term);
+    assertThat(group.restore(reader, LogPoint.LATEST).index()).isEqualTo(last);
+  }
+
+  @Test
   void largeStateWithFewWritesIsCopiedRarely() throws IOException {
     var config = new ArchiverConfig(SECOND, SECOND, 400, Duration.ofDays(1), 2000);
     var group = new ArchivedGroup(runtime, 1, archive, FIRST, config);
