@@ -42,14 +42,6 @@ public final class ArchivedRevisions {
         timeline, objects.stream().filter(object -> object.last().equals(point)).toList());
   }
 
-  /** Returns the revision of the last readable snapshot through an entry; 0 if there is none. */
-  public static long atOrBefore(TimelineReader timeline, long index) throws IOException {
-    List<ArchivedObject> snapshots = new ArrayList<>(timeline.snapshots());
-    snapshots.removeIf(snapshot -> snapshot.last().index() > index);
-    Collections.reverse(snapshots);
-    return firstOf(timeline, snapshots).orElse(0L);
-  }
-
   /** Describes the end of an object for operators. */
   public static String describe(TimelineReader timeline, LogPoint point) throws IOException {
     return "%s (%sindex %d)"
@@ -151,13 +143,14 @@ public final class ArchivedRevisions {
   }
 
   /**
-   * Returns the increase that takes a revision far beyond those of all timelines. It is a multiple of the usual
-   * increase, so that it rarely changes while the archive grows.
+   * Returns the increase that takes a revision far beyond those of all timelines. That includes rehearsals, because a real
+   * successor can look like one. It is a multiple of the usual increase, so that it rarely changes while the archive grows.
    */
   public static long bumpBeyond(Archive archive, long revision) throws IOException {
     long step = StateSource.USUAL_BUMP;
     long highest = revision;
-    for (TimelineReader timeline : timelines(archive)) {
+    for (String id : archive.ownership().timelines()) {
+      TimelineReader timeline = archive.read(id);
       List<ArchivedObject> snapshots = new ArrayList<>(timeline.snapshots());
       Collections.reverse(snapshots);
       // A timeline without a readable snapshot has also begun beyond its predecessors.

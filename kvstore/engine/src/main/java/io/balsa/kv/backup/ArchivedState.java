@@ -22,6 +22,7 @@ public final class ArchivedState implements StateSource {
   private final TimelineReader timeline;
   private final Moment moment;
   private final Consumer<LogPoint> onProgress;
+  private long chosenBump;
   private @Nullable Reached reached;
 
   /** The exact result of the replay, with the default increase of its revision. */
@@ -33,6 +34,14 @@ public final class ArchivedState implements StateSource {
     this.timeline = timeline;
     this.moment = moment;
     this.onProgress = onProgress;
+  }
+
+  /**
+   * Lets the replay fail if an increase of the revision is positive, but may reuse archived revisions. That happens if the options of
+   * a restore were left in a script, which would also roll the restored cluster back.
+   */
+  public void requireSafe(long bump) {
+    chosenBump = bump;
   }
 
   @Override
@@ -57,6 +66,13 @@ public final class ArchivedState implements StateSource {
               .formatted(moment.revision(), replay.position().index() - 1, replay.revision()));
     }
     long bump = ArchivedRevisions.bumpBeyond(archive, replay.revision());
+    if (chosenBump > 0 && chosenBump < bump) {
+      throw new IOException(
+          ("--bump-revision=%d may reuse archived revisions, which happens if a cluster was already restored with these options."
+                  + " If that cluster runs, and this is one of its members, add --late. To keep its changes, restore its timeline"
+                  + " ('balsactl backup status'). To discard them, set --bump-revision=%d. Nothing was changed")
+              .formatted(chosenBump, bump));
+    }
     reached = new Reached(replay.position().timeMillis(), Checkpoint.of(state), bump);
   }
 

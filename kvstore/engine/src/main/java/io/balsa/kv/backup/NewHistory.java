@@ -61,25 +61,6 @@ public final class NewHistory {
     return hasAll ? Optional.empty() : Optional.of(LATER + describe(owner.get()));
   }
 
-  /** Returns the timeline that an earlier restore of this entry has begun, unless that was a rehearsal. */
-  public static Optional<String> earlierRestore(Archive archive, String timeline, long index)
-      throws IOException {
-    Ownership ownership = archive.ownership();
-    for (String id : ownership.timelines()) {
-      if (ownership.role(id) != Ownership.Role.REHEARSAL
-          && ownership
-              .head(id)
-              .map(TimelineHead::timeline)
-              .filter(
-                  child ->
-                      child.parent().equals(Optional.of(timeline)) && child.branchIndex() == index)
-              .isPresent()) {
-        return Optional.of(id);
-      }
-    }
-    return Optional.empty();
-  }
-
   private static Optional<TimelineReader> owner(Archive archive) throws IOException {
     return archive.ownership().owner().map(archive::read);
   }

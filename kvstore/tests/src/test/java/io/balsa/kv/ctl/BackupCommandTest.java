@@ -45,6 +45,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
@@ -208,6 +209,13 @@ final class BackupCommandTest {
     restore("a", options);
     branch("second", 1_000_000_006, (cluster, server) -> {});
     Ctl.expectFailure("already restored with these options", backup("restore", options));
+    for (String id : Objects.requireNonNull(archive().resolve("timelines").toFile().list())) {
+      if (!options[1].endsWith(id)) {
+        Files.delete(archive().resolve("timelines/" + id));
+      }
+    }
+    Ctl.expectFailure("already restored with these options", backup("restore", options));
+    assertThat(Ctl.run(backup("restore", "--dry-run", "--late")).err()).contains("--late needs");
     restore("a", ObjectArrays.concat(options, "--late"));
     assertThat(restore("a", Arrays.copyOf(options, 3)).get("bumpRevision").getAsLong())
         .isEqualTo(2_000_000_000L);

@@ -1,6 +1,5 @@
 package io.balsa.kv.ctl.backup;
 
-import io.balsa.kv.backup.ArchivedRevisions;
 import io.balsa.kv.backup.ArchivedState;
 import io.balsa.kv.backup.Checkpoint;
 import io.balsa.kv.backup.Moment;
@@ -75,14 +74,19 @@ final class BackupRestoreCommand implements Callable<Integer> {
     MemberRestorer restorer = new MemberRestorer(MemberEnvironment.SYSTEM, Tuning.NONE);
     MemberRestorer.Options options = member.toOptions(false);
     var unused = restorer.check(options);
+    if (isLate && (index.isEmpty() || options.bumpRevision().isEmpty())) {
+      throw new CtlException(
+          CtlException.INVALID_ARGUMENTS,
+          "--late needs the --index and --bump-revision that the first member's restore has printed");
+    }
     TimelineReader timeline = archive.timeline(command, moment);
-    refuseRepetition(timeline, options);
     PrintWriter err = command.commandLine().getErr();
     ArchiveHealth.complaint(timeline)
         .filter(any -> moment.equals(Moment.LATEST))
         .ifPresent(text -> err.println("warning: " + text));
     ArchivedState state =
         new ArchivedState(archive.open(command), timeline, moment, archive.progress(command));
+    options.bumpRevision().filter(any -> !isLate).ifPresent(state::requireSafe);
     Optional<MemberRestorer.Result> restored = Optional.empty();
     if (isDryRun) {
       state.replayInto(archive.scratchState(command));
@@ -95,27 +99,6 @@ final class BackupRestoreCommand implements Callable<Integer> {
     }
     print(timeline.id(), state.reached(), options.bump(state.defaultBump()), restored);
     return 0;
-  }
-
-  /** Options that were left in a script would roll the restored cluster back, and reuse its revisions. */
-  private void refuseRepetition(TimelineReader timeline, MemberRestorer.Options options)
-      throws IOException {
-    Optional<String> earlier =
-        index.isEmpty() || isLate
-            ? Optional.empty()
-            : NewHistory.earlierRestore(archive.open(command), timeline.id(), index.get());
-    if (earlier.isEmpty()) {
-      return;
-    }
-    long revision = ArchivedRevisions.atOrBefore(timeline, index.get());
-    long safe = ArchivedRevisions.bumpBeyond(archive.open(command), revision);
-    long bump = options.bump(safe);
-    if (bump > 0 && bump < safe) {
-      throw new CtlException(
-          ("a cluster was already restored with these options, and has continued in timeline %s. If it still runs, and this"
-                  + " is one of its members, add --late. Otherwise, restore that timeline, or this moment again without --bump-revision. Nothing was changed")
-              .formatted(earlier.get()));
-    }
   }
 
   /** Says whose data this is, and what it lacks. */
