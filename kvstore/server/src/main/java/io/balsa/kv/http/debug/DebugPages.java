@@ -7,7 +7,6 @@ import io.balsa.kv.http.HttpRoutes;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.lang.management.ManagementFactory;
 import java.util.concurrent.Executor;
-import javax.management.InstanceNotFoundException;
 import javax.management.JMException;
 import javax.management.ObjectName;
 import org.slf4j.Logger;
@@ -49,8 +48,6 @@ public final class DebugPages {
                   new Object[] {new String[] {"-l"}},
                   new String[] {String[].class.getName()});
       exchange.respond(HttpReply.text(HttpResponseStatus.OK, String.valueOf(dump)));
-    } catch (InstanceNotFoundException notHotSpot) {
-      exchange.respond(HttpReply.text(HttpResponseStatus.OK, stacks()));
     } catch (JMException e) {
       log.error("can't dump the threads", e);
       exchange.respond(
@@ -58,21 +55,5 @@ public final class DebugPages {
               HttpResponseStatus.INTERNAL_SERVER_ERROR,
               "this JVM can't dump its threads: " + e + "\n"));
     }
-  }
-
-  /** Returns the stacks of all threads without their locks, for JVMs other than HotSpot. */
-  private static String stacks() {
-    StringBuilder text = new StringBuilder();
-    Thread.getAllStackTraces()
-        .forEach(
-            (thread, frames) -> {
-              text.append('"').append(thread.getName()).append("\"\n");
-              text.append("   java.lang.Thread.State: ").append(thread.getState()).append('\n');
-              for (StackTraceElement frame : frames) {
-                text.append("\tat ").append(frame).append('\n');
-              }
-              text.append('\n');
-            });
-    return text.toString();
   }
 }
