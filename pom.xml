@@ -196,12 +196,6 @@
         <type>test-jar</type>
       </dependency>
       <dependency>
-        <groupId>io.balsa</groupId>
-        <artifactId>balsa-kv-tests</artifactId>
-        <version>${project.version}</version>
-        <type>test-jar</type>
-      </dependency>
-      <dependency>
         <groupId>io.netty</groupId>
         <artifactId>netty-bom</artifactId>
         <version>${netty.version}</version>

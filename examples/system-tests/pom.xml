@@ -52,7 +52,7 @@
       <groupId>io.balsa</groupId>
       <artifactId>balsa-raft-testkit</artifactId>
     </dependency>
-    <!-- The wire codec and the store as the simulator runs them, and the server with planted bugs for chaos. -->
+    <!-- The wire codec and the store as the simulator runs them, and parts of chaos's planted bugs. -->
     <dependency>
       <groupId>io.balsa</groupId>
       <artifactId>balsa-transport-netty</artifactId>
@@ -61,11 +61,6 @@
     <dependency>
       <groupId>io.balsa</groupId>
       <artifactId>balsa-kv-engine</artifactId>
-      <type>test-jar</type>
-    </dependency>
-    <dependency>
-      <groupId>io.balsa</groupId>
-      <artifactId>balsa-kv-tests</artifactId>
       <type>test-jar</type>
     </dependency>
     <dependency>

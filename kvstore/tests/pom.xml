@@ -35,28 +35,6 @@
           <forkCount>3</forkCount>
         </configuration>
       </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-jar-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>planted-bugs</id>
-            <goals>
-              <goal>test-jar</goal>
-            </goals>
-            <configuration>
-              <includes>
-                <include>io/balsa/kv/server/BuggyMain.class</include>
-                <include>io/balsa/kv/server/EarlyAcknowledgementBug.class</include>
-                <include>io/balsa/kv/server/PlantedBug.class</include>
-                <include>io/balsa/kv/server/PlantedBug$*.class</include>
-                <include>io/balsa/kv/server/ReplicaWithBug.class</include>
-                <include>io/balsa/kv/server/SourcePatch.class</include>
-              </includes>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
     </plugins>
   </build>
 

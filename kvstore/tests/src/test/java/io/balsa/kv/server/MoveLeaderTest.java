@@ -10,6 +10,7 @@ import io.balsa.kv.proto.MoveLeaderRequest;
 import io.balsa.kv.proto.MoveLeaderResponse;
 import io.balsa.kv.proto.StatusRequest;
 import io.balsa.kv.proto.StatusResponse;
+import io.balsa.kv.request.ForwardingReplica;
 import io.balsa.kv.request.Replica;
 import io.balsa.kv.state.auth.AuthCommandBuilders;
 import io.balsa.kv.testkit.cluster.Cluster;
@@ -102,7 +103,7 @@ final class MoveLeaderTest {
         new MemberEnvironment() {
           @Override
           public Replica replica(Replica node) {
-            return new ReplicaWithBug(node) {
+            return new ForwardingReplica(node) {
               @Override
               public CompletableFuture<Long> readBarrier() {
                 return isBehind.get()

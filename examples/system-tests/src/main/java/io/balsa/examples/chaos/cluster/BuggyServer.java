@@ -1,5 +1,6 @@
 package io.balsa.examples.chaos.cluster;
 
+import io.balsa.examples.chaos.bugs.BuggyMain;
 import io.balsa.kv.testkit.cluster.ServerProgram;
 import io.balsa.kv.testkit.process.HarnessException;
 import io.balsa.kv.testkit.process.Trees;
@@ -14,12 +15,11 @@ import java.util.stream.Stream;
 
 /** The server with planted bugs. Stateless. */
 public final class BuggyServer {
-  private static final String BUGGY_MAIN = "io.balsa.kv.server.BuggyMain";
 
   private BuggyServer() {}
 
   /**
-   * Returns a server with a planted bug, such as {@code reply-before-fsync}. Needs the tests jars of the store. The class path
+   * Returns a server with a planted bug, such as {@code reply-before-fsync}. The class path
    * begins like that of the regular server, so that the server starts as quickly, from the same class archive.
    */
   public static ServerProgram withBug(String bug, Path runDir) {
@@ -32,7 +32,7 @@ public final class BuggyServer {
           -XX:SharedArchiveFile="$lib/balsa.jsa" -Xlog:cds=off -Xlog:cds+dynamic=off \
           -Djava.library.path="$lib/native" $JAVA_OPTS -cp "$@"
         """;
-    String classPath = sortedJars(server, ".jar") + ":" + sortedJars(jars, "-tests.jar");
+    String classPath = sortedJars(server, ".jar") + ":" + sortedJars(jars, "-tests");
     String name = bug.toUpperCase(Locale.ROOT).replace('-', '_');
     return new ServerProgram(
         List.of(
@@ -41,18 +41,18 @@ public final class BuggyServer {
             script,
             server.toString(),
             classPath,
-            BUGGY_MAIN,
+            BuggyMain.class.getName(),
             name,
             Trees.repository().toString(),
             runDir.resolve("patched").toString()),
         Map.of());
   }
 
-  private static String sortedJars(Path dir, String suffix) {
+  private static String sortedJars(Path dir, String part) {
     try (Stream<Path> files = Files.list(dir)) {
       return files
+          .filter(file -> String.valueOf(file.getFileName()).contains(part))
           .map(Path::toString)
-          .filter(file -> file.endsWith(suffix))
           .sorted()
           .collect(Collectors.joining(":"));
     } catch (IOException e) {

@@ -1,6 +1,5 @@
-package io.balsa.kv.server;
+package io.balsa.kv.request;
 
-import io.balsa.kv.request.Replica;
 import io.balsa.kv.state.KvResult;
 import io.balsa.raft.LogBatch;
 import io.balsa.raft.NodeStatus;
@@ -10,11 +9,11 @@ import io.balsa.raft.model.NodeId;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Passes all calls to a replica. A {@link PlantedBug} overrides one of them. */
-abstract class ReplicaWithBug implements Replica {
+/** Passes all calls to a replica. A subclass overrides one of them. */
+public abstract class ForwardingReplica implements Replica {
   private final Replica node;
 
-  ReplicaWithBug(Replica node) {
+  protected ForwardingReplica(Replica node) {
     this.node = node;
   }
 

@@ -1,4 +1,4 @@
-package io.balsa.kv.server;
+package io.balsa.examples.chaos.bugs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.balsa.kv.server;
+package io.balsa.examples.chaos.bugs;
 
 import io.balsa.kv.daemon.BalsaMain;
 import java.io.IOException;

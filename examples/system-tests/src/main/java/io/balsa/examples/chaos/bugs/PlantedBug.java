@@ -1,9 +1,11 @@
-package io.balsa.kv.server;
+package io.balsa.examples.chaos.bugs;
 
 import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.request.ForwardingReplica;
 import io.balsa.kv.request.Replica;
+import io.balsa.kv.server.MemberEnvironment;
 import io.balsa.kv.state.KvResult;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
@@ -137,7 +139,7 @@ enum PlantedBug implements MemberEnvironment {
   }
 
   /** Doesn't wait for the read barrier. */
-  private static final class UnconfirmedReads extends ReplicaWithBug {
+  private static final class UnconfirmedReads extends ForwardingReplica {
     UnconfirmedReads(Replica node) {
       super(node);
     }
@@ -149,7 +151,7 @@ enum PlantedBug implements MemberEnvironment {
   }
 
   /** Removes the conditions of some transactions. */
-  private static final class UnconditionalUpdates extends ReplicaWithBug {
+  private static final class UnconditionalUpdates extends ForwardingReplica {
     private static final int TRANSACTIONS_PER_BUG = 16;
 
     private final AtomicInteger transactions = new AtomicInteger();
