@@ -68,9 +68,9 @@ public final class ArchivedState implements StateSource {
     long bump = ArchivedRevisions.bumpBeyond(archive, replay.revision());
     if (chosenBump > 0 && chosenBump < bump) {
       throw new IOException(
-          ("--bump-revision=%d may reuse archived revisions, which happens if a cluster was already restored with these options."
-                  + " If that cluster runs, and this is one of its members, add --late. To keep its changes, restore its timeline"
-                  + " ('balsactl backup status'). To discard them, set --bump-revision=%d. Nothing was changed")
+          ("--bump-revision=%d may reuse revisions that clients have seen: set at least %d. Nothing was changed."
+                  + " If a cluster was already restored with these options, that discards its changes. To keep them, restore its"
+                  + " timeline ('balsactl backup status'), or add --late if it still runs and this is one of its members")
               .formatted(chosenBump, bump));
     }
     reached = new Reached(replay.position().timeMillis(), Checkpoint.of(state), bump);

@@ -18,10 +18,12 @@ import io.balsa.kv.server.config.Tuning;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.EtcdFiles;
 import io.balsa.kv.server.directory.MemberIdentity;
+import io.balsa.kv.server.directory.RepairRecord;
 import io.balsa.kv.state.StateFiles;
 import io.balsa.kv.state.rows.Alarm;
 import io.balsa.raft.OfflineLog;
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.StorageException;
@@ -136,6 +138,16 @@ public final class MemberRestorer {
 
   /** Like {@link #run(Path, Options)}, for any source. */
   public Result run(StateSource saved, Options options) throws IOException {
+    return run(saved, options, false);
+  }
+
+  /**
+   * Like {@link #run(StateSource, Options)}.
+   *
+   * @param isLate whether the other members already run. This one may then have run, too, and must not vote with less than it has
+   *     acknowledged. So its first start replaces it by a {@link SelfRepair}
+   */
+  public Result run(StateSource saved, Options options, boolean isLate) throws IOException {
     ServerConfig config = config(options);
     Path target = check(options);
     boolean containsLog =
@@ -149,7 +161,7 @@ public final class MemberRestorer {
             : target.resolveSibling(target.getFileName() + DataDirectory.RESTORING);
     deleteStaleStaging(staging);
     try {
-      return create(staging, target, config, saved, options);
+      return create(staging, target, config, saved, options, isLate);
     } catch (StartupException | StorageException | IllegalArgumentException e) {
       throw new RestoreException(String.valueOf(e.getMessage()), e);
     }
@@ -198,7 +210,12 @@ public final class MemberRestorer {
   }
 
   private Result create(
-      Path staging, Path target, ServerConfig config, StateSource saved, Options options)
+      Path staging,
+      Path target,
+      ServerConfig config,
+      StateSource saved,
+      Options options,
+      boolean isLate)
       throws IOException {
     InitialCluster cluster = config.initialCluster();
     MemberId self = cluster.memberId(config.name());
@@ -219,6 +236,13 @@ public final class MemberRestorer {
         long clusterId = clusterId(cluster, saved, revisions);
         directory.changeIdentity(identity.apply(clusterId));
         long revision = startNewCluster(directory, config, revisions, saved.alarms());
+        if (isLate) {
+          directory.recordDamage(
+              new DataCorruptionException("it was restored with --late, and lacks later changes"));
+          if (new RepairRecord(disk, staging).damage().isEmpty()) {
+            throw new IOException("can't write to " + staging);
+          }
+        }
         forceTree(staging);
         if (staging.startsWith(target)) {
           Path files = DataDirectory.filesIn(target);

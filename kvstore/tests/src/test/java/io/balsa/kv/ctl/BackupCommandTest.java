@@ -24,6 +24,7 @@ import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.config.Tuning;
 import io.balsa.kv.server.directory.DataDirectory;
+import io.balsa.kv.server.directory.RepairRecord;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.testkit.cluster.Cluster;
@@ -216,7 +217,8 @@ final class BackupCommandTest {
     }
     Ctl.expectFailure("already restored with these options", backup("restore", options));
     assertThat(Ctl.run(backup("restore", "--dry-run", "--late")).err()).contains("--late needs");
-    restore("a", ObjectArrays.concat(options, "--late"));
+    restore("late", ObjectArrays.concat(Arrays.copyOfRange(options, 1, 4), "--late"));
+    assertThat(new RepairRecord(Disk.ofSystem(), dir.resolve("late")).damage()).isPresent();
     assertThat(restore("a", Arrays.copyOf(options, 3)).get("bumpRevision").getAsLong())
         .isEqualTo(2_000_000_000L);
   }

@@ -12,6 +12,7 @@ import io.balsa.kv.ctl.snapshot.RestoreOptions;
 import io.balsa.kv.server.MemberEnvironment;
 import io.balsa.kv.server.MemberRestorer;
 import io.balsa.kv.server.config.Tuning;
+import io.balsa.raft.archive.Ownership;
 import io.balsa.raft.archive.TimelineHead;
 import io.balsa.raft.archive.TimelineReader;
 import java.io.IOException;
@@ -60,7 +61,8 @@ final class BackupRestoreCommand implements Callable<Integer> {
 
   @Option(
       names = "--late",
-      description = "The other members were restored with the same options, and already run.")
+      description =
+          "The other members were restored with the same options, and already run. This one then copies their data.")
   private boolean isLate;
 
   @Mixin private ArchiveOptions archive = new ArchiveOptions();
@@ -79,7 +81,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
           CtlException.INVALID_ARGUMENTS,
           "--late needs the --index and --bump-revision that the first member's restore has printed");
     }
-    TimelineReader timeline = archive.timeline(command, moment);
+    TimelineReader timeline = timeline(moment);
     PrintWriter err = command.commandLine().getErr();
     ArchiveHealth.complaint(timeline)
         .filter(any -> moment.equals(Moment.LATEST))
@@ -92,13 +94,26 @@ final class BackupRestoreCommand implements Callable<Integer> {
       state.replayInto(archive.scratchState(command));
     } else {
       Invocation.of(command).atEnd(new StopSignal(Thread.currentThread()::interrupt)::close);
-      restored = Optional.of(restorer.run(state, options));
+      restored = Optional.of(restorer.run(state, options, isLate));
     }
     if (!output.isJson()) {
       describe(timeline, state.reached().checkpoint().index());
     }
     print(timeline.id(), state.reached(), options.bump(state.defaultBump()), restored);
     return 0;
+  }
+
+  private TimelineReader timeline(Moment moment) throws IOException {
+    try {
+      return archive.timeline(command, moment);
+    } catch (IOException e) {
+      throw e.getCause() instanceof Ownership.AmbiguousException
+          ? new IOException(
+              e.getMessage()
+                  + ". For a further member of a restored cluster, use the options that its first restore has printed, and --late",
+              e)
+          : e;
+    }
   }
 
   /** Says whose data this is, and what it lacks. */
