@@ -8,6 +8,7 @@ import io.balsa.raft.protocol.RoleState.Transfer;
 import io.balsa.raft.protocol.replication.Progress;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Predicate;
 
 /**
  * Transfers leadership to another voter: on request (thesis §3.10), because this node is stalled, because this
@@ -132,13 +133,16 @@ final class LeadershipTransfer {
         : !voter.isLagging();
   }
 
-  /** Returns the voter that can take over soonest. Voters that are unreachable or receive a snapshot aren't considered. */
+  /**
+   * Returns the voter that can take over soonest, if possible one that hasn't just restarted. Voters that are unreachable or receive a
+   * snapshot aren't considered.
+   */
   Optional<NodeId> readySuccessor(LeaderState leader) {
-    return Successors.best(
-        state,
-        leader,
+    Predicate<Progress> isReady =
         voter ->
-            voter.mode() == Progress.Mode.REPLICATE && Successors.isActive(state, leader, voter));
+            voter.mode() == Progress.Mode.REPLICATE && Successors.isActive(state, leader, voter);
+    return Successors.best(state, leader, isReady.and(voter -> Successors.isWarm(state, voter)))
+        .or(() -> Successors.best(state, leader, isReady));
   }
 
   /** Ends a transfer whose target has stopped, so that the leader accepts proposals again. */

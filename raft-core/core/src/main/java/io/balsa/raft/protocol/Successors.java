@@ -3,6 +3,7 @@ package io.balsa.raft.protocol;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.protocol.RoleState.LeaderState;
 import io.balsa.raft.protocol.replication.Progress;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
@@ -12,6 +13,9 @@ import java.util.function.Predicate;
 final class Successors {
   /** The maximum lag of the next leader, in entries. While it receives these entries, the group accepts no proposals. */
   private static final int LAG_MAX = 1_000;
+
+  /** How long a JVM under load needs to reach its full speed. */
+  private static final long WARM_UP_NANOS = Duration.ofMinutes(1).toNanos();
 
   private Successors() {}
 
@@ -28,7 +32,16 @@ final class Successors {
     return progress != null
         && isEligible(state, leader, node)
         && isActive(state, leader, progress)
-        && progress.mode() == Progress.Mode.REPLICATE
+        && keepsUp(state, progress);
+  }
+
+  /** Returns whether the follower keeps up, and hasn't restarted recently as far as this leader knows. */
+  static boolean isWarm(CoreState state, Progress progress) {
+    return keepsUp(state, progress) && !progress.wasUnreachableAfter(state.now - WARM_UP_NANOS);
+  }
+
+  private static boolean keepsUp(CoreState state, Progress progress) {
+    return progress.mode() == Progress.Mode.REPLICATE
         && progress.matchIndex() + LAG_MAX >= state.log.lastIndex()
         && !progress.isLagging();
   }

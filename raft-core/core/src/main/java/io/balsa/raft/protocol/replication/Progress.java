@@ -2,6 +2,7 @@ package io.balsa.raft.protocol.replication;
 
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.EntryId;
+import java.util.OptionalLong;
 
 /**
  * A leader's view of one follower's log (paper §5.3).
@@ -70,6 +71,11 @@ public final class Progress {
   private boolean hasCheckedAppends;
 
   private long lastContactAt;
+
+  private boolean isUnreachable;
+
+  /** The first contact after the follower was last unreachable. */
+  private OptionalLong returnedAt = OptionalLong.empty();
 
   /** The version of the follower's state machine; negative until it has reported one. */
   private int version = -1;
@@ -197,6 +203,15 @@ public final class Progress {
 
   public void onContact(long now) {
     lastContactAt = now;
+    if (isUnreachable) {
+      isUnreachable = false;
+      returnedAt = OptionalLong.of(now);
+    }
+  }
+
+  /** Returns whether the follower was unreachable after this time, so that it may have restarted since. */
+  public boolean wasUnreachableAfter(long time) {
+    return isUnreachable || (returnedAt.isPresent() && returnedAt.getAsLong() - time > 0);
   }
 
   /** Returns whether the leader must wait for a response before it sends another append. */
@@ -266,6 +281,7 @@ public final class Progress {
 
   /** Treats all appends in flight as lost, because the follower may have stopped. */
   public void onUnreachable() {
+    isUnreachable = true;
     if (mode == Mode.REPLICATE) {
       probeFrom(acknowledged + 1);
     }
