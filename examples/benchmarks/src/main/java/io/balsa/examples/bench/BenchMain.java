@@ -5,9 +5,9 @@ import io.balsa.examples.bench.failover.FailoverCommand;
 import io.balsa.examples.bench.fresh.FreshCommand;
 import io.balsa.examples.bench.kubernetes.KubernetesCommand;
 import io.balsa.examples.bench.kv.KvCommand;
+import io.balsa.examples.bench.kv.SizeCommand;
 import io.balsa.examples.bench.publish.PublishCommand;
 import io.balsa.examples.bench.raft.RaftCommand;
-import io.balsa.examples.bench.recovery.RecoveryCommand;
 import io.balsa.examples.bench.recovery.RestoreCommand;
 import io.balsa.kv.testkit.command.Commands;
 import picocli.CommandLine.Command;
@@ -32,7 +32,7 @@ import picocli.CommandLine.HelpCommand;
       FreshCommand.class,
       KubernetesCommand.class,
       FailoverCommand.class,
-      RecoveryCommand.class,
+      SizeCommand.class,
       RestoreCommand.class,
       BackupCommand.class,
       PublishCommand.class,

@@ -20,7 +20,7 @@ class BenchProcessIT {
   @TempDir Path temporary;
 
   @ParameterizedTest
-  @ValueSource(strings = {"raft", "kv", "fresh", "kubernetes", "failover", "recovery", "backup"})
+  @ValueSource(strings = {"raft", "kv", "fresh", "kubernetes", "failover", "size", "backup"})
   void helpExplainsFigures(String command) {
     StringWriter help = new StringWriter();
 
@@ -63,15 +63,10 @@ class BenchProcessIT {
   }
 
   @Test
-  void recoveryMeasuresRestart() throws IOException {
-    List<JsonObject> lines = QuickBench.run(temporary, "recovery", "--target=balsa", "--keys=500");
+  void sizeMeasuresEachStep() throws IOException {
+    List<JsonObject> lines = QuickBench.run(temporary, "size", "--target=balsa", "--keys=500");
 
-    assertThat(lines)
-        .hasSize(1)
-        .allMatch(
-            line ->
-                QuickBench.positive(line, "readyMillis")
-                    && QuickBench.positive(line, "emptyMillis"));
+    assertThat(lines).hasSize(10).allMatch(line -> QuickBench.positive(line, "amount"));
   }
 
   @Test

@@ -25,13 +25,18 @@ public final class Filler {
   /** Puts all keys with values of the given size. Retries twice, because calls can time out on a busy machine. */
   static void fill(Connections connections, Keys keys, int valueBytes) {
     ByteString value = Keys.value(valueBytes);
-    fill(connections, keys, valueBytes, number -> value);
+    fill(connections, keys, 0, valueBytes, number -> value);
   }
 
-  private static void fill(
-      Connections connections, Keys keys, int valueBytes, LongFunction<ByteString> values) {
+  /** Puts the keys from number {@code first} on. */
+  static void fill(
+      Connections connections,
+      Keys keys,
+      int first,
+      int valueBytes,
+      LongFunction<ByteString> values) {
     for (int tries = 1; ; tries++) {
-      Tally tally = putAll(connections, keys, valueBytes, values);
+      Tally tally = putAll(connections, keys, first, valueBytes, values);
       if (tally.errors() == 0) {
         return;
       }
@@ -42,11 +47,15 @@ public final class Filler {
   }
 
   private static Tally putAll(
-      Connections connections, Keys keys, int valueBytes, LongFunction<ByteString> values) {
+      Connections connections,
+      Keys keys,
+      int first,
+      int valueBytes,
+      LongFunction<ByteString> values) {
     int perTxn = Math.max(1, Math.min(PUTS_PER_TXN, BYTES_PER_TXN / valueBytes));
     RequestSource source =
         number -> {
-          long from = number * perTxn;
+          long from = first + number * perTxn;
           return from >= keys.space()
               ? null
               : Request.txn(puts(keys, from, Math.min(from + perTxn, keys.space()), values));
@@ -55,16 +64,6 @@ public final class Filler {
     ClosedLoop.start(connections, CLIENTS, source, tally);
     tally.awaitIdle(MINUTES_MAX, TimeUnit.MINUTES);
     return tally;
-  }
-
-  public static boolean isFilled(Connections connections, int prefix, int count) {
-    return isFilled(connections, new Keys(prefix, count));
-  }
-
-  public static boolean hasLast(Connections connections, int prefix, int count) {
-    return count(
-            connections, RangeRequest.newBuilder().setKey(new Keys(prefix, count).at(count - 1)))
-        == 1;
   }
 
   static boolean isFilled(Connections connections, Keys keys) {
@@ -79,14 +78,9 @@ public final class Filler {
         .getCount();
   }
 
-  /** Puts keys with the prefix, numbered from 0. */
-  public static void fill(Connections connections, int prefix, int count, int valueBytes) {
-    fill(connections, new Keys(prefix, count), valueBytes);
-  }
-
-  /** Like {@link #fill(Connections, int, int, int)}, with values that can't be compressed together. */
+  /** Puts keys with the prefix, numbered from 0, with values that can't be compressed together. */
   public static void fillDifferent(Connections connections, int prefix, int count, int valueBytes) {
-    fill(connections, new Keys(prefix, count), valueBytes, Keys.differentValues(valueBytes));
+    fill(connections, new Keys(prefix, count), 0, valueBytes, Keys.differentValues(valueBytes));
   }
 
   private static TxnRequest puts(Keys keys, long from, long to, LongFunction<ByteString> values) {

@@ -1,4 +1,4 @@
-/** The restart time and memory of a member: {@code bench recovery}. */
+/** The time to restore a snapshot: {@code bench restore}. */
 @NullMarked
 package io.balsa.examples.bench.recovery;
 

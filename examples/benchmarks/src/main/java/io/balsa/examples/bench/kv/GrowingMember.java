@@ -1,0 +1,171 @@
+package io.balsa.examples.bench.kv;
+
+import com.google.protobuf.ByteString;
+import io.balsa.kv.proto.CompactionRequest;
+import io.balsa.kv.proto.DeleteRangeRequest;
+import io.balsa.kv.proto.HashKVRequest;
+import io.balsa.kv.proto.KVGrpc;
+import io.balsa.kv.proto.MaintenanceGrpc;
+import io.balsa.kv.proto.MemberAddRequest;
+import io.balsa.kv.proto.RangeRequest;
+import io.balsa.kv.proto.SnapshotRequest;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.HarnessException;
+import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongFunction;
+
+/** The steps of {@link SizeCommand} on a cluster of one member. Each checks its result. Not thread-safe. */
+final class GrowingMember {
+  private static final int PREFIX = 7;
+  private static final int WRITERS = 16;
+  private static final int LIST_KEYS = 100_000;
+  private static final double MIB = 1 << 20;
+
+  private final Subject subject;
+  private final Cluster cluster;
+  private final int valueBytes;
+  private final Duration putTime;
+  private Keys keys = new Keys(PREFIX, 0);
+
+  /** In the order in which they run. */
+  enum Step {
+    load,
+    memory,
+    put,
+    list,
+    hash,
+    snapshot,
+    compaction,
+    restart,
+    join,
+    deletion;
+
+    /** Returns whether the member can't grow as before after this step. */
+    boolean isFinal() {
+      return this == join || this == deletion;
+    }
+  }
+
+  GrowingMember(Subject subject, int valueBytes, Duration putTime) {
+    this.subject = subject;
+    this.cluster = subject.ownCluster();
+    this.valueBytes = valueBytes;
+    this.putTime = putTime;
+  }
+
+  /** Returns the figure that {@link SizeCommand} describes. */
+  double measure(Step step, int size) {
+    try (Connections connections = subject.connect(6)) {
+      ManagedChannel channel = connections.of(0);
+      var kv = KVGrpc.newBlockingStub(channel);
+      var maintenance = MaintenanceGrpc.newBlockingStub(channel);
+      return switch (step) {
+        case load -> seconds(() -> load(connections, size));
+        case memory -> subject.usage().map(usage -> usage.residentBytes() / MIB).orElse(Double.NaN);
+        case put -> overwrite(connections);
+        case list -> seconds(() -> list(channel));
+        case hash -> seconds(() -> maintenance.hashKV(HashKVRequest.getDefaultInstance()));
+        case snapshot -> seconds(() -> receiveSnapshot(maintenance));
+        case compaction -> {
+          var all = CompactionRequest.newBuilder().setRevision(revision()).setPhysical(true);
+          yield seconds(() -> kv.compact(all.build()));
+        }
+        case restart -> {
+          cluster.member(0).kill();
+          yield seconds(() -> start(cluster.member(0)));
+        }
+        case join -> seconds(this::join);
+        case deletion -> {
+          var all = DeleteRangeRequest.newBuilder().setKey(keys.at(0)).setRangeEnd(keys.at(size));
+          yield seconds(() -> expect("keys", kv.deleteRange(all.build()).getDeleted(), size));
+        }
+      };
+    }
+  }
+
+  private void load(Connections connections, int size) {
+    int first = keys.space();
+    keys = new Keys(PREFIX, size);
+    Filler.fill(connections, keys, first, valueBytes, Keys.differentValues(valueBytes));
+  }
+
+  private double overwrite(Connections connections) {
+    LongFunction<ByteString> values = Keys.differentValues(valueBytes);
+    Tally tally = new Tally(WRITERS);
+    ClosedLoop.start(
+        connections, WRITERS, number -> Request.put(keys.any(), values.apply(number)), tally);
+    tally.pass(putTime);
+    tally.measure();
+    tally.passAtLeastOne(putTime);
+    tally.stop();
+    tally.awaitIdle(1, TimeUnit.MINUTES);
+    expect("errors " + tally.firstError(), tally.errors(), 0);
+    return tally.latency().millis(99);
+  }
+
+  private void list(ManagedChannel channel) {
+    int count = Math.min(LIST_KEYS, keys.space());
+    var range = RangeRequest.newBuilder().setKey(keys.at(0)).setRangeEnd(keys.at(count));
+    expect("keys", KVGrpc.newBlockingStub(channel).range(range.build()).getKvsCount(), count);
+  }
+
+  private void receiveSnapshot(MaintenanceGrpc.MaintenanceBlockingStub maintenance) {
+    long bytes = 0;
+    var messages = maintenance.snapshot(SnapshotRequest.getDefaultInstance());
+    while (messages.hasNext()) {
+      bytes += messages.next().getBlob().size();
+    }
+    long bytesMin = (long) keys.space() * valueBytes;
+    expect("bytes", Math.min(bytes, bytesMin), bytesMin);
+  }
+
+  private void join() {
+    ClusterMember learner = cluster.newMember();
+    var add = MemberAddRequest.newBuilder().addPeerURLs(learner.peerUrl()).setIsLearner(true);
+    cluster.await(() -> isAdded(add.build()));
+    start(learner, ClusterMember.JOIN);
+  }
+
+  /** Both stores refuse a new member for some seconds after a start. */
+  private boolean isAdded(MemberAddRequest request) {
+    try {
+      return cluster.member(0).client().cluster().memberAdd(request).hasMember();
+    } catch (StatusRuntimeException e) {
+      if (e.getStatus().getCode() != Status.Code.UNAVAILABLE) {
+        throw e;
+      }
+      return false;
+    }
+  }
+
+  /** Returns when the member has read the last key from its own data. */
+  private void start(ClusterMember member, String... flags) {
+    member.launch(flags);
+    var last = RangeRequest.newBuilder().setKey(keys.at(keys.space() - 1)).setSerializable(true);
+    cluster.await(
+        () ->
+            member.status().isPresent()
+                && member.client().kv().range(last.build()).getCount() == 1);
+  }
+
+  private long revision() {
+    return cluster.member(0).status().orElseThrow().getHeader().getRevision();
+  }
+
+  private static void expect(String unit, long actual, long expected) {
+    if (actual != expected) {
+      throw new HarnessException("expected %d, but got %d %s".formatted(expected, actual, unit));
+    }
+  }
+
+  private static double seconds(Runnable work) {
+    long start = System.nanoTime();
+    work.run();
+    return (System.nanoTime() - start) / 1e9;
+  }
+}
