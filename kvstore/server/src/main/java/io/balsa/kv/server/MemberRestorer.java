@@ -144,12 +144,16 @@ public final class MemberRestorer {
   /**
    * Like {@link #run(StateSource, Options)}.
    *
-   * @param isLate whether the other members already run. This one may then have run, too, and must not vote with less than it has
+   * @param isLate whether a majority of the members already runs. This one may then have run, too, and must not vote with less than it has
    *     acknowledged. So its first start replaces it by a {@link SelfRepair}
    */
   public Result run(StateSource saved, Options options, boolean isLate) throws IOException {
     ServerConfig config = config(options);
     Path target = check(options);
+    if (isLate && config.initialCluster().memberIds().size() < 3) {
+      throw new RestoreException(
+          "--late needs a majority of other members, and so at least three in --initial-cluster. Nothing was written");
+    }
     boolean containsLog =
         options
             .walDir()
@@ -237,8 +241,7 @@ public final class MemberRestorer {
         directory.changeIdentity(identity.apply(clusterId));
         long revision = startNewCluster(directory, config, revisions, saved.alarms());
         if (isLate) {
-          directory.recordDamage(
-              new DataCorruptionException("it was restored with --late, and lacks later changes"));
+          directory.recordDamage(new DataCorruptionException(SelfRepair.LATE_RESTORE));
           if (new RepairRecord(disk, staging).damage().isEmpty()) {
             throw new IOException("can't write to " + staging);
           }

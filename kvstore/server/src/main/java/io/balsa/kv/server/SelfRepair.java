@@ -70,6 +70,9 @@ public final class SelfRepair {
    */
   static final Duration QUERY_TIMEOUT = Duration.ofSeconds(20);
 
+  /** The damage that a restore records to ask for a repair, even if automatic repairs are off. */
+  static final String LATE_RESTORE = "it was restored with --late, and lacks later changes";
+
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration RETRY_PAUSE = Duration.ofMillis(250);
   private static final int CALLERS_MAX = 16;
@@ -115,7 +118,7 @@ public final class SelfRepair {
     Optional<String> damage = repairRecord.damage();
     if (pending.isPresent()) {
       repair(owner.get(), pending.get().damage(), pending);
-    } else if (damage.isPresent() && config.selfRepair()) {
+    } else if (damage.isPresent() && (config.selfRepair() || damage.get().equals(LATE_RESTORE))) {
       repair(owner.get(), damage.get(), Optional.empty());
     } else if (damage.isPresent()) {
       log.warn(

@@ -217,7 +217,10 @@ final class BackupCommandTest {
     }
     Ctl.expectFailure("already restored with these options", backup("restore", options));
     assertThat(Ctl.run(backup("restore", "--dry-run", "--late")).err()).contains("--late needs");
-    restore("late", ObjectArrays.concat(Arrays.copyOfRange(options, 1, 4), "--late"));
+    String[] late = ObjectArrays.concat(Arrays.copyOfRange(options, 1, 4), "--late");
+    Ctl.expectFailure("at least three", backup("restore", late));
+    String three = "--initial-cluster=default=http://localhost:2380,b=http://b:1,c=http://c:1";
+    restore("late", ObjectArrays.concat(late, three));
     assertThat(new RepairRecord(Disk.ofSystem(), dir.resolve("late")).damage()).isPresent();
     assertThat(restore("a", Arrays.copyOf(options, 3)).get("bumpRevision").getAsLong())
         .isEqualTo(2_000_000_000L);

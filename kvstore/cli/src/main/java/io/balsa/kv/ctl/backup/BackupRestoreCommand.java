@@ -62,7 +62,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
   @Option(
       names = "--late",
       description =
-          "The other members were restored with the same options, and already run. This one then copies their data.")
+          "A majority of the members was restored with the same options, and runs. This one then copies their data.")
   private boolean isLate;
 
   @Mixin private ArchiveOptions archive = new ArchiveOptions();
