@@ -141,8 +141,12 @@ final class LeadershipTransfer {
     Predicate<Progress> isReady =
         voter ->
             voter.mode() == Progress.Mode.REPLICATE && Successors.isActive(state, leader, voter);
-    return Successors.best(state, leader, isReady.and(voter -> Successors.isWarm(state, voter)))
-        .or(() -> Successors.best(state, leader, isReady));
+    Optional<NodeId> soonest = Successors.best(state, leader, isReady);
+    int priority = soonest.map(state.membership()::priority).orElse(0);
+    return Successors.best(
+            state, leader, isReady.and(voter -> Successors.isWarm(state, leader, voter)))
+        .filter(warm -> state.membership().priority(warm) >= priority)
+        .or(() -> soonest);
   }
 
   /** Ends a transfer whose target has stopped, so that the leader accepts proposals again. */

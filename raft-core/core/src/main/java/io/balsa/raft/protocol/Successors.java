@@ -35,9 +35,12 @@ final class Successors {
         && keepsUp(state, progress);
   }
 
-  /** Returns whether the follower keeps up, and hasn't restarted recently as far as this leader knows. */
-  static boolean isWarm(CoreState state, Progress progress) {
-    return keepsUp(state, progress) && !progress.wasUnreachableAfter(state.now - WARM_UP_NANOS);
+  /** Returns whether the follower has just responded and keeps up, and hasn't restarted recently as far as this leader knows. */
+  static boolean isWarm(CoreState state, LeaderState leader, Progress progress) {
+    return (leader.quiescence.isQuiescent
+            || state.now - progress.lastContactAt() <= 2 * state.config.heartbeatIntervalNanos())
+        && keepsUp(state, progress)
+        && !progress.wasUnreachableAfter(state.now - WARM_UP_NANOS);
   }
 
   private static boolean keepsUp(CoreState state, Progress progress) {
