@@ -38,14 +38,15 @@ final class SnapshotSource implements StreamPump.Source<SnapshotResponse> {
     if (hashSent) {
       return null;
     }
-    byte[] chunk = in.readNBytes((int) Math.min(CHUNK_BYTES, bytesLeft));
-    bytesLeft -= chunk.length;
-    if (chunk.length > 0) {
+    if (bytesLeft > 0) {
+      byte[] chunk = new byte[(int) Math.min(CHUNK_BYTES, bytesLeft)];
+      int read = in.readNBytes(chunk, 0, chunk.length);
+      bytesLeft -= read;
+      if (read < chunk.length) {
+        throw new IOException("snapshot ended early: " + bytesLeft + " bytes are missing");
+      }
       hash.update(chunk);
       return message(UnsafeByteOperations.unsafeWrap(chunk));
-    }
-    if (bytesLeft > 0) {
-      throw new IOException("snapshot ended early: " + bytesLeft + " bytes are missing");
     }
     hashSent = true;
     return message(UnsafeByteOperations.unsafeWrap(hash.digest()));

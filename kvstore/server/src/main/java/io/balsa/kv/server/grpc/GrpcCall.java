@@ -34,6 +34,9 @@ final class GrpcCall implements CallTransport {
   /** The array of a header's name or value, and the reference to it. */
   private static final int ARRAY_BYTES = 24;
 
+  /** With gRPC's default of one chunk, encoding and sending would wait for each other. */
+  private static final int SNAPSHOT_BUFFER_BYTES = 512 << 10;
+
   /** The few headers that this program reads. Cached, because creating a key validates its name. */
   private static final Map<String, Metadata.Key<String>> KEYS = new ConcurrentHashMap<>();
 
@@ -62,6 +65,9 @@ final class GrpcCall implements CallTransport {
 
   static <Q> ServerCall.Listener<Q> start(
       Dispatcher dispatcher, Rpc rpc, ServerCall<Q, Object> call, Metadata headers) {
+    if (rpc == Rpc.SNAPSHOT) {
+      call.setOnReadyThreshold(SNAPSHOT_BUFFER_BYTES);
+    }
     Channel socket = call.getAttributes().get(SOCKET);
     ClientSession session = socket == null ? ClientSession.TRUSTED : ClientSession.of(socket);
     CallTransport.Listener events = dispatcher.start(rpc, new GrpcCall(call, headers, session));
