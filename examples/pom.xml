@@ -93,11 +93,9 @@
             <trimStackTrace>false</trimStackTrace>
             <environmentVariables>
               <!--
-                For the members and tools that the tests start. They end before optimized or early compilation pays off: with the
-                JVM's default thresholds, a member's start takes about 30 % less CPU time.
+                For the members and tools that the tests start. They end before optimized or early compilation pays off.
               -->
-              <BALSA_JIT>quick</BALSA_JIT>
-              <JAVA_OPTS>-XX:TieredStopAtLevel=1 -XX:Tier0InvokeNotifyFreqLog=7 -XX:Tier3InvocationThreshold=200 -XX:Tier3MinInvocationThreshold=100 -XX:Tier3CompileThreshold=2000</JAVA_OPTS>
+              <JAVA_OPTS>-XX:TieredStopAtLevel=1 -XX:Tier0InvokeNotifyFreqLog=7</JAVA_OPTS>
             </environmentVariables>
             <systemPropertyVariables>
               <logback.configurationFile>io/balsa/kv/testkit/logback.xml</logback.configurationFile>

@@ -25,7 +25,7 @@ client() { echo "http://127.0.0.1:$((port + $1))"; }
 peer() { echo "http://127.0.0.1:$((port + 10 + $1))"; }
 
 start() {
-  BALSA_HEAP=32m BALSA_JIT=${BALSA_JIT:-quick} "$balsa" --name "n$1" --data-dir "$dir/n$1" \
+  BALSA_HEAP=32m "$balsa" --name "n$1" --data-dir "$dir/n$1" \
     --listen-client-urls "$(client "$1")" --listen-peer-urls "$(peer "$1")" --initial-advertise-peer-urls "$(peer "$1")" \
     --initial-cluster "n1=$(peer 1),n2=$(peer 2),n3=$(peer 3)" "${flags[@]}" >>"$dir/n$1.log" 2>&1 &
   pids[$1]=$!

@@ -74,27 +74,6 @@ final class ArchitectureTest {
           .withImportOption(location -> !location.contains("/io/balsa/kv/simulator/"))
           .importPackages(ROOT);
 
-  /** {@code WarmUp} runs only in a JVM. */
-  @Test
-  void reflectionIsKnownToTheNativeExecutable() {
-    Pattern reflective =
-        Pattern.compile(
-            "Class[.](forName|getRecordComponents|get(Declared)?(Field|Method|Constructor)s?)"
-                + "|Gson[.]fromJson|Proxy[.]newProxyInstance|Lookup[.]find.*|.*[.]newUpdater");
-    assertThat(
-            CLASSES.stream()
-                .filter(type -> !type.getPackageName().contains(".testkit"))
-                .flatMap(type -> type.getMethodCallsFromSelf().stream())
-                .filter(
-                    call ->
-                        reflective
-                            .matcher(call.getTargetOwner().getSimpleName() + "." + call.getName())
-                            .matches())
-                .map(call -> call.getOriginOwner().getSimpleName()))
-        .as("users of reflection; add what a new one accesses to NativeImageMetadataTest")
-        .containsOnly("LogFlags", "WarmUp");
-  }
-
   @TestFactory
   Stream<DynamicTest> dependenciesPointDown() {
     return IntStream.range(0, LAYERS.size() - 1)

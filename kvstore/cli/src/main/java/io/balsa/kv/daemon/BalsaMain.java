@@ -16,11 +16,9 @@ import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.RemovedException;
 import io.balsa.raft.failpoint.Failpoints;
-import java.nio.file.Path;
 import java.security.Security;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executors;
@@ -69,9 +67,6 @@ public final class BalsaMain {
     SerialHeap.ofJvm()
         .map(heap -> new HeapSizer(heap, System::nanoTime))
         .ifPresent(sizer -> runPeriodically(sizer, HeapSizer.PERIOD_SECONDS));
-    if (Boolean.getBoolean(CompilerAdvice.PROPERTY)) {
-      runPeriodically(CompilerAdvice.ofProcess(), CompilerAdvice.PERIOD.toSeconds());
-    }
     Thread.setDefaultUncaughtExceptionHandler(BalsaMain::onUncaught);
     disableDnsCache();
     int code = run(List.of(args), MemberEnvironment.SYSTEM);
@@ -137,7 +132,6 @@ public final class BalsaMain {
     if (Failpoints.areArmed()) {
       log.warn("{} is set, for tests only: this member injects faults", Failpoints.PROPERTY);
     }
-    Optional.ofNullable(System.getProperty(WarmUp.PROPERTY)).map(Path::of).ifPresent(WarmUp::run);
     KvServer server = KvServer.open(config, environment);
     AtomicInteger exitCode = new AtomicInteger(STOPPED);
     Runtime.getRuntime()

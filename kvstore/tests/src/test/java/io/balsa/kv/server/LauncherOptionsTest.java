@@ -29,24 +29,20 @@ final class LauncherOptionsTest {
   }
 
   @Test
-  void memberWarmsUpOnlyWithATrainedCache() throws IOException {
+  void onlyTheSmallestMembersLackTheOptimizingCompiler() throws IOException {
     install(dir);
-    String warmUp = "-Dbalsa.warmUp=" + dir.resolve("lib/balsa.classes");
-    assertThat(jvmArguments(dir.resolve("bin/balsa")))
-        .contains(NO_OPTIMIZING_COMPILER)
-        .doesNotContain(warmUp);
-
-    Files.createFile(dir.resolve("lib/balsa.aot"));
-    assertThat(jvmArguments(dir.resolve("bin/balsa"))).contains(warmUp, "-XX:+AOTCompileEagerly");
+    Path server = dir.resolve("bin/balsa");
+    assertThat(jvmArguments(server)).noneMatch(option -> option.contains("TieredStopAtLevel"));
+    assertThat(jvmArguments(Map.of("BALSA_HEAP", "32m"), server)).contains(NO_OPTIMIZING_COMPILER);
   }
 
-  /** Together with the default, threads would wait for C2, or it would skip the hot methods. */
+  /** JDK 25 never optimizes a method that the training has compiled at tier 1: findings/jdk-aot-cache-compiler-tier.sh. */
   @Test
-  void optionsThatNeedTheOptimizingCompilerEnableIt() throws IOException {
+  void trainingCompilesAtTierTwo() throws IOException {
     install(dir);
-    for (String option : List.of("-XX:-TieredCompilation", "-XX:TieredStopAtLevel=4")) {
-      assertThat(jvmArguments(Map.of("JAVA_OPTS", option), dir.resolve("bin/balsa")))
-          .contains(option, "-XX:-AOTReplayTraining")
+    for (String script : List.of("bin/balsa", "bin/balsactl")) {
+      assertThat(jvmArguments(Map.of("BALSA_TRAINING", "out"), dir.resolve(script)))
+          .contains("-XX:TieredStopAtLevel=2")
           .doesNotContain(NO_OPTIMIZING_COMPILER);
     }
   }
@@ -59,7 +55,6 @@ final class LauncherOptionsTest {
     assertThat(jvmArguments(tool, "get", "key")).contains(NO_OPTIMIZING_COMPILER);
     assertThat(jvmArguments(tool, "--debug", "snapshot", "restore", "file"))
         .doesNotContain(NO_OPTIMIZING_COMPILER)
-        .contains("-XX:-AOTReplayTraining") // findings/jdk-aot-cache-compiler-tier.sh
         .endsWith("io.balsa.kv.ctl.BalsaCtl", "--debug", "snapshot", "restore", "file");
   }
 
@@ -119,7 +114,7 @@ final class LauncherOptionsTest {
     List<String> command = new ArrayList<>(List.of("sh", script.toString()));
     command.addAll(List.of(arguments));
     ProcessBuilder launcher = new ProcessBuilder(command).redirectErrorStream(true);
-    launcher.environment().remove("BALSA_JIT");
+    launcher.environment().remove("JAVA_OPTS");
     launcher.environment().putAll(variables);
     Process launched = launcher.start();
     return new String(launched.getInputStream().readAllBytes(), StandardCharsets.UTF_8)

@@ -63,7 +63,7 @@ public final class Supervisor implements AutoCloseable {
         Trees.replace(dir.resolve("token.key"), "the key that signs the tokens of all members");
     String tokens = "--auth-token=jwt,sign-method=HS256,ttl=1000h,priv-key=" + key;
     Cluster.Builder builder =
-        Cluster.of(server.withEnvironment(Map.of("BALSA_HEAP", "32m", "BALSA_JIT", "quick")))
+        Cluster.of(server.withEnvironment(Map.of("BALSA_HEAP", "32m")))
             .dir(dir)
             .size(size + SPARE_MEMBERS)
             .routing(Routing.BY_HOST_NAME)

@@ -35,7 +35,7 @@ record Machine(ClusterMember member) {
         new ArrayList<>(List.of("bash", "-c", "cd \"$0\"; " + THROUGH_PIPE, dir.toString()));
     // A JVM that crashes writes its reports to the working directory.
     command.add(server.executable().toAbsolutePath().toString());
-    return new ServerProgram(command, Map.of("BALSA_HEAP", "32m", "BALSA_JIT", "quick"));
+    return new ServerProgram(command, Map.of("BALSA_HEAP", "32m"));
   }
 
   Path dataDisk() {
