@@ -9,6 +9,8 @@ import java.nio.file.Path;
 import java.util.List;
 import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the benchmarks of the store's workloads. A separate class, so that it runs beside {@link BenchProcessIT}. */
@@ -70,6 +72,14 @@ class KvBenchProcessIT {
         .allMatch(
             line -> QuickBench.positive(line, "perSecond") && line.get("errors").getAsLong() == 0);
     assertThat(lines.get(12).get("case").getAsString()).isEqualTo(FreshCommand.MEAN);
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void pacedMemberIsMeasuredInTwoWindows() throws IOException {
+    assertThat(QuickBench.run(temporary, "fresh", "--target=balsa", "--only=paced"))
+        .hasSize(2)
+        .anyMatch(line -> line.get("calls").getAsInt() > 0);
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.balsa.examples.bench.fresh;
 
 import io.balsa.examples.bench.kubernetes.Lifecycle;
+import io.balsa.examples.bench.kubernetes.ServiceLoad;
 import io.balsa.examples.bench.kv.ComparisonCommand;
 import io.balsa.examples.bench.kv.PeakLoad;
 import io.balsa.examples.bench.kv.QuietLoad;
@@ -16,7 +17,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -39,7 +39,9 @@ import picocli.CommandLine.Option;
       "  reads      consistent lists through kube-apiserver, each after a write to another resource. The rate and",
       "             the costs include the writes and the API server",
       "  quiet      50 puts and 200 ranges a second, with 20 watches. CPU/OP includes the members' start",
-      "  warm       ranges and puts of 256 clients after a warm-up, with BALSA_JIT=full"
+      "  warm       ranges and puts of 256 clients after a warm-up",
+      "  service    64 workers make a control plane's steady calls to one member, which has a processor of its own",
+      "  paced      the same at 1,000 calls a second"
     })
 public final class FreshCommand extends BenchCommand {
   /** The case that sums up the phases of the workload lifecycle. */
@@ -64,13 +66,16 @@ public final class FreshCommand extends BenchCommand {
           Column.ratio("toResidentMebibytes", "×RSS", "residentMebibytes"));
 
   private static final int NODES = 1_000;
+  private static final int PACED_RATE = 1_000;
   private static final Duration GENERATOR_WARM_UP = Duration.ofSeconds(2);
 
   private enum Load {
     LIFECYCLE,
     READS,
     QUIET,
-    WARM;
+    WARM,
+    SERVICE,
+    PACED;
 
     @Override
     public String toString() {
@@ -97,7 +102,7 @@ public final class FreshCommand extends BenchCommand {
   @Option(
       names = "--members",
       paramLabel = "N",
-      description = "All but reads: the size of the clusters (default: 3).")
+      description = "lifecycle, quiet, warm: the size of the clusters (default: 3).")
   private int members = Subject.MEMBERS;
 
   @Option(
@@ -124,13 +129,15 @@ public final class FreshCommand extends BenchCommand {
   @Option(
       names = "--seconds",
       paramLabel = "S",
-      description = "quiet, warm: the measured duration (default: 300 and 5; quick: 1).")
+      description =
+          "quiet, warm, service, paced: the measured duration (default: 300, 5, 30, 30; quick: 1).")
   private @Nullable Integer seconds;
 
   @Option(
       names = "--warm-up",
       paramLabel = "S",
-      description = "warm: the warm-up of each cluster (default: 120; quick: 0).")
+      description =
+          "warm, service, paced: the warm-up of each cluster (default: 120, 60, 60; quick: 0).")
   private @Nullable Integer warmUp;
 
   private List<String> systems = List.of();
@@ -170,9 +177,7 @@ public final class FreshCommand extends BenchCommand {
         report.compare(
             means(
                 compare(
-                    report,
-                    load,
-                    onCluster(members, Map.of(), subject -> Lifecycle.run(subject, count)))));
+                    report, load, onCluster(members, subject -> Lifecycle.run(subject, count)))));
       }
       case READS -> {
         int count = chosen(lists, 5, 150);
@@ -183,20 +188,26 @@ public final class FreshCommand extends BenchCommand {
       case QUIET -> {
         Duration time = Duration.ofSeconds(chosen(seconds, 1, 300));
         compare(
-            report,
-            load,
-            onCluster(members, Map.of(), subject -> List.of(QuietLoad.measure(subject, time))));
+            report, load, onCluster(members, subject -> List.of(QuietLoad.measure(subject, time))));
       }
       case WARM -> {
         Duration before = Duration.ofSeconds(chosen(warmUp, 0, 120));
         Duration time = Duration.ofSeconds(chosen(seconds, 1, 5));
         compare(
+            report, load, onCluster(members, subject -> PeakLoad.measure(subject, before, time)));
+      }
+      case SERVICE, PACED -> {
+        Duration before = Duration.ofSeconds(chosen(warmUp, 0, 60));
+        Duration time = Duration.ofSeconds(chosen(seconds, 1, 30));
+        compare(
             report,
             load,
-            onCluster(
-                members,
-                Map.of("BALSA_JIT", "full"),
-                subject -> PeakLoad.measure(subject, before, time)));
+            system -> {
+              try (Subject member = Subject.onOneProcessor(system)) {
+                return ServiceLoad.measure(
+                    member, load == Load.PACED ? PACED_RATE : 0, before, time);
+              }
+            });
       }
     }
   }
@@ -207,6 +218,8 @@ public final class FreshCommand extends BenchCommand {
       case READS -> ConsistentReads.warmUp(systems.get(0));
       case QUIET ->
           warmUpWith(subject -> PeakLoad.measure(subject, Duration.ZERO, GENERATOR_WARM_UP));
+      case SERVICE, PACED ->
+          warmUpWith(subject -> ServiceLoad.measure(subject, 0, Duration.ZERO, GENERATOR_WARM_UP));
       case WARM -> {} // The members' warm-up includes it.
     }
   }
@@ -214,14 +227,14 @@ public final class FreshCommand extends BenchCommand {
   /** Uses single members, which leave the most CPU time to the compiler of this JVM. */
   private void warmUpWith(Function<Subject, List<Row>> round) {
     for (String system : systems) {
-      var unused = onCluster(1, Map.of(), round).apply(system);
+      var unused = onCluster(1, round).apply(system);
     }
   }
 
   private static Function<String, List<Row>> onCluster(
-      int size, Map<String, String> environment, Function<Subject, List<Row>> round) {
+      int size, Function<Subject, List<Row>> round) {
     return system -> {
-      try (Subject subject = Subject.open(system, size, List.of(), environment)) {
+      try (Subject subject = Subject.open(system, size, List.of())) {
         return round.apply(subject);
       }
     };

@@ -24,6 +24,7 @@ final class GrowingMember {
   private static final int PREFIX = 7;
   private static final int WRITERS = 16;
   private static final int LIST_KEYS = 100_000;
+  private static final int PAGE_BYTES = 10_000_000;
   private static final double MIB = 1 << 20;
 
   private final Subject subject;
@@ -68,7 +69,7 @@ final class GrowingMember {
         case load -> seconds(() -> load(connections, size));
         case memory -> subject.usage().map(usage -> usage.residentBytes() / MIB).orElse(Double.NaN);
         case put -> overwrite(connections);
-        case list -> seconds(() -> list(channel));
+        case list -> seconds(() -> list(kv));
         case hash -> seconds(() -> maintenance.hashKV(HashKVRequest.getDefaultInstance()));
         case snapshot -> seconds(() -> receiveSnapshot(maintenance));
         case compaction -> {
@@ -108,10 +109,15 @@ final class GrowingMember {
     return tally.latency().millis(99);
   }
 
-  private void list(ManagedChannel channel) {
-    int count = Math.min(LIST_KEYS, keys.space());
-    var range = RangeRequest.newBuilder().setKey(keys.at(0)).setRangeEnd(keys.at(count));
-    expect("keys", KVGrpc.newBlockingStub(channel).range(range.build()).getKvsCount(), count);
+  private void list(KVGrpc.KVBlockingStub kv) {
+    int end = Math.min(LIST_KEYS, keys.space());
+    int pageKeys = Math.max(1, PAGE_BYTES / valueBytes);
+    for (int first = 0; first < end; first += pageKeys) {
+      int count = Math.min(pageKeys, end - first);
+      var page =
+          RangeRequest.newBuilder().setKey(keys.at(first)).setRangeEnd(keys.at(first + count));
+      expect("keys", kv.range(page.build()).getKvsCount(), count);
+    }
   }
 
   private void receiveSnapshot(MaintenanceGrpc.MaintenanceBlockingStub maintenance) {

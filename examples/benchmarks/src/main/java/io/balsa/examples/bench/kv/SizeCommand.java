@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
       "  load        seconds to add the keys since the previous size, 128 per transaction",
       "  memory      resident MiB after the load",
       "  put         p99 in ms of 16 clients that overwrite random keys",
-      "  list        seconds for one range of 100,000 keys",
+      "  list        seconds to read 100,000 keys, in pages of 10 MB",
       "  hash        seconds for HashKV",
       "  snapshot    seconds to receive a snapshot, without writing it",
       "  compaction  seconds until the history is removed",
@@ -96,6 +96,7 @@ public final class SizeCommand extends BenchCommand {
                 new Row()
                     .with("workload", "size")
                     .with("keys", size)
+                    .with("valueBytes", valueBytes)
                     .with("case", step.name())
                     .with("system", system)
                     .with("amount", amount));

@@ -5,8 +5,10 @@ import io.balsa.examples.bench.measure.Usage;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ServerProgram;
 import io.balsa.kv.testkit.process.HarnessException;
+import io.balsa.kv.testkit.process.Programs;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -93,6 +95,18 @@ public final class Subject implements AutoCloseable {
           start(target, ServerProgram.etcd().withEnvironment(environment), members, flags);
       default -> at(target);
     };
+  }
+
+  /** Starts one member of {@code balsa} or {@code etcd} that may use only the first processor. Needs {@code taskset}. */
+  public static Subject onOneProcessor(String system) {
+    List<String> command = new ArrayList<>();
+    command.addAll(List.of(Programs.requireOnPath("taskset").toString(), "-c", "0"));
+    command.addAll((system.equals(ETCD) ? ServerProgram.etcd() : ServerProgram.balsa()).command());
+    return start(
+        system,
+        new ServerProgram(command, Map.of()),
+        1,
+        List.of("--quota-backend-bytes=8000000000"));
   }
 
   private static InetSocketAddress address(String endpoint) {

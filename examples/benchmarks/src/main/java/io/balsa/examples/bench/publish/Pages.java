@@ -7,13 +7,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** Turns the results of all parts into charts, and into the text between the markers of two pages. */
@@ -25,15 +23,24 @@ final class Pages {
   private final List<Row> runs = new ArrayList<>();
   private final List<Pair> pairs = new ArrayList<>();
 
+  private final List<Pair> bulkWork = new ArrayList<>();
+  private final List<Row> libraries = new ArrayList<>();
+
   Pages(Path root) throws IOException {
     this.root = root;
     for (Part part : Part.values()) {
       if (Files.exists(part.results(root))) {
         List<Row> rows = Files.readAllLines(part.results(root)).stream().map(Row::parse).toList();
-        Row run = rows.get(0);
-        runs.add(run);
+        runs.add(rows.get(0));
+        if (part == Part.LIBRARY) {
+          libraries.addAll(rows.subList(1, rows.size()));
+          continue;
+        }
         for (int i = 1; i < rows.size(); i += 2) {
-          pairs.add(new Pair(rows.get(i).with("jit", run.text("jit")), rows.get(i + 1)));
+          pairs.add(new Pair(rows.get(i), rows.get(i + 1)));
+        }
+        if (part == Part.SIZE) {
+          bulkWork.addAll(pairs.subList(pairs.size() - rows.size() / 2, pairs.size()));
         }
       }
     }
@@ -68,32 +75,55 @@ final class Pages {
             runs.stream().map(Pages::systems).distinct().collect(Collectors.joining(";\n")));
     text.append(
         ".\n**Bold figures are losses.** Clusters have three members, unless the row says otherwise.\n\n");
-    text.append(
-        "| | `BALSA_JIT` | rate | CPU per operation | p50 latency | p99 latency | memory |\n");
-    text.append("|---|---|--:|--:|--:|--:|--:|\n");
-    Optional<Pair> worstPhase =
-        pairs.stream()
-            .filter(Pair::isPhase)
-            .min(Comparator.comparingDouble(pair -> pair.ratio(Figure.RATE)));
-    for (Pair pair : having(Figure.RATE)) {
-      if (pair.isPhase() && !pair.equals(worstPhase.orElseThrow())) {
-        continue;
-      }
-      text.append("| " + pair.label() + (pair.isPhase() ? " (worst phase)" : ""));
-      text.append(" | " + pair.balsa().text("jit"));
+    text.append("| | rate | CPU per operation | p50 latency | p99 latency | memory |\n");
+    text.append("|---|--:|--:|--:|--:|--:|\n");
+    for (Pair pair : pairs.stream().filter(Pair::isInSummary).toList()) {
+      text.append("| " + pair.label());
       for (Figure figure : EnumSet.range(Figure.RATE, Figure.MEMORY)) {
         text.append(" | " + ratio(pair, figure));
       }
       text.append(" |\n");
     }
-    return text.toString();
+    return text + bulkWork() + libraries();
+  }
+
+  private String bulkWork() {
+    if (bulkWork.isEmpty()) {
+      return "";
+    }
+    Row first = bulkWork.get(0).balsa();
+    return "\nTime and memory of one member with %s keys of %s bytes: %s.\n"
+        .formatted(
+            Pair.count(first, "keys"),
+            Pair.count(first, "valueBytes"),
+            bulkWork.stream()
+                .filter(pair -> !pair.balsa().text("case").equals("put"))
+                .map(pair -> pair.balsa().text("case") + " " + ratio(pair, Figure.AMOUNT))
+                .collect(Collectors.joining(", ")));
+  }
+
+  private String libraries() {
+    String ratios =
+        libraries.stream()
+            .filter(row -> row.figure("oursPerSecond").isPresent())
+            .map(
+                row -> {
+                  double ratio = row.figure("oursPerSecond").orElseThrow();
+                  return String.format(
+                      Locale.ROOT,
+                      (ratio < 1 ? "**%.2f ×**" : "%.2f ×") + " %s with %s in flight",
+                      ratio,
+                      row.text("system"),
+                      Pair.count(row, "inFlight"));
+                })
+            .collect(Collectors.joining(", "));
+    return ratios.isEmpty() ? "" : "\nThe library's rate of proposals is " + ratios + ".\n";
   }
 
   private String table(Figure figure) {
-    StringBuilder text =
-        new StringBuilder("| | `BALSA_JIT` | Balsa | etcd | ratio |\n|---|---|--:|--:|--:|\n");
+    StringBuilder text = new StringBuilder("| | Balsa | etcd | ratio |\n|---|--:|--:|--:|\n");
     for (Pair pair : having(figure)) {
-      text.append("| " + pair.label() + " | " + pair.balsa().text("jit"));
+      text.append("| " + pair.label());
       for (Row row : List.of(pair.balsa(), pair.etcd())) {
         double value = row.figure(figure.field).orElseThrow();
         text.append(String.format(Locale.ROOT, value < 100 ? " | %.1f" : " | %,.0f", value));

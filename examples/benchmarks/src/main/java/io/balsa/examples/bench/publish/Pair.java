@@ -14,7 +14,8 @@ record Pair(Row balsa, Row etcd) {
     MEDIAN("p50Millis", "Median latency in ms"),
     LATENCY("p99Millis", "99th percentile of the latency in ms"),
     MEMORY("residentMebibytes", "Memory of all servers in MiB"),
-    OUTAGE("medianMillis", "Time without writes in ms");
+    OUTAGE("medianMillis", "Time without writes in ms"),
+    AMOUNT("amount", "One member as it grows");
 
     final String field;
     final String title;
@@ -33,6 +34,11 @@ record Pair(Row balsa, Row etcd) {
           case "lifecycle" -> "new Kubernetes: " + balsa.text("case");
           case "reads" -> "list through kube-apiserver, " + balsa.text("case");
           case "warm" -> "after " + count(balsa, "warmUpSeconds") + " s: " + balsa.text("case");
+          case "service" -> "one member on its own core, full load, " + balsa.text("case");
+          case "paced" -> "one member, 1,000 calls a second, " + balsa.text("case");
+          case "size" ->
+              "%s keys of %s B: %s"
+                  .formatted(count(balsa, "keys"), count(balsa, "valueBytes"), step());
           case "quiet" -> "first " + count(balsa, "seconds") + " s: 250 calls a second";
           case "mix" -> "calls of Kubernetes 1.38, " + count(balsa, "nodes") + " nodes";
           case "watch" -> "watch, " + count(balsa, "clients") + " watchers";
@@ -50,10 +56,23 @@ record Pair(Row balsa, Row etcd) {
     return errors.equals("0 and 0") ? label : label + " (" + errors + " errors)";
   }
 
-  /** Returns whether the case is one of several phases that another case sums up. */
-  boolean isPhase() {
-    return balsa.text("workload").equals("lifecycle")
-        && !balsa.text("case").equals(FreshCommand.MEAN);
+  private String step() {
+    return switch (balsa.text("case")) {
+      case "memory" -> "memory in MiB";
+      case "put" -> "p99 of puts in ms";
+      default -> balsa.text("case") + " in s";
+    };
+  }
+
+  /** Returns whether the summary has a row for this case. */
+  boolean isInSummary() {
+    return switch (balsa.text("workload")) {
+      case "service", "paced" -> balsa.text("case").startsWith("after");
+      case "lifecycle" -> balsa.text("case").equals(FreshCommand.MEAN);
+      case "reads" -> balsa.text("case").equals("three members");
+      case "warm", "watch", "put" -> true;
+      default -> false;
+    };
   }
 
   /** Returns Balsa's figure divided by etcd's; NaN if the case lacks it. */

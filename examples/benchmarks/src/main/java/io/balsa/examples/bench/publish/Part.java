@@ -6,13 +6,18 @@ import org.jspecify.annotations.Nullable;
 
 /** A benchmark whose results are published. Each has its own file, so it can be repeated without the others. */
 enum Part {
+  SERVICE("fresh --only service,paced", 1, ""),
   LIFECYCLE("fresh --only lifecycle", 3, ""),
   READS("fresh --only reads", 3, "--through single,all --lists 100"),
   QUIET("fresh --only quiet", 1, "--seconds 60"),
   KUBERNETES("kubernetes --only mix --nodes 1000", 3, "--warm-up 8 --seconds 2"),
   KV("kv --only put,range,watch --clients 1,100", 3, "--warm-up 4 --seconds 1.5"),
   WARM("fresh --only warm", 1, "--warm-up 80"),
-  FAILOVER("failover --faults kill,stop", 3, "");
+  FAILOVER("failover --faults kill,stop", 3, ""),
+  SIZE("size", 1, ""),
+  GROWTH("size --bytes 4000 --keys 250000,1250000,4500000 --only memory,put,restart", 1, ""),
+  LIBRARY(
+      "raft --systems balsa-file,sofajraft,ratis --bytes 256 --in-flight 1,1024", 3, "--seconds 3");
 
   private static final int ROUNDS = 5;
 
@@ -33,7 +38,7 @@ enum Part {
     return isShort ? (arguments + " " + shortOptions).strip() : arguments;
   }
 
-  /** Returns the file with JSON lines: a description of the run, then Balsa's and etcd's row for each case. */
+  /** Returns the file with JSON lines: a description of the run, then Balsa's and etcd's row for each case, or those of the libraries. */
   Path results(Path root) {
     return root.resolve("docs/reference/benchmarks/" + this + ".jsonl");
   }

@@ -28,7 +28,7 @@ import picocli.CommandLine.Spec;
     name = "publish",
     mixinStandardHelpOptions = true,
     description =
-        "Compares the package with a Java runtime in kvstore/target/packages with etcd, and rewrites the figures of README.md and docs/reference/benchmarks.md after each part. A part that fails keeps its earlier results. Needs etcd, kube-apiserver, git and tar on the PATH.")
+        "Compares the package with a Java runtime in kvstore/target/packages with etcd, and rewrites the figures of README.md and docs/reference/benchmarks.md after each part. A part that fails keeps its earlier results. Needs etcd, kube-apiserver, git, tar and taskset on the PATH, and 40 GB of free disk.")
 public final class PublishCommand implements Callable<Integer> {
   @Spec private CommandSpec command = CommandSpec.create();
 
@@ -41,13 +41,13 @@ public final class PublishCommand implements Callable<Integer> {
 
   @Option(
       names = "--short",
-      description = "Fewer and shorter rounds: about 20 minutes instead of two hours.")
+      description = "Fewer and shorter rounds: about 45 minutes instead of four hours.")
   private boolean isShort;
 
   @Option(
       names = "--rounds",
       paramLabel = "N",
-      description = "Rounds per case (default: 5; short: 3, or 1 for quiet and warm).")
+      description = "Rounds per case (default: 5; short: 3, or 1 for the long parts).")
   private @Nullable Integer rounds;
 
   @Option(names = "--render-only", description = "Use the existing results.")
@@ -137,8 +137,7 @@ public final class PublishCommand implements Callable<Integer> {
             .with("commit", git(root, "describe --always") + (isClean ? "" : "-dirty"))
             .with("machine", Machine.describe())
             .with("balsa", versions(server, "Balsa|Java"))
-            .with("etcd", versions(Programs.requireOnPath("etcd"), "etcd"))
-            .with("jit", part == Part.WARM ? "full" : "default");
+            .with("etcd", versions(Programs.requireOnPath("etcd"), "etcd"));
     if (part == Part.READS) {
       Programs.onPath("kube-apiserver")
           .ifPresent(
