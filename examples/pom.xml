@@ -93,9 +93,9 @@
             <trimStackTrace>false</trimStackTrace>
             <environmentVariables>
               <!--
-                For the members and tools that the tests start. They end before optimized or early compilation pays off.
+                For the members and tools that the tests start. They end before optimized compilation pays off.
               -->
-              <JAVA_OPTS>-XX:TieredStopAtLevel=1 -XX:Tier0InvokeNotifyFreqLog=7</JAVA_OPTS>
+              <JAVA_OPTS>-XX:TieredStopAtLevel=1</JAVA_OPTS>
             </environmentVariables>
             <systemPropertyVariables>
               <logback.configurationFile>io/balsa/kv/testkit/logback.xml</logback.configurationFile>
