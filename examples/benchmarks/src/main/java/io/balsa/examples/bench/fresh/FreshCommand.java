@@ -39,7 +39,7 @@ import picocli.CommandLine.Option;
       "  reads      consistent lists through kube-apiserver, each after a write to another resource. The rate and",
       "             the costs include the writes and the API server",
       "  quiet      50 puts and 200 ranges a second, with 20 watches. CPU/OP includes the members' start",
-      "  warm       ranges and puts of 256 clients after a warm-up",
+      "  warm       ranges and puts of 256 clients, one client's puts, and 100 watchers, after a warm-up",
       "  service    64 workers make a control plane's steady calls to one member, which has a processor of its own",
       "  paced      the same at 1,000 calls a second"
     })

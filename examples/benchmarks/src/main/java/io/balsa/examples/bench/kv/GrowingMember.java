@@ -154,9 +154,13 @@ final class GrowingMember {
     member.launch(flags);
     var last = RangeRequest.newBuilder().setKey(keys.at(keys.space() - 1)).setSerializable(true);
     cluster.await(
-        () ->
-            member.status().isPresent()
-                && member.client().kv().range(last.build()).getCount() == 1);
+        () -> {
+          if (!member.isRunning()) {
+            throw new HarnessException(member.name() + " has stopped" + member.logTail());
+          }
+          return member.status().isPresent()
+              && member.client().kv().range(last.build()).getCount() == 1;
+        });
   }
 
   private long revision() {

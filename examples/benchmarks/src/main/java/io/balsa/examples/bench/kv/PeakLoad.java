@@ -5,28 +5,33 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The linearizable ranges and the puts of {@code bench kv} with 256 clients, after a warm-up. */
+/** Four workloads of {@code bench kv}, after a warm-up. */
 public final class PeakLoad {
   private static final int CLIENTS = 256;
+  private static final int WATCHERS = 100;
   private static final int CONNECTIONS = 30;
 
   private PeakLoad() {}
 
-  /** Returns a row for ranges and one for puts. Each has half of the warm-up, right before its measurement. */
+  /** Returns a row for each workload. Ranges and puts of 256 clients have half of the warm-up each, and the light loads an eighth more. */
   public static List<Row> measure(Subject subject, Duration warmUp, Duration measured) {
     List<Row> rows = new ArrayList<>();
     try (Connections connections = subject.connect(CONNECTIONS)) {
-      for (String name : List.of("range", "put")) {
-        Workload workload = workload(name);
+      for (Workload workload :
+          List.of(
+              workload("range", CLIENTS),
+              workload("put", CLIENTS),
+              workload("put", 1),
+              workload("watch", WATCHERS))) {
         if (!warmUp.isZero()) {
-          var unused =
-              workload.run(
-                  subject, connections, new Span(Duration.ZERO, warmUp.dividedBy(2), () -> {}));
+          Duration share = warmUp.dividedBy(workload.clients() == CLIENTS ? 2 : 8);
+          var unused = workload.run(subject, connections, new Span(Duration.ZERO, share, () -> {}));
         }
         Row row =
             workload.run(subject, connections, new Span(measured.dividedBy(4), measured, () -> {}));
+        String unit = workload.name().equals("watch") ? " watchers" : " in flight";
         rows.add(
-            row.with("case", name + ", " + CLIENTS + " in flight")
+            row.with("case", workload.name() + ", " + workload.clients() + unit)
                 .with("warmUpSeconds", warmUp.toSeconds()));
       }
     }
@@ -36,13 +41,14 @@ public final class PeakLoad {
   /** Measures only puts, without a warm-up. */
   public static Row puts(Subject subject, Duration measured) {
     try (Connections connections = subject.connect(CONNECTIONS)) {
-      return workload("put").run(subject, connections, new Span(Duration.ZERO, measured, () -> {}));
+      return workload("put", CLIENTS)
+          .run(subject, connections, new Span(Duration.ZERO, measured, () -> {}));
     }
   }
 
-  private static Workload workload(String name) {
+  private static Workload workload(String name, int clients) {
     return Catalogue.all().stream()
-        .filter(each -> each.name().equals(name) && each.clients() == CLIENTS)
+        .filter(each -> each.name().equals(name) && each.clients() == clients)
         .findFirst()
         .orElseThrow();
   }

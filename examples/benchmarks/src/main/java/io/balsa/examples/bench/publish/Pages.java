@@ -58,6 +58,9 @@ final class Pages {
     Path page = root.resolve("docs/reference/benchmarks.md");
     StringBuilder text = new StringBuilder(summary());
     for (Figure figure : Figure.values()) {
+      if (having(figure).isEmpty()) {
+        continue;
+      }
       String chart = "benchmarks/" + figure.name().toLowerCase(Locale.ROOT) + ".svg";
       files.put(page.resolveSibling(chart), Chart.of(figure, having(figure)));
       text.append("\n## " + figure.title + "\n\n![The ratios of the table](" + chart + ")\n\n");

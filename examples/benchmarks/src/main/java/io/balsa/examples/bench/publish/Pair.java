@@ -70,7 +70,7 @@ record Pair(Row balsa, Row etcd) {
       case "service", "paced" -> balsa.text("case").startsWith("after");
       case "lifecycle" -> balsa.text("case").equals(FreshCommand.MEAN);
       case "reads" -> balsa.text("case").equals("three members");
-      case "warm", "watch", "put" -> true;
+      case "warm" -> true;
       default -> false;
     };
   }
