@@ -17,7 +17,8 @@ class PagesTest {
   void pagesAndChartsMatchTheCommittedResults() throws IOException {
     Map<Path, String> files = new Pages(Trees.repository()).render();
 
-    assertThat(files).hasSizeGreaterThan(2);
+    // Two pages, and a chart of each figure except AMOUNT, which has no published results.
+    assertThat(files).hasSize(2 + Figure.values().length - 1);
     files.forEach(
         (file, text) ->
             assertThat(file)
