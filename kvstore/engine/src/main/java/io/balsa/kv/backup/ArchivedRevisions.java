@@ -73,10 +73,20 @@ public final class ArchivedRevisions {
     return timeline.lastIndex(timeMillis, span);
   }
 
-  /** Returns the timeline that owned the archive at a time or revision, and the present owner for other moments. */
+  /**
+   * Returns the timeline that owned the archive at a time or revision, and the present owner for other moments.
+   *
+   * @throws IOException also if the latest state is in another location
+   */
   public static TimelineReader timelineAt(Archive archive, Moment moment) throws IOException {
     TimelineReader found =
         moment.isTime() ? archive.readAt(moment.timeMillis()) : archive.readLatest();
+    Optional<String> move = moment.equals(Moment.LATEST) ? describeMove(found) : Optional.empty();
+    if (move.isPresent()) {
+      throw new IOException(
+          "%s. Use that archive, or --timeline=%s for the state before the move"
+              .formatted(move.get(), found.id()));
+    }
     for (TimelineReader timeline :
         moment.isRevision() ? timelines(archive) : List.<TimelineReader>of()) {
       if (firstOf(timeline, timeline.snapshots()).orElse(Long.MAX_VALUE) <= moment.revision()) {
@@ -84,6 +94,13 @@ public final class ArchivedRevisions {
       }
     }
     return found;
+  }
+
+  /** Says where the later changes are, if the timeline's cluster has claimed another location. */
+  public static Optional<String> describeMove(TimelineReader timeline) throws IOException {
+    return timeline
+        .movedTo()
+        .map(url -> "this archive lacks later changes, because its cluster has moved to " + url);
   }
 
   /** Returns the timelines except for rehearsals, the oldest first, even if their heads are damaged. */

@@ -47,6 +47,7 @@ public final class BackupFeature implements Feature {
   private final MemberContext member;
   private final BackupConfig config;
   private final RaftRuntime.Pool consultations;
+  private final FormerArchive formerArchive;
   private volatile @Nullable Archiver archiver;
 
   /** The latest proposal about the timeline. Confined to the member's lane for timers, like the next field. */
@@ -58,6 +59,7 @@ public final class BackupFeature implements Feature {
     this.member = member;
     this.config = config;
     this.consultations = member.runtime().pool("kv-backup", 1);
+    this.formerArchive = new FormerArchive(member.runtime(), config);
     this.nextWarningNanos = member.runtime().nanoTime();
   }
 
@@ -169,11 +171,13 @@ public final class BackupFeature implements Feature {
   private void record(TimelineRow row) {
     Optional<Archiver.Status> now =
         archiverStatus().filter(status -> status.timeline().equals(Optional.of(row.getId())));
+    boolean isArchived = now.filter(status -> status.restorable().index() > 0).isPresent();
     TimelineStart update =
         TimelineStart.newBuilder()
             .setId(row.getId())
             .setClusterId(member.clusterId())
-            .setIsArchived(now.filter(status -> status.restorable().index() > 0).isPresent())
+            .setIsArchived(isArchived)
+            .setUrl(isArchived ? config.url() : "")
             .setHasDiverged(now.filter(Archiver.Status::hasDiverged).isPresent())
             .setIsOff(config.archive().isEmpty())
             .build();
@@ -186,6 +190,7 @@ public final class BackupFeature implements Feature {
     return TimelineStart.newBuilder()
         .setId(HexFormat.of().toHexDigits(member.runtime().secureRandom().nextLong()))
         .setClusterId(member.clusterId())
+        .setUrl(config.url())
         .setIsNew(true);
   }
 
@@ -235,7 +240,19 @@ public final class BackupFeature implements Feature {
     if (consultations.waiting() > 0) {
       throw KvError.TOO_MANY_REQUESTS.exception();
     }
-    return CompletableFuture.supplyAsync(() -> consult(archive, request), consultations)
+    ClaimBackupResponse.Builder response =
+        ClaimBackupResponse.newBuilder().setUrl(config.url()).setIsEncrypted(archive.isEncrypted());
+    return CompletableFuture.supplyAsync(
+            () -> {
+              Optional<Owner> found = consult(archive, request);
+              // The mark comes first, because the new timeline doesn't know the former location.
+              current()
+                  .filter(any -> !call.isClosed())
+                  .flatMap(row -> formerArchive.mark(row, archive))
+                  .ifPresent(response::setFormerArchive);
+              return found;
+            },
+            consultations)
         .thenCompose(
             found -> {
               Optional<String> owner = found.map(Owner::timeline);
@@ -250,13 +267,11 @@ public final class BackupFeature implements Feature {
                       : begin(call.command(), start);
               return begun.thenApply(
                   done ->
-                      ClaimBackupResponse.newBuilder()
+                      response
                           .setHeader(
                               member.router().header(member.state().events().currentRevision()))
                           .setTimeline(isOwn ? owner.get() : start.getId())
                           .setFormerOwner(owner.orElse(""))
-                          .setUrl(config.url())
-                          .setIsEncrypted(archive.isEncrypted())
                           .build());
             });
   }
@@ -350,6 +365,7 @@ public final class BackupFeature implements Feature {
     Archiver running = archiver;
     archiver = null;
     consultations.shutdown();
+    formerArchive.close();
     try (running) {
       if (running != null
           && !isStandby()

@@ -152,7 +152,8 @@ public final class MemberRestorer {
     Path target = check(options);
     if (isLate && config.initialCluster().memberIds().size() < 3) {
       throw new RestoreException(
-          "--late needs a majority of other members, and so at least three in --initial-cluster. Nothing was written");
+          "--late needs a majority of other members, and so at least three in --initial-cluster. Nothing was written."
+              + " If the cluster runs without this member, use 'member remove' and 'member add' instead");
     }
     boolean containsLog =
         options

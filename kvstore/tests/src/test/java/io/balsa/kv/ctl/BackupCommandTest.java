@@ -269,6 +269,49 @@ final class BackupCommandTest {
         });
   }
 
+  @Test
+  void formerLocationRefersToTheNewOne() {
+    Path next = dir.resolve("next");
+    assertThat(moveTo(next, () -> {}).out()).contains("now refer to the new location");
+
+    Ctl.expectFailure("has moved to file://" + next, backup("restore", "--dry-run"));
+    assertThat(Ctl.run(backup("status")).err()).contains("has moved to");
+    assertThat(restore("a", "--revision=6").get("savedRevision").getAsLong()).isEqualTo(6);
+  }
+
+  @Test
+  void claimWarnsIfTheFormerLocationIsGone() {
+    Ctl claim =
+        moveTo(
+            dir.resolve("next"),
+            () -> Trees.unchecked(() -> Files.move(archive(), dir.resolve("gone"))));
+
+    assertThat(claim.err()).contains("can't mark the former archive", "it lacks timeline");
+    assertThat(archive()).doesNotExist();
+  }
+
+  /** Restores a cluster, lets it archive, and returns the result of its claim after a restart with another location. */
+  private Ctl moveTo(Path next, Runnable whileStopped) {
+    try (Cluster cluster = TestClusters.stopped(dir.resolve("moving"), 1)) {
+      ClusterMember member = cluster.member(0);
+      restoreInto(member);
+      try (KvServer unused = start(cluster, archive())) {
+        awaitSnapshot(cluster, archive(), 1_000_000_006);
+      }
+      whileStopped.run();
+      try (KvServer unused = start(cluster, next)) {
+        return Ctl.expectSuccess("backup", "claim", "--endpoints=" + member.endpoint());
+      }
+    }
+  }
+
+  private void restoreInto(ClusterMember member) {
+    restore(
+        member.dataDir().toString(),
+        "--name=" + member.name(),
+        "--initial-advertise-peer-urls=" + member.peerUrl());
+  }
+
   private int claims() {
     return Trees.unchecked(
         () -> ObjectStore.directory(archive()).list("claims/", "", "").names().size());
@@ -291,11 +334,7 @@ final class BackupCommandTest {
 
   private void start(String name, BiConsumer<Cluster, KvServer> use) {
     try (Cluster cluster = TestClusters.stopped(dir.resolve(name), 1)) {
-      ClusterMember member = cluster.member(0);
-      restore(
-          member.dataDir().toString(),
-          "--name=" + member.name(),
-          "--initial-advertise-peer-urls=" + member.peerUrl());
+      restoreInto(cluster.member(0));
       try (KvServer server = start(cluster, archive())) {
         use.accept(cluster, server);
       }

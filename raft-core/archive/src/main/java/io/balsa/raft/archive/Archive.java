@@ -109,6 +109,21 @@ public final class Archive {
   }
 
   /**
+   * Tells the readers of a timeline that its group continues in another location. This needs no key. It fences nothing, because the
+   * caller may be a copy of the group: an archiver that still writes the timeline removes the mark within a minute.
+   *
+   * @throws IOException also if this archive lacks the timeline
+   */
+  public void markMoved(String timelineId, String location) throws IOException {
+    TimelineReader timeline = read(timelineId);
+    if (timeline.snapshots().isEmpty()) {
+      throw new IOException("it lacks timeline " + timelineId);
+    }
+    String name = timeline.names.move();
+    store.put(name, Envelope.PLAIN.seal(name, Bytes.utf8(location), () -> 0));
+  }
+
+  /**
    * Returns the latest epoch of all timelines. Refuses a new timeline that exists, because its own epoch would count, and the
    * node would depose the members that were restored earlier.
    */

@@ -24,6 +24,8 @@ final class Envelope {
   private static final int HEADER_BYTES = 6 + NONCE_BYTES;
   private static final int TAG_BYTES = 16;
 
+  static final Envelope PLAIN = new Envelope(Optional.empty());
+
   private final @Nullable SecretKeySpec key;
 
   Envelope(Optional<Bytes> key) {

@@ -15,6 +15,7 @@ import java.util.regex.Pattern;
  * log/ID/LAST-FIRST-TIME-SIZE-WRITER     a segment; slashes in LAST keep directories small
  * snapshots/ID/LAST-0-TIME-SIZE-WRITER   a snapshot's manifest, written after its parts
  * forks/ID/LAST-0-TIME-0-WRITER          marks that two logs have written the entries after LAST
+ * moves/ID                               says, unencrypted, in which location the group continues
  * claims/EPOCH-KIND-ID                   a {@link Claim}
  * parts/ID/LAST-UPLOAD/NUMBER            a part of a snapshot
  * </pre>
@@ -45,6 +46,10 @@ record ObjectNames(String id) {
 
   String head() {
     return HEADS + id;
+  }
+
+  String move() {
+    return "moves/" + id;
   }
 
   String prefix(String kind) {

@@ -147,6 +147,7 @@ final class ProofLoop {
 
   private Finding inspect(LogPoint end, Position afterGap, long comparedIndex) throws IOException {
     List<ArchivedObject> snapshots = session.requireLocation();
+    session.removeMoveMark();
     Optional<String> conflict = session.claimant.check(session.archiver.archive.ownership());
     return new Finding(
         end, new Inspection(session.reader, snapshots, afterGap, comparedIndex), conflict);

@@ -61,6 +61,18 @@ public final class TimelineReader {
         : Optional.of(archive.decode(names.head(), object.get(), ObjectCodec::head));
   }
 
+  /** Returns the location in which the timeline's group has continued, if it is {@linkplain Archive#markMoved marked}. */
+  public Optional<String> movedTo() throws IOException {
+    Optional<Bytes> object = archive.store.get(names.move());
+    if (object.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        Envelope.isIntact(names.move(), object.get())
+            ? Envelope.PLAIN.open(names.move(), object.get()).toUtf8().replaceAll("\\p{C}", "?")
+            : "another location");
+  }
+
   /** Returns the last entry that was uploaded, even if it can't be restored. */
   public LogPoint end() throws IOException {
     LogPoint recorded = intactHead().map(TimelineHead::end).orElse(new LogPoint(0, 0));

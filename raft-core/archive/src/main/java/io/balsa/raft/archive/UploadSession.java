@@ -96,6 +96,14 @@ final class UploadSession {
     return snapshots;
   }
 
+  /** Corrects a mark that a copy of the group has left, or the group itself before it returned. Blocks. */
+  void removeMoveMark() throws IOException {
+    if (reader.movedTo().isPresent()) {
+      checkRunning();
+      archiver.archive.store.delete(reader.names.move());
+    }
+  }
+
   static RefusedException forked(LogPoint fork) {
     return new RefusedException(
         "a copy of this cluster has written to the same timeline after %s. Stop the copy"

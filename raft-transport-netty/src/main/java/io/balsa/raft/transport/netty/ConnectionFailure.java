@@ -29,9 +29,13 @@ record ConnectionFailure(String text, String hint, Duration patience) {
 
   static ConnectionFailure ofRefusal(HandshakeRefusal refusal) {
     String hint =
-        refusal.isForStranger()
-            ? "Add this node on a running member, or stop it"
-            : "Check the configuration of both nodes";
+        switch (refusal.reason()) {
+          case UNKNOWN_SENDER, REMOVED -> "Add this node on a running member, or stop it";
+          case WRONG_CLUSTER ->
+              "Check the address. Nodes that were restored with different options form different clusters: restore them to the same state";
+          case UNSUPPORTED_VERSION, WRONG_RECEIVER, WRONG_CERTIFICATE, OTHER ->
+              "Check the configuration of both nodes";
+        };
     return new ConnectionFailure(
         "refused by the peer: " + refusal.text(), hint, refusal.patience());
   }

@@ -1,5 +1,6 @@
 package io.balsa.kv.ctl.backup;
 
+import io.balsa.kv.backup.ArchivedRevisions;
 import io.balsa.raft.archive.ArchiveException;
 import io.balsa.raft.archive.ArchiverConfig;
 import io.balsa.raft.archive.TimelineHead;
@@ -24,6 +25,10 @@ public final class ArchiveHealth {
 
   /** Returns why a restore of the timeline may lack recent changes. */
   public static Optional<String> complaint(TimelineReader timeline) throws IOException {
+    Optional<String> move = ArchivedRevisions.describeMove(timeline);
+    if (move.isPresent()) {
+      return move;
+    }
     TimelineHead head;
     try {
       head = timeline.head();

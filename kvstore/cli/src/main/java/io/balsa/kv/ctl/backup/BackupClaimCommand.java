@@ -9,6 +9,7 @@ import io.balsa.kv.proto.admin.BackupStatus;
 import io.balsa.kv.proto.admin.ClaimBackupRequest;
 import io.balsa.kv.proto.admin.ClusterStatusRequest;
 import io.balsa.kv.proto.admin.ClusterStatusResponse;
+import io.balsa.kv.proto.admin.MoveMark;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,6 +60,9 @@ final class BackupClaimCommand implements Callable<Integer> {
     } else if (!claim.getFormerOwner().isEmpty()) {
       client.out().println("Taking over from timeline " + claim.getFormerOwner());
     }
+    if (claim.hasFormerArchive()) {
+      report(claim.getFormerArchive());
+    }
     for (int pauses = 1; ; pauses++) {
       var status = client.store().admin().clusterStatus(ClusterStatusRequest.getDefaultInstance());
       List<String> waiting = waitingMembers(status, timeline);
@@ -83,6 +87,19 @@ final class BackupClaimCommand implements Callable<Integer> {
                 "waiting until the archive is written and found by " + String.join(", ", waiting));
       }
       Pause.of(PAUSE);
+    }
+  }
+
+  private void report(MoveMark former) {
+    if (former.getError().isEmpty()) {
+      client.out().println("Restores from " + former.getUrl() + " now refer to the new location");
+    } else {
+      client
+          .err()
+          .println(
+              ("warning: can't mark the former archive %s (%s). A restore from it returns the data before the move:"
+                      + " update your runbooks, and delete it when you no longer need it")
+                  .formatted(former.getUrl(), former.getError()));
     }
   }
 

@@ -47,6 +47,7 @@ public final class TimelineTable {
         TimelineRow.newBuilder()
             .setId(start.getId())
             .setClusterId(start.getClusterId())
+            .setUrl(start.getUrl())
             .setTakesOver(start.getTakesOver());
     if (old.getId().isEmpty()) {
       next.setHistory(start.getId());
@@ -66,6 +67,9 @@ public final class TimelineTable {
       for (Writer writer : writerOf(update.getWriter()).addedTo(writers(row))) {
         next.addWriters(encode(writer));
       }
+    }
+    if (!update.getUrl().isEmpty()) {
+      next.setUrl(update.getUrl());
     }
     return next.setIsArchived(row.getIsArchived() || update.getIsArchived())
         .setHasDiverged(row.getHasDiverged() || update.getHasDiverged())

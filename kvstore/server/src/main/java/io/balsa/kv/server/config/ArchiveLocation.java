@@ -35,7 +35,7 @@ public final class ArchiveLocation {
   }
 
   static Archive open(String url, Optional<Path> keyFile, Tuning tuning) {
-    return new Archive(tuning.objectStore(store(url)), keyFile.map(ArchiveLocation::readKey));
+    return new Archive(tuning.objectStore(url, store(url)), keyFile.map(ArchiveLocation::readKey));
   }
 
   private static ObjectStore store(String url) {

@@ -46,6 +46,10 @@ final class BackupFlags {
         hasArchive(flags)
             ? Optional.of(ArchiveLocation.open(flags.get(URL), keyFile, tuning))
             : Optional.empty();
-    return new BackupConfig(flags.get(URL), archive, tuning.archiver(archiver));
+    return new BackupConfig(
+        flags.get(URL),
+        archive,
+        tuning.archiver(archiver),
+        url -> ArchiveLocation.open(url, Optional.empty(), tuning));
   }
 }

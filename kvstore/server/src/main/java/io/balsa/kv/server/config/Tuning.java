@@ -40,7 +40,7 @@ public interface Tuning {
     return config;
   }
 
-  default ObjectStore objectStore(ObjectStore store) {
+  default ObjectStore objectStore(String url, ObjectStore store) {
     return store;
   }
 

@@ -2,6 +2,7 @@ package io.balsa.kv.simulator.archive;
 
 import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.backup.ArchiveReplay;
+import io.balsa.kv.backup.ArchivedRevisions;
 import io.balsa.kv.backup.Checkpoint;
 import io.balsa.kv.backup.Moment;
 import io.balsa.kv.engine.Engine;
@@ -35,6 +36,8 @@ import java.util.SplittableRandom;
 /** Compares what the archive offers with what the clusters have applied, and with what it has offered before. */
 final class ArchiveOracle {
   static final String RESTORES = "RestoreEqualsHistory";
+  static final String URL = "file:///archive";
+  static final String OTHER_URL = "file:///other";
 
   private final StoreRun run;
   private final SplittableRandom random;
@@ -83,7 +86,7 @@ final class ArchiveOracle {
   /** Returns the timeline that a restore without options uses; empty if it refuses. */
   Optional<String> latest() {
     try {
-      return Optional.of(archive.readLatest().id());
+      return Optional.of(ArchivedRevisions.timelineAt(archive, Moment.LATEST).id());
     } catch (IOException refusal) {
       return Optional.empty();
     }
@@ -133,9 +136,9 @@ final class ArchiveOracle {
     }
   }
 
-  List<String> flags() {
+  List<String> flags(String url) {
     return List.of(
-        "--balsa-backup-url=file:///archive", "--balsa-backup-retention=" + retentionMillis + "ms");
+        "--balsa-backup-url=" + url, "--balsa-backup-retention=" + retentionMillis + "ms");
   }
 
   /** Notes the cluster's timeline. A restored cluster carries its parent's id until it begins its own. */

@@ -35,7 +35,8 @@ public final class ArchiveWorkload implements Workload {
     this.oracle =
         new ArchiveOracle(
             run, run.enables("retention", 50) ? shortMillis : Duration.ofDays(7).toMillis());
-    run.machines().setBucket(oracle.bucket);
+    run.machines().addBucket(ArchiveOracle.URL, oracle.bucket);
+    run.machines().addBucket(ArchiveOracle.OTHER_URL, new SimObjectStore(run, caller -> {}));
     SimCluster cluster = run.cluster();
     this.production =
         new Site(run, cluster::running, cluster.clients().create("backup-operator"), recording);
@@ -50,7 +51,7 @@ public final class ArchiveWorkload implements Workload {
 
   @Override
   public List<String> flags() {
-    return oracle.flags();
+    return oracle.flags(ArchiveOracle.URL);
   }
 
   @Override
@@ -145,5 +146,8 @@ public final class ArchiveWorkload implements Workload {
     }
     site.takeOver();
     oracle.check(4);
+    if (run.enables("moved-archive", 30)) {
+      site.moveArchive();
+    }
   }
 }

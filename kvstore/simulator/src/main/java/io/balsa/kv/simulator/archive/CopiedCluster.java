@@ -9,9 +9,10 @@ import io.balsa.kv.simulator.member.SimMembers;
 import io.balsa.kv.simulator.run.StoreRun;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.SplittableRandom;
 
-/** Starts copies of all members' disks in another network, with unchanged flags, while the original runs. */
+/** Starts copies of all members' disks in another network, with the same or another archive, while the original runs. */
 final class CopiedCluster {
   private CopiedCluster() {}
 
@@ -29,11 +30,16 @@ final class CopiedCluster {
       oracle.awaitArchived(original);
     }
     oracle.setContested(true);
-    List<String> flags = new ArrayList<>(oracle.flags());
+    boolean hasOwnArchive = random.nextInt(4) == 0;
+    List<String> flags =
+        new ArrayList<>(oracle.flags(hasOwnArchive ? ArchiveOracle.OTHER_URL : ArchiveOracle.URL));
     flags.addAll(List.of("--client-cert-auth", "--initial-cluster-state=existing"));
     machines.all().forEach(machine -> machine.start(flags));
-    var unused =
+    boolean isReady =
         run.world().await(() -> machines.all().stream().anyMatch(SimMember::isReady), 10 * SECOND);
+    if (hasOwnArchive && isReady) {
+      copy.claim();
+    }
     for (int writes = random.nextInt(6); writes > 0; writes--) {
       (random.nextBoolean() ? copy : original).write("during the copy");
       run.sleep(random.nextLong(500 * MILLI));
@@ -45,7 +51,10 @@ final class CopiedCluster {
     run.sleep(oracle.config.proofAgeMax().toNanos());
     oracle.setContested(false);
     oracle.check(4);
-    if (original.asksForClaim()) {
+    if (hasOwnArchive && !oracle.bucket.wasDisturbed()) {
+      oracle.compare(PromiseOracle.PROPERTY, oracle.latest(), Optional.of(original.timeline()));
+      run.reach("copy with its own archive");
+    } else if (original.asksForClaim()) {
       run.reach("timeline forked");
       original.claim();
     } else {

@@ -99,7 +99,11 @@ final class SecondSite {
         run.sleep(200 * MILLI);
       }
     }
-    List<String> flags = new ArrayList<>(oracle.flags());
+    start(ArchiveOracle.URL);
+  }
+
+  private void start(String url) {
+    List<String> flags = new ArrayList<>(oracle.flags(url));
     flags.addAll(List.of("--client-cert-auth", "--snapshot-catchup-entries=5000"));
     machine.start(flags);
   }
@@ -250,6 +254,18 @@ final class SecondSite {
       oracle.compare(BRANCHES, oracle.latest(), Optional.of(self.timeline()));
     }
     run.reach(isStandby ? "archive's standby promoted" : "cluster restored from the archive");
+  }
+
+  /** Blocks until the owner has claimed another location. The former archive must then refuse to restore the latest state. */
+  void moveArchive() {
+    run.sleep(SECOND); // The last power failure must be over.
+    machine.stop();
+    run.awaitNone(() -> Optional.of("the member runs").filter(any -> machine.isUp()));
+    start(ArchiveOracle.OTHER_URL);
+    self.claim();
+    run.sleep(random.nextLong(2 * SECOND));
+    oracle.compare(PromiseOracle.PROPERTY, oracle.latest(), Optional.empty());
+    run.reach("archive moved");
   }
 
   /** The living cluster keeps its archive, and notices nothing. */

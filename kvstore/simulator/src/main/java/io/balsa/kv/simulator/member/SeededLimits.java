@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.function.Function;
 
 /**
  * The limits of all members of a run. The seed makes each either tiny or as in production, so that rare paths become
@@ -68,7 +69,7 @@ final class SeededLimits {
   }
 
   /** @param process a number that varies the limits in which members and their restarts may differ */
-  Tuning tuning(StoreFactory stores, Optional<ObjectStore> bucket, int process) {
+  Tuning tuning(StoreFactory stores, Function<String, ObjectStore> buckets, int process) {
     return new Tuning() {
       @Override
       public RaftConfig.Builder raft(RaftConfig.Builder config) {
@@ -96,8 +97,8 @@ final class SeededLimits {
       }
 
       @Override
-      public ObjectStore objectStore(ObjectStore store) {
-        return bucket.orElseThrow();
+      public ObjectStore objectStore(String url, ObjectStore store) {
+        return buckets.apply(url);
       }
 
       @Override

@@ -46,7 +46,7 @@ final class SimEnvironment implements MemberEnvironment, HeapStore.Faults {
 
   Tuning tuning() {
     return limits.tuning(
-        new HeapStore.Factory(disk, this), member.machines.bucket, process.random().nextInt(2));
+        new HeapStore.Factory(disk, this), member.machines::bucket, process.random().nextInt(2));
   }
 
   Optional<LogStore> openedLog() {

@@ -7,8 +7,10 @@ import io.balsa.raft.testkit.world.SimNetwork;
 import io.balsa.raft.testkit.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -18,7 +20,7 @@ public final class SimMembers {
   final World world;
   final PeerPorts peerPorts;
   final SeededLimits limits;
-  Optional<ObjectStore> bucket = Optional.empty();
+  private final Map<String, ObjectStore> buckets = new HashMap<>();
   private final SimNetwork network;
   private final List<SimMember> all = new ArrayList<>();
   private final List<MemberListener> listeners = new CopyOnWriteArrayList<>();
@@ -39,12 +41,12 @@ public final class SimMembers {
     this.limits = limits;
   }
 
-  /** Returns machines in a network of their own, with the same limits and the same bucket. */
+  /** Returns machines in a network of their own, with the same limits and the same buckets. */
   public SimMembers newSite() {
     SimMembers site =
         new SimMembers(
             world, new SimNetwork(world, SimNetwork.Quality.random(world, World.MILLI)), limits);
-    site.bucket = bucket;
+    site.buckets.putAll(buckets);
     return site;
   }
 
@@ -84,9 +86,13 @@ public final class SimMembers {
         .collect(Collectors.joining(","));
   }
 
-  /** Sets the store that any {@code --balsa-backup-url} of these machines leads to. */
-  public void setBucket(ObjectStore store) {
-    bucket = Optional.of(store);
+  /** Sets the store that a {@code --balsa-backup-url} of these machines leads to. */
+  public void addBucket(String url, ObjectStore store) {
+    buckets.put(url, store);
+  }
+
+  ObjectStore bucket(String url) {
+    return Objects.requireNonNull(buckets.get(url), url);
   }
 
   public void addListener(MemberListener listener) {

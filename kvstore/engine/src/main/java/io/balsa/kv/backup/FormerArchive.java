@@ -1,0 +1,70 @@
+package io.balsa.kv.backup;
+
+import io.balsa.kv.proto.admin.MoveMark;
+import io.balsa.kv.proto.command.TimelineRow;
+import io.balsa.raft.archive.Archive;
+import io.balsa.raft.spi.RaftRuntime;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Marks the archive that a cluster leaves, so that a restore from it doesn't pass for the latest state. Thread-safe. */
+final class FormerArchive implements AutoCloseable {
+  /** A cluster often moves because the former store is gone or hangs, which must not keep it from archiving. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(3);
+
+  private final RaftRuntime runtime;
+  private final BackupConfig config;
+  private final RaftRuntime.Pool pool;
+
+  FormerArchive(RaftRuntime runtime, BackupConfig config) {
+    this.runtime = runtime;
+    this.config = config;
+    this.pool = runtime.pool("kv-backup-former", 1);
+  }
+
+  /** Marks the recorded location of a timeline, unless the present archive is the same. Blocks for up to 3 s. */
+  Optional<MoveMark> mark(TimelineRow row, Archive present) {
+    if (row.getUrl().isEmpty() || row.getUrl().equals(config.url()) || contains(present, row)) {
+      return Optional.empty();
+    }
+    var error = CompletableFuture.supplyAsync(() -> tryMark(row), pool);
+    boolean isDone;
+    try {
+      isDone = runtime.await(error, TIMEOUT);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      isDone = false;
+    }
+    return Optional.of(
+        MoveMark.newBuilder()
+            .setUrl(row.getUrl())
+            .setError(isDone ? error.join() : "no response within " + TIMEOUT.toSeconds() + " s")
+            .build());
+  }
+
+  /** Two URLs can name one location. */
+  private static boolean contains(Archive archive, TimelineRow row) {
+    try {
+      return !archive.read(row.getId()).snapshots().isEmpty();
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  /** Returns why the mark wasn't written, or else the empty string. */
+  private String tryMark(TimelineRow row) {
+    try {
+      config.locations().apply(row.getUrl()).markMoved(row.getId(), config.url());
+      return "";
+    } catch (IOException | RuntimeException e) {
+      return e.toString();
+    }
+  }
+
+  @Override
+  public void close() {
+    pool.shutdown();
+  }
+}
