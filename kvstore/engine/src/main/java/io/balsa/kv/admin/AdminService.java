@@ -73,6 +73,9 @@ final class AdminService {
       context.requireRoot(caller);
     } catch (KvException denied) {
       for (var member : status.getMembersBuilderList()) {
+        if (member.getDetails().hasBackup()) {
+          member.getDetailsBuilder().getBackupBuilder().clearUrl();
+        }
         if (!member.getDetails().getBackup().getError().isEmpty()) {
           member.getDetailsBuilder().getBackupBuilder().setError("only root may see the reason.");
         }

@@ -42,7 +42,7 @@ public final class BackupFeature implements Feature {
   private static final Duration WARNING_PAUSE = Duration.ofMinutes(1);
   private static final Duration LAST_UPLOAD_TIMEOUT = Duration.ofSeconds(3);
   private static final String CLAIM =
-      ". If this cluster should have the archive in its members' flags, run 'balsactl backup claim'";
+      ". If this cluster should have this archive, give all members its URL, and then run 'balsactl backup claim'";
 
   private final MemberContext member;
   private final BackupConfig config;
@@ -339,7 +339,7 @@ public final class BackupFeature implements Feature {
   }
 
   public BackupStatus status() {
-    BackupStatus.Builder status = BackupStatus.newBuilder();
+    BackupStatus.Builder status = BackupStatus.newBuilder().setUrl(config.url());
     current().map(TimelineRow::getId).ifPresent(status::setTimeline);
     archiverStatus()
         .ifPresent(

@@ -87,7 +87,7 @@ public final class NewHistory {
       if (life.isPresent()) {
         return Optional.of(
             ("the archive is used by timeline %s, whose cluster %s. If this cluster is a rehearsal, do nothing."
-                    + " Otherwise, stop that cluster, and add --force")
+                    + " Otherwise, stop any other cluster, and then wait two minutes or add --force")
                 .formatted(id, life.get()));
       }
     }

@@ -162,7 +162,11 @@ public final class SelfRepair {
         return;
       }
       rejectRepeatedRepair(damage);
-      log.error("the data of member {} is damaged; starting a repair: {}", self.member(), damage);
+      if (damage.equals(LATE_RESTORE)) {
+        log.info("member {} was restored with --late; asking for a new id", self.member());
+      } else {
+        log.error("the data of member {} is damaged; starting a repair: {}", self.member(), damage);
+      }
       Set<URI> others = others(self, directory.knownMembers().list().members());
       if (others.isEmpty()) {
         throw repairFailed(damage, "there is no other member to copy the data from");
@@ -268,6 +272,15 @@ public final class SelfRepair {
   }
 
   private StartupException repairFailed(String damage, String reason) {
+    if (damage.equals(LATE_RESTORE)) {
+      return new StartupException(
+          "this member was restored with --late, but can't join: "
+              + reason
+              + ". A majority must be restored without --late, and all members with the options that the first restore has"
+              + " printed. If they weren't, delete "
+              + config.dataDir()
+              + " and restore it again");
+    }
     return new StartupException(
         "the data of this member is damaged ("
             + damage

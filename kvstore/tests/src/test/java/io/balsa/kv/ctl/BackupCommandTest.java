@@ -290,6 +290,18 @@ final class BackupCommandTest {
     assertThat(archive()).doesNotExist();
   }
 
+  @Test
+  void claimWaitsForTheRollingRestart() {
+    try (Cluster cluster = TestClusters.stopped(dir.resolve("rolling"), 2)) {
+      cluster.member(0).launch("--balsa-backup-url=" + dir.resolve("old").toUri());
+      cluster.member(1).start("--balsa-backup-url=" + dir.resolve("new").toUri());
+      String[] claim = {"backup", "claim", "--endpoints=" + cluster.member(1).endpoint()};
+
+      cluster.awaitLeader();
+      Ctl.expectFailure("the members differ in --balsa-backup-url", claim);
+    }
+  }
+
   /** Restores a cluster, lets it archive, and returns the result of its claim after a restart with another location. */
   private Ctl moveTo(Path next, Runnable whileStopped) {
     try (Cluster cluster = TestClusters.stopped(dir.resolve("moving"), 1)) {

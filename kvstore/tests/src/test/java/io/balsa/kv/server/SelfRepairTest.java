@@ -369,6 +369,15 @@ final class SelfRepairTest {
   }
 
   @Test
+  void lateRestoreIsReplacedEvenWithoutSelfRepair() throws Exception {
+    repairRecord().recordDamage(SelfRepair.LATE_RESTORE);
+
+    cluster.member(DAMAGED).start("--balsa-self-repair=false");
+
+    assertThat(identity().member()).isNotEqualTo(before);
+  }
+
+  @Test
   void removedMemberIsNotRepaired() throws Exception {
     try (MemberClient client = new MemberClient(cluster, 1)) {
       var unused = client.memberRemove(before.value());

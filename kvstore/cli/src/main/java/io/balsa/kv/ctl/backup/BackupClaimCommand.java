@@ -13,6 +13,8 @@ import io.balsa.kv.proto.admin.MoveMark;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -44,6 +46,7 @@ final class BackupClaimCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
+    requireOneLocation();
     var claim =
         client
             .store()
@@ -64,7 +67,7 @@ final class BackupClaimCommand implements Callable<Integer> {
       report(claim.getFormerArchive());
     }
     for (int pauses = 1; ; pauses++) {
-      var status = client.store().admin().clusterStatus(ClusterStatusRequest.getDefaultInstance());
+      ClusterStatusResponse status = status();
       List<String> waiting = waitingMembers(status, timeline);
       if (waiting.isEmpty()) {
         for (var member : status.getMembersList()) {
@@ -87,6 +90,31 @@ final class BackupClaimCommand implements Callable<Integer> {
                 "waiting until the archive is written and found by " + String.join(", ", waiting));
       }
       Pause.of(PAUSE);
+    }
+  }
+
+  private ClusterStatusResponse status() {
+    return client.store().admin().clusterStatus(ClusterStatusRequest.getDefaultInstance());
+  }
+
+  /** During a rolling restart, the leader would claim its own location, which may still be the former one. */
+  private void requireOneLocation() {
+    Map<String, List<String>> members = new TreeMap<>();
+    for (var member : status().getMembersList()) {
+      if (member.hasDetails()) {
+        members
+            .computeIfAbsent(member.getDetails().getBackup().getUrl(), url -> new ArrayList<>())
+            .add(member.getMember().getName());
+      }
+    }
+    if (members.size() > 1) {
+      List<String> groups = new ArrayList<>();
+      members.forEach(
+          (url, names) ->
+              groups.add((url.isEmpty() ? "none" : url) + " on " + String.join(", ", names)));
+      throw new CtlException(
+          "the members differ in --balsa-backup-url: %s. Nothing was changed. Restart them with the same flags, and claim again"
+              .formatted(String.join("; ", groups)));
     }
   }
 
