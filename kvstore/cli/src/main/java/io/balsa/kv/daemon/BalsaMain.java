@@ -16,9 +16,11 @@ import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.RemovedException;
 import io.balsa.raft.failpoint.Failpoints;
+import java.nio.file.Path;
 import java.security.Security;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executors;
@@ -132,6 +134,7 @@ public final class BalsaMain {
     if (Failpoints.areArmed()) {
       log.warn("{} is set, for tests only: this member injects faults", Failpoints.PROPERTY);
     }
+    Optional.ofNullable(System.getProperty(WarmUp.PROPERTY)).map(Path::of).ifPresent(WarmUp::run);
     KvServer server = KvServer.open(config, environment);
     AtomicInteger exitCode = new AtomicInteger(STOPPED);
     Runtime.getRuntime()

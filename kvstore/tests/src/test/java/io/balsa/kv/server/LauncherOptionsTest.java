@@ -23,8 +23,9 @@ final class LauncherOptionsTest {
     Path home = dir.resolve("my programs");
     install(home);
     Path cache = Files.createFile(home.resolve("lib/balsa.aot"));
+    Files.createFile(home.resolve("lib/balsa.classes"));
     assertThat(jvmArguments(home.resolve("bin/balsa"), "--name=n1"))
-        .contains("-XX:AOTCache=" + cache)
+        .contains("-XX:AOTCache=" + cache, "-Dbalsa.warmUp=" + home.resolve("lib"))
         .endsWith("io.balsa.kv.daemon.BalsaMain", "--name=n1");
   }
 

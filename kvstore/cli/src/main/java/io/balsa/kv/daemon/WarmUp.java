@@ -1,0 +1,66 @@
+package io.balsa.kv.daemon;
+
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import javax.management.JMException;
+import javax.management.JMRuntimeException;
+import javax.management.ObjectName;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Has the JVM compile the code that serves calls before the first call arrives (docs/decisions/0052). It compiles the
+ * methods that were hot in the training run as soon as their classes are initialized, so the warm-up needs no calls and
+ * touches no data.
+ */
+final class WarmUp {
+  /** The system property in which {@code bin/balsa} names the directory with the files of {@code balsa-archive}. */
+  static final String PROPERTY = "balsa.warmUp";
+
+  private static final Logger log = LoggerFactory.getLogger(WarmUp.class);
+
+  private WarmUp() {}
+
+  /**
+   * Initializes the classes. An outdated or unreadable file is only logged. Must run before the member starts threads,
+   * because two threads that enter a cycle of initializers at different classes deadlock.
+   */
+  static void run(Path lib) {
+    try {
+      addDirectives(lib.resolve("balsa.directives"));
+      for (String name : Files.readAllLines(lib.resolve("balsa.classes"))) {
+        initialize(name);
+      }
+    } catch (IOException | ClassNotFoundException | JMException | JMRuntimeException e) {
+      log.warn(
+          "can't warm up with the files in {}, so the first calls are slower; run balsa-archive again: {}",
+          lib,
+          e.toString());
+    }
+  }
+
+  /** Adds directives for the compilers. The JVM's option for this would print a line before the member's log. */
+  private static void addDirectives(Path file) throws JMException, IOException {
+    Object response =
+        ManagementFactory.getPlatformMBeanServer()
+            .invoke(
+                new ObjectName("com.sun.management:type=DiagnosticCommand"),
+                "compilerDirectivesAdd",
+                new Object[] {new String[] {"\"" + file + "\""}},
+                new String[] {String[].class.getName()});
+    if (!String.valueOf(response).contains("directives added")) {
+      throw new IOException(String.valueOf(response).strip());
+    }
+  }
+
+  private static void initialize(String name) throws ClassNotFoundException {
+    try {
+      Class.forName(name);
+    } catch (LinkageError e) {
+      // Unlike the training run, this member may run without Netty's native transport.
+      log.debug("the warm-up skips {}", name, e);
+    }
+  }
+}
