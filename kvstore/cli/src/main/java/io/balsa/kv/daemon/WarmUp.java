@@ -59,7 +59,10 @@ final class WarmUp {
     try {
       Class.forName(name);
     } catch (LinkageError e) {
-      // Unlike the training run, this member may run without Netty's native transport.
+      // A member can run without Netty's native libraries, but not without RocksDB's.
+      if (!name.startsWith("io.netty.") && !name.startsWith("io.grpc.")) {
+        throw e;
+      }
       log.debug("the warm-up skips {}", name, e);
     }
   }

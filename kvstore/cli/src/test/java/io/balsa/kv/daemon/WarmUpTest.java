@@ -1,6 +1,7 @@
 package io.balsa.kv.daemon;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,13 +15,13 @@ final class WarmUpTest {
   private static final AtomicBoolean IS_INITIALIZED = new AtomicBoolean();
 
   @Test
-  void classWithoutItsNativeLibraryIsSkipped(@TempDir Path dir) throws IOException {
-    List<String> names = List.of(Unlinked.class.getName(), Next.class.getName());
+  void initializesClassesUntilOneLacksItsLibrary(@TempDir Path dir) throws IOException {
     Path lib = Files.createDirectory(dir.resolve("my programs"));
-    Files.write(lib.resolve("balsa.classes"), names);
+    Files.write(
+        lib.resolve("balsa.classes"), List.of(First.class.getName(), Unlinked.class.getName()));
     Files.writeString(lib.resolve("balsa.directives"), "{match: \"none.*\", inline: \"-none.*\"}");
 
-    WarmUp.run(lib);
+    assertThatThrownBy(() -> WarmUp.run(lib)).isInstanceOf(UnsatisfiedLinkError.class);
 
     assertThat(IS_INITIALIZED).isTrue();
   }
@@ -31,7 +32,7 @@ final class WarmUpTest {
     private static native int limit();
   }
 
-  static final class Next {
+  static final class First {
     static {
       IS_INITIALIZED.set(true);
     }

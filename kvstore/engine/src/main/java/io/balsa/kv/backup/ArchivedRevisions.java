@@ -73,20 +73,10 @@ public final class ArchivedRevisions {
     return timeline.lastIndex(timeMillis, span);
   }
 
-  /**
-   * Returns the timeline that owned the archive at a time or revision, and the present owner for other moments.
-   *
-   * @throws IOException also if the latest state is in another location
-   */
+  /** Returns the timeline that owned the archive at a time or revision, and the present owner for other moments. */
   public static TimelineReader timelineAt(Archive archive, Moment moment) throws IOException {
     TimelineReader found =
         moment.isTime() ? archive.readAt(moment.timeMillis()) : archive.readLatest();
-    Optional<String> move = moment.equals(Moment.LATEST) ? describeMove(found) : Optional.empty();
-    if (move.isPresent()) {
-      throw new IOException(
-          "%s. Use that archive, or --timeline=%s for the state before the move"
-              .formatted(move.get(), found.id()));
-    }
     for (TimelineReader timeline :
         moment.isRevision() ? timelines(archive) : List.<TimelineReader>of()) {
       if (firstOf(timeline, timeline.snapshots()).orElse(Long.MAX_VALUE) <= moment.revision()) {
@@ -100,7 +90,21 @@ public final class ArchivedRevisions {
   public static Optional<String> describeMove(TimelineReader timeline) throws IOException {
     return timeline
         .movedTo()
-        .map(url -> "this archive lacks later changes, because its cluster has moved to " + url);
+        .map(
+            url ->
+                "later changes may be missing, because this cluster or a copy of it has moved its archive to "
+                    + url);
+  }
+
+  /** Returns the timeline, unless its cluster has claimed another location, which then has the latest state. */
+  public static TimelineReader requireUnmoved(TimelineReader timeline) throws IOException {
+    Optional<String> move = describeMove(timeline);
+    if (move.isPresent()) {
+      throw new IOException(
+          "%s. Restore from there, or add --timeline=%s for the last state in this archive"
+              .formatted(move.get(), timeline.id()));
+    }
+    return timeline;
   }
 
   /** Returns the timelines except for rehearsals, the oldest first, even if their heads are damaged. */

@@ -59,6 +59,7 @@ final class FeatureSeedsTest {
             "archive followed",
             "archive's standby promoted",
             "cluster restored from the archive",
+            "archive moved",
             "rehearsal",
             "archive taken over");
     for (long seed = 1; seed <= 30 && !reached.containsAll(wanted); seed++) {

@@ -272,10 +272,10 @@ final class BackupCommandTest {
   @Test
   void formerLocationRefersToTheNewOne() {
     Path next = dir.resolve("next");
-    assertThat(moveTo(next, () -> {}).out()).contains("now refer to the new location");
+    assertThat(moveTo(next, () -> {}).out()).contains(" as moved");
 
-    Ctl.expectFailure("has moved to file://" + next, backup("restore", "--dry-run"));
-    assertThat(Ctl.run(backup("status")).err()).contains("has moved to");
+    Ctl.expectFailure("has moved its archive to file://" + next, backup("restore", "--dry-run"));
+    assertThat(Ctl.run(backup("status")).err()).contains("has moved its archive");
     assertThat(restore("a", "--revision=6").get("savedRevision").getAsLong()).isEqualTo(6);
   }
 

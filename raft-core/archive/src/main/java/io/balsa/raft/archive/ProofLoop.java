@@ -147,7 +147,6 @@ final class ProofLoop {
 
   private Finding inspect(LogPoint end, Position afterGap, long comparedIndex) throws IOException {
     List<ArchivedObject> snapshots = session.requireLocation();
-    session.removeMoveMark();
     Optional<String> conflict = session.claimant.check(session.archiver.archive.ownership());
     return new Finding(
         end, new Inspection(session.reader, snapshots, afterGap, comparedIndex), conflict);
@@ -194,6 +193,7 @@ final class ProofLoop {
     if (need != Need.MISSING) {
       retention.run();
     }
+    session.removeMoveMark();
     long millis = session.node.runtime().currentTimeMillis();
     CompletableFuture<Optional<Long>> committed =
         session

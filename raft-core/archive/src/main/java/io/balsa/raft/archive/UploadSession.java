@@ -96,12 +96,18 @@ final class UploadSession {
     return snapshots;
   }
 
-  /** Corrects a mark that a copy of the group has left, or the group itself before it returned. Blocks. */
-  void removeMoveMark() throws IOException {
-    if (reader.movedTo().isPresent()) {
-      checkRunning();
-      archiver.archive.store.delete(reader.names.move());
-    }
+  /** Corrects a mark that a copy of the group has left, or the group itself before it returned. The next check retries a failure. */
+  void removeMoveMark() {
+    Callable<Boolean> removal =
+        () -> {
+          boolean isMarked = reader.movedTo().isPresent();
+          if (isMarked) {
+            checkRunning();
+            archiver.archive.store.delete(reader.names.move());
+          }
+          return isMarked;
+        };
+    then("remove the mark of a move", blocking(removal), wasMarked -> {}, () -> {});
   }
 
   static RefusedException forked(LogPoint fork) {

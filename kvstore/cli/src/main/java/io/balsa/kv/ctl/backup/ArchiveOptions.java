@@ -91,6 +91,10 @@ public final class ArchiveOptions {
     return all.isEmpty() ? List.of(timeline(command, Moment.LATEST)) : all;
   }
 
+  boolean namesTimeline() {
+    return timeline.isPresent();
+  }
+
   /** Returns whether {@code --timeline} permits a timeline. */
   boolean includes(String id) {
     return timeline.orElse(id).equals(id);

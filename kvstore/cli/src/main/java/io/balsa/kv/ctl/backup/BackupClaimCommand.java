@@ -39,14 +39,17 @@ final class BackupClaimCommand implements Callable<Integer> {
 
   @Option(
       names = "--force",
-      description = "Take over although another cluster has just used the archive.")
+      description =
+          "Take over although another cluster has just used the archive, or the members' URLs differ.")
   private boolean isForced;
 
   @Mixin private Client client = new Client();
 
   @Override
   public Integer call() throws InterruptedException {
-    requireOneLocation();
+    if (!isForced) {
+      requireOneLocation();
+    }
     var claim =
         client
             .store()
@@ -113,14 +116,14 @@ final class BackupClaimCommand implements Callable<Integer> {
           (url, names) ->
               groups.add((url.isEmpty() ? "none" : url) + " on " + String.join(", ", names)));
       throw new CtlException(
-          "the members differ in --balsa-backup-url: %s. Nothing was changed. Restart them with the same flags, and claim again"
+          "the members differ in --balsa-backup-url: %s. Nothing was changed. Restart them with the same flags, or add --force if these are one location"
               .formatted(String.join("; ", groups)));
     }
   }
 
   private void report(MoveMark former) {
     if (former.getError().isEmpty()) {
-      client.out().println("Restores from " + former.getUrl() + " now refer to the new location");
+      client.out().println("Marked this cluster's timeline in " + former.getUrl() + " as moved");
     } else {
       client
           .err()

@@ -1,5 +1,6 @@
 package io.balsa.kv.ctl.backup;
 
+import io.balsa.kv.backup.ArchivedRevisions;
 import io.balsa.kv.backup.ArchivedState;
 import io.balsa.kv.backup.Checkpoint;
 import io.balsa.kv.backup.Moment;
@@ -83,9 +84,11 @@ final class BackupRestoreCommand implements Callable<Integer> {
     }
     TimelineReader timeline = timeline(moment);
     PrintWriter err = command.commandLine().getErr();
-    ArchiveHealth.complaint(timeline)
-        .filter(any -> moment.equals(Moment.LATEST))
-        .ifPresent(text -> err.println("warning: " + text));
+    if (moment.equals(Moment.LATEST)) {
+      ArchiveHealth.complaint(
+              archive.namesTimeline() ? timeline : ArchivedRevisions.requireUnmoved(timeline))
+          .ifPresent(text -> err.println("warning: " + text));
+    }
     ArchivedState state =
         new ArchivedState(archive.open(command), timeline, moment, archive.progress(command));
     options.bumpRevision().filter(any -> !isLate).ifPresent(state::requireSafe);

@@ -86,7 +86,7 @@ final class ArchiveOracle {
   /** Returns the timeline that a restore without options uses; empty if it refuses. */
   Optional<String> latest() {
     try {
-      return Optional.of(ArchivedRevisions.timelineAt(archive, Moment.LATEST).id());
+      return Optional.of(ArchivedRevisions.requireUnmoved(archive.readLatest()).id());
     } catch (IOException refusal) {
       return Optional.empty();
     }
