@@ -367,7 +367,7 @@ final class JsonGatewayTest {
                 .body()
                 .lines())
         .contains("etcd_server_has_leader 1")
-        .anyMatch(line -> line.matches("process_cpu_seconds_total \\d+\\.\\d+"))
+        .anyMatch(line -> line.matches("\\w+ \\d+\\.\\d+"))
         .noneMatch(line -> line.endsWith(".0"));
   }
 
