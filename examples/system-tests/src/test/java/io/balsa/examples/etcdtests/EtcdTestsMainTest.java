@@ -24,8 +24,8 @@ final class EtcdTestsMainTest {
         "--run=Test(      | 2 | --run: Unclosed group",
         "--package=unit   | 2 | --package",
         "--unknown        | 2 | --unknown",
-        "--json=/none/file | 2 | --json: the directory of /none/file doesn't exist",
-        "--compare=/none  | 1 | can't read /none"
+        "--json=/dev/null/none/file | 2 | --json: the directory of /dev/null/none/file doesn't exist",
+        "--compare=/dev/null/none | 1 | can't read /dev/null/none"
       })
   void explainsInvalidOptions(String option, int code, String message) {
     StringWriter err = new StringWriter();
