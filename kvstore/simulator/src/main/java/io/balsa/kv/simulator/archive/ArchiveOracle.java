@@ -92,6 +92,15 @@ final class ArchiveOracle {
     }
   }
 
+  /** Returns the location to which the archive says that the cluster has moved. */
+  Optional<String> movedTo(Site site) {
+    try {
+      return archive.read(site.timeline()).movedTo();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
   /** Blocks until the cluster's present state is offered. */
   void awaitArchived(Site site) {
     long index = site.recording().lastIndex();

@@ -52,7 +52,7 @@ final class CopiedCluster {
     oracle.setContested(false);
     oracle.check(4);
     if (hasOwnArchive && !oracle.bucket.wasDisturbed()) {
-      oracle.compare(PromiseOracle.PROPERTY, oracle.latest(), Optional.of(original.timeline()));
+      oracle.compare(PromiseOracle.PROPERTY, oracle.movedTo(original), Optional.empty());
       run.reach("copy with its own archive");
     } else if (original.asksForClaim()) {
       run.reach("timeline forked");
