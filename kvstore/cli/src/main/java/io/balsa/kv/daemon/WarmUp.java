@@ -26,6 +26,8 @@ final class WarmUp {
   /**
    * Initializes the classes. An outdated or unreadable file is only logged. Must run before the member starts threads,
    * because two threads that enter a cycle of initializers at different classes deadlock.
+   *
+   * @throws LinkageError if a class outside Netty and gRPC can't be initialized
    */
   static void run(Path lib) {
     try {

@@ -110,7 +110,7 @@ public final class Archive {
 
   /**
    * Tells the readers of a timeline that its group continues in another location. This needs no key. It fences nothing, because the
-   * caller may be a copy of the group: an archiver that still writes the timeline removes the mark within a minute.
+   * caller may be a copy of the group: an archiver that still writes the timeline removes the mark at its next proof.
    *
    * @throws IOException also if this archive lacks the timeline
    */
