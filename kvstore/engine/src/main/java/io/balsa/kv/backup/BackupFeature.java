@@ -244,13 +244,17 @@ public final class BackupFeature implements Feature {
         ClaimBackupResponse.newBuilder().setUrl(config.url()).setIsEncrypted(archive.isEncrypted());
     return CompletableFuture.supplyAsync(
             () -> {
-              Optional<Owner> found = consult(archive, request);
-              // The mark comes first, because the new timeline doesn't know the former location.
-              current()
-                  .filter(any -> !call.isClosed())
-                  .flatMap(row -> formerArchive.mark(row, archive))
-                  .ifPresent(response::setFormerArchive);
-              return found;
+              try {
+                Optional<Owner> found = consult(archive, request);
+                // The mark comes first, because the new timeline doesn't know the former location.
+                Optional<TimelineRow> row = current();
+                if (row.isPresent() && !call.isClosed()) {
+                  formerArchive.mark(row.get(), archive).ifPresent(response::setFormerArchive);
+                }
+                return found;
+              } catch (IOException e) {
+                throw refusedClaim(String.valueOf(e.getMessage()));
+              }
             },
             consultations)
         .thenCompose(
@@ -288,26 +292,25 @@ public final class BackupFeature implements Feature {
   }
 
   /** Returns the archive's owner, unless the claim must be refused. Blocks. */
-  private Optional<Owner> consult(Archive archive, ClaimBackupRequest request) {
-    Optional<String> obstacle;
-    try {
-      Ownership now = archive.ownership();
-      obstacle =
-          NewHistory.obstacle(
-              now,
-              member.state().timeline(),
-              request.getForce(),
-              member.runtime().currentTimeMillis());
-      if (obstacle.isEmpty()) {
-        Optional<String> owner = now.owner();
-        return owner.isEmpty()
-            ? Optional.empty()
-            : Optional.of(new Owner(owner.get(), isUncontested(archive)));
-      }
-    } catch (IOException e) {
-      obstacle = Optional.of(String.valueOf(e.getMessage()));
+  private Optional<Owner> consult(Archive archive, ClaimBackupRequest request) throws IOException {
+    Ownership now = archive.ownership();
+    Optional<String> obstacle =
+        NewHistory.obstacle(
+            now,
+            member.state().timeline(),
+            request.getForce(),
+            member.runtime().currentTimeMillis());
+    if (obstacle.isPresent()) {
+      throw refusedClaim(obstacle.get());
     }
-    throw new CallException(Code.FAILED_PRECONDITION, obstacle.get() + ". Nothing was changed");
+    Optional<String> owner = now.owner();
+    return owner.isEmpty()
+        ? Optional.empty()
+        : Optional.of(new Owner(owner.get(), isUncontested(archive)));
+  }
+
+  private static CallException refusedClaim(String reason) {
+    return new CallException(Code.FAILED_PRECONDITION, reason + ". Nothing was changed");
   }
 
   private boolean isStandby() {

@@ -24,8 +24,12 @@ final class FormerArchive implements AutoCloseable {
     this.pool = runtime.pool("kv-backup-former", 1);
   }
 
-  /** Marks the recorded location of a timeline, unless the present archive is the same. Blocks for up to 3 s. */
-  Optional<MoveMark> mark(TimelineRow row, Archive present) {
+  /**
+   * Marks the recorded location of a timeline, unless the present archive is the same. Waits up to 3 s for the former one.
+   *
+   * @throws IOException if the present archive can't be listed; nothing is then marked
+   */
+  Optional<MoveMark> mark(TimelineRow row, Archive present) throws IOException {
     if (row.getUrl().isEmpty() || row.getUrl().equals(config.url()) || contains(present, row)) {
       return Optional.empty();
     }
@@ -45,12 +49,8 @@ final class FormerArchive implements AutoCloseable {
   }
 
   /** Two URLs can name one location. */
-  private static boolean contains(Archive archive, TimelineRow row) {
-    try {
-      return !archive.read(row.getId()).snapshots().isEmpty();
-    } catch (IOException e) {
-      return false;
-    }
+  private static boolean contains(Archive archive, TimelineRow row) throws IOException {
+    return !archive.read(row.getId()).snapshots().isEmpty();
   }
 
   /** Returns why the mark wasn't written, or else the empty string. */

@@ -193,7 +193,10 @@ final class BackupCommandTest {
   void secondRestoreExceedsAbandonedTimeline() {
     branch("second", 1_000_000_006, (cluster, server) -> {});
     assertThat(restore("a", "--revision=2").get("revision").getAsLong()).isEqualTo(2_000_000_002L);
-    assertThat(column(Ctl.expectSuccess(backup("status")), "lastRevision"))
+    // A snapshot can overtake the log during the stop, and is then a period of its own.
+    Ctl status = Ctl.expectSuccess(backup("status"));
+    assertThat(column(status, "timeline").stream().distinct()).hasSize(2);
+    assertThat(column(status, "lastRevision").stream().distinct())
         .containsExactly("6", "1000000006");
     Ctl.expectFailure("set --timeline", backup("restore", "--dry-run", "--index=4"));
   }
@@ -299,6 +302,8 @@ final class BackupCommandTest {
 
       cluster.awaitLeader();
       Ctl.expectFailure("the members differ in --balsa-backup-url", claim);
+      Ctl.expectFailure(
+          "the members differ in --balsa-backup-url", ObjectArrays.concat(claim, "--force"));
     }
   }
 

@@ -39,15 +39,19 @@ final class BackupClaimCommand implements Callable<Integer> {
 
   @Option(
       names = "--force",
-      description =
-          "Take over although another cluster has just used the archive, or the members' URLs differ.")
+      description = "Take over although another cluster has just used the archive.")
   private boolean isForced;
+
+  @Option(
+      names = "--same-location",
+      description = "Confirm that the members' different URLs name one location.")
+  private boolean isSameLocation;
 
   @Mixin private Client client = new Client();
 
   @Override
   public Integer call() throws InterruptedException {
-    if (!isForced) {
+    if (!isSameLocation) {
       requireOneLocation();
     }
     var claim =
@@ -116,7 +120,7 @@ final class BackupClaimCommand implements Callable<Integer> {
           (url, names) ->
               groups.add((url.isEmpty() ? "none" : url) + " on " + String.join(", ", names)));
       throw new CtlException(
-          "the members differ in --balsa-backup-url: %s. Nothing was changed. Restart them with the same flags, or add --force if these are one location"
+          "the members differ in --balsa-backup-url: %s. Nothing was changed. Restart them with the same flags, or add --same-location if these are one location"
               .formatted(String.join("; ", groups)));
     }
   }
