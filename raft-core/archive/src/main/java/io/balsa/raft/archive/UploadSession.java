@@ -36,6 +36,7 @@ final class UploadSession {
 
   private volatile boolean isStopped;
   private volatile @Nullable SnapshotUpload upload;
+  private boolean isRemovingMark;
 
   UploadSession(Archiver archiver, Timeline timeline) {
     this.archiver = archiver;
@@ -98,6 +99,10 @@ final class UploadSession {
 
   /** Corrects a mark that a copy of the group has left, or the group itself before it returned. The next check retries a failure. */
   void removeMoveMark() {
+    if (isRemovingMark) {
+      return; // A read that hangs must not take one more thread at each check.
+    }
+    isRemovingMark = true;
     Callable<Boolean> removal =
         () -> {
           boolean isMarked = reader.movedTo().isPresent();
@@ -107,7 +112,11 @@ final class UploadSession {
           }
           return isMarked;
         };
-    then("remove the mark of a move", blocking(removal), wasMarked -> {}, () -> {});
+    then(
+        "remove the mark of a move",
+        blocking(removal),
+        wasMarked -> isRemovingMark = false,
+        () -> isRemovingMark = false);
   }
 
   static RefusedException forked(LogPoint fork) {
