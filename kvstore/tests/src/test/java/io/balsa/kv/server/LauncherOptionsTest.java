@@ -35,6 +35,18 @@ final class LauncherOptionsTest {
     Path server = dir.resolve("bin/balsa");
     assertThat(jvmArguments(server)).noneMatch(option -> option.contains("TieredStopAtLevel"));
     assertThat(jvmArguments(Map.of("BALSA_HEAP", "32m"), server)).contains(NO_OPTIMIZING_COMPILER);
+    assertThat(jvmArguments(Map.of("BALSA_HEAP", "32M"), server)).contains(NO_OPTIMIZING_COMPILER);
+  }
+
+  @Test
+  void chosenCollectorReplacesTheDefault() throws IOException {
+    install(dir);
+    Path server = dir.resolve("bin/balsa");
+
+    assertThat(jvmArguments(server)).contains("-XX:+UseSerialGC");
+    assertThat(jvmArguments(Map.of("JAVA_OPTS", "-XX:+UseG1GC"), server))
+        .contains("-XX:+UseG1GC")
+        .doesNotContain("-XX:+UseSerialGC", "-XX:MaxNewSize=32m", "-Xms18m");
   }
 
   /** JDK 25 never optimizes a method that the training has compiled at tier 1: findings/jdk-aot-cache-compiler-tier.sh. */
