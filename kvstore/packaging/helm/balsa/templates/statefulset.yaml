@@ -206,13 +206,14 @@ spec:
             - name: metrics
               containerPort: 2381
           # Not /readyz: a new member may need a long time to copy the data, and a restart would begin again.
+          # An hour, because a start completes an interrupted restore of a snapshot before it responds.
           startupProbe:
             httpGet:
               path: /livez
               port: metrics
             periodSeconds: 5
             timeoutSeconds: 15
-            failureThreshold: {{ if .Values.backup.restore }}17280{{ else }}60{{ end }}
+            failureThreshold: {{ if .Values.backup.restore }}17280{{ else }}720{{ end }}
           readinessProbe:
             httpGet:
               path: /readyz

@@ -27,6 +27,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.logging.Level;
 import java.util.logging.LogManager;
 import java.util.logging.Logger;
@@ -134,11 +135,8 @@ public final class BalsaMain {
     if (Failpoints.areArmed()) {
       log.warn("{} is set, for tests only: this member injects faults", Failpoints.PROPERTY);
     }
-    Optional.ofNullable(System.getProperty(WarmUp.PROPERTY)).map(Path::of).ifPresent(WarmUp::run);
-    KvServer server = KvServer.open(config, environment);
     AtomicInteger exitCode = new AtomicInteger(STOPPED);
-    Runtime.getRuntime()
-        .addShutdownHook(new Thread(() -> stop(server, exitCode.get()), "balsa-stop"));
+    KvServer server = open(config, environment, exitCode);
     server.publish(); // A member that has reported its readiness must handle SIGTERM.
     var unused = server.ready().thenRunAsync(SystemdNotifier::notifyReady);
     try {
@@ -158,12 +156,29 @@ public final class BalsaMain {
     }
   }
 
+  /** Opens the server, and lets a signal stop it. The start can take minutes, so a signal ends it at once, like a crash. */
+  private static KvServer open(
+      ServerConfig config, MemberEnvironment environment, AtomicInteger exitCode) {
+    AtomicReference<Runnable> close = new AtomicReference<>(() -> {});
+    Thread hook = new Thread(() -> stop(close.get(), exitCode.get()), "balsa-stop");
+    Runtime.getRuntime().addShutdownHook(hook);
+    try {
+      Optional.ofNullable(System.getProperty(WarmUp.PROPERTY)).map(Path::of).ifPresent(WarmUp::run);
+      KvServer server = KvServer.open(config, environment);
+      close.set(server::close);
+      return server;
+    } catch (RuntimeException | Error e) {
+      Runtime.getRuntime().removeShutdownHook(hook); // It would replace the exit code.
+      throw e;
+    }
+  }
+
   /**
    * Closes the server within a bounded time and exits with the given code. Without an explicit code, the JVM would exit
    * with a code other than 0 after a signal, and a supervisor would report a failure.
    */
-  private static void stop(KvServer server, int exitCode) {
-    runBounded("balsa-close", server::close, STOP_MILLIS_MAX);
+  private static void stop(Runnable close, int exitCode) {
+    runBounded("balsa-close", close, STOP_MILLIS_MAX);
     LogSetup.flush();
     Runtime.getRuntime().halt(exitCode);
   }

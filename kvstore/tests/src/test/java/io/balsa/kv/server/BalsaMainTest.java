@@ -8,6 +8,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -89,6 +90,29 @@ final class BalsaMainTest {
         }
         assertThat(lines).anyMatch(line -> line.contains("ready to serve client requests"));
         assertThat(process.waitFor()).as("the log: %s", lines).isZero();
+      } finally {
+        process.destroyForcibly();
+      }
+    }
+  }
+
+  @Test
+  void sigtermDuringTheStartExitsWithCodeZero() throws Exception {
+    try (ServerSocket silentPeer = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      String own = "http://127.0.0.1:" + FreePorts.take();
+      Process process =
+          balsa(
+              "--data-dir=" + dir.resolve("data"),
+              "--listen-client-urls=http://127.0.0.1:" + FreePorts.take(),
+              "--listen-peer-urls=" + own,
+              "--initial-advertise-peer-urls=" + own,
+              "--initial-cluster=default=%s,b=http://127.0.0.1:%d"
+                  .formatted(own, silentPeer.getLocalPort()),
+              "--initial-cluster-state=existing");
+      silentPeer.setSoTimeout(100_000);
+      try (Socket unused = silentPeer.accept()) {
+        process.toHandle().destroy();
+        assertThat(process.waitFor()).as(output(process)).isZero();
       } finally {
         process.destroyForcibly();
       }
