@@ -9,10 +9,11 @@ import io.balsa.kv.request.PeerCalls;
 import io.balsa.kv.state.StateSpace;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.RaftNode;
+import io.balsa.raft.model.NodeId;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
@@ -198,15 +199,22 @@ public final class DiskMonitor {
 
   /** A leader with a full disk would stall writes until it steps down, and couldn't capture snapshots for its followers. */
   private void transferLeadership(NodeStatus status) {
-    status.matchIndex().entrySet().stream()
-        .filter(peer -> peers.hasRoom(peer.getKey()) && status.membership().isVoter(peer.getKey()))
-        .max(Map.Entry.comparingByValue())
+    List<NodeId> others =
+        status.membership().voters().stream()
+            .filter(voter -> !voter.equals(status.self()))
+            .toList();
+    others.stream()
+        .filter(peers::hasRoom)
+        .max(Comparator.comparing(voter -> status.matchIndex().getOrDefault(voter, 0L)))
         .ifPresent(
-            successor -> {
-              LOG.info(
-                  "transferring the leadership to {}, whose disk has room", successor.getKey());
+            longest -> {
+              LOG.info("transferring the leadership to a member whose disk has room");
               nextTransferNanos = runtime.nanoTime() + TRANSFER_PAUSE.toNanos();
-              var unused = node.transferLeadership(successor.getKey());
+              // If it has a free choice, the node avoids a member that lags or has just restarted.
+              var unused =
+                  others.stream().allMatch(peers::hasRoom)
+                      ? node.transferLeadership()
+                      : node.transferLeadership(longest);
             });
   }
 }

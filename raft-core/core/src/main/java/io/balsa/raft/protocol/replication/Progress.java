@@ -98,6 +98,7 @@ public final class Progress {
   public Progress restarted(long next) {
     Progress restarted = new Progress(next, inflights.window(), lastContactAt);
     restarted.trustedFrom = trustedFrom;
+    restarted.returnedAt = returnedAt;
     restarted.isRecovering = isRecovering; // A delayed rejection can look like the loss (trap S7).
     return restarted;
   }
