@@ -7,6 +7,7 @@ import io.balsa.kv.proto.HashKVRequest;
 import io.balsa.kv.proto.KVGrpc;
 import io.balsa.kv.proto.MaintenanceGrpc;
 import io.balsa.kv.proto.MemberAddRequest;
+import io.balsa.kv.proto.MemberRemoveRequest;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.SnapshotRequest;
 import io.balsa.kv.testkit.cluster.Cluster;
@@ -80,11 +81,8 @@ final class GrowingMember {
           cluster.member(0).kill();
           yield seconds(() -> start(cluster.member(0)));
         }
-        case join -> seconds(this::join);
-        case deletion -> {
-          var all = DeleteRangeRequest.newBuilder().setKey(keys.at(0)).setRangeEnd(keys.at(size));
-          yield seconds(() -> expect("keys", kv.deleteRange(all.build()).getDeleted(), size));
-        }
+        case join -> join();
+        case deletion -> seconds(() -> deleteAll(kv));
       };
     }
   }
@@ -130,17 +128,37 @@ final class GrowingMember {
     expect("bytes", Math.min(bytes, bytesMin), bytesMin);
   }
 
-  private void join() {
+  /** Returns the seconds until a learner has the data. Removes it, so that it doesn't share the processors with later steps. */
+  private double join() {
     ClusterMember learner = cluster.newMember();
     var add = MemberAddRequest.newBuilder().addPeerURLs(learner.peerUrl()).setIsLearner(true);
-    cluster.await(() -> isAdded(add.build()));
-    start(learner, ClusterMember.JOIN);
+    var members = cluster.member(0).client().cluster();
+    var remove = MemberRemoveRequest.newBuilder();
+    // Both stores refuse a change of the members for some seconds after a start.
+    cluster.await(
+        () -> isAvailable(() -> remove.setID(members.memberAdd(add.build()).getMember().getID())));
+    double seconds = seconds(() -> start(learner, ClusterMember.JOIN));
+    learner.kill();
+    cluster.await(() -> isAvailable(() -> members.memberRemove(remove.build())));
+    return seconds;
   }
 
-  /** Both stores refuse a new member for some seconds after a start. */
-  private boolean isAdded(MemberAddRequest request) {
+  /** etcd reports a timeout after 7 s and continues the deletion, so a linearizable read waits for its end. */
+  private void deleteAll(KVGrpc.KVBlockingStub kv) {
+    ByteString first = keys.at(0);
+    ByteString end = keys.at(keys.space());
+    var all = DeleteRangeRequest.newBuilder().setKey(first).setRangeEnd(end).build();
+    if (!isAvailable(() -> expect("keys", kv.deleteRange(all).getDeleted(), keys.space()))) {
+      var last = RangeRequest.newBuilder().setKey(keys.at(keys.space() - 1)).build();
+      cluster.await(() -> isAvailable(() -> expect("keys", kv.range(last).getCount(), 0)));
+    }
+  }
+
+  /** Makes a call, and returns false if it ends with UNAVAILABLE. */
+  private static boolean isAvailable(Runnable call) {
     try {
-      return cluster.member(0).client().cluster().memberAdd(request).hasMember();
+      call.run();
+      return true;
     } catch (StatusRuntimeException e) {
       if (e.getStatus().getCode() != Status.Code.UNAVAILABLE) {
         throw e;
