@@ -136,8 +136,7 @@ public final class FreshCommand extends BenchCommand {
   @Option(
       names = "--warm-up",
       paramLabel = "S",
-      description =
-          "warm, service, paced: the warm-up of each cluster (default: 120, 60, 60; quick: 0).")
+      description = "warm, service, paced: the warm-up of each case (default: 60; quick: 0).")
   private @Nullable Integer warmUp;
 
   private List<String> systems = List.of();
@@ -191,7 +190,7 @@ public final class FreshCommand extends BenchCommand {
             report, load, onCluster(members, subject -> List.of(QuietLoad.measure(subject, time))));
       }
       case WARM -> {
-        Duration before = Duration.ofSeconds(chosen(warmUp, 0, 120));
+        Duration before = Duration.ofSeconds(chosen(warmUp, 0, 60));
         Duration time = Duration.ofSeconds(chosen(seconds, 1, 5));
         compare(
             report, load, onCluster(members, subject -> PeakLoad.measure(subject, before, time)));

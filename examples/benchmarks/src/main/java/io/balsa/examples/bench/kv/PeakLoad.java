@@ -13,7 +13,7 @@ public final class PeakLoad {
 
   private PeakLoad() {}
 
-  /** Returns a row for each workload. Ranges and puts of 256 clients have half of the warm-up each, and the light loads an eighth more. */
+  /** Returns a row for each workload. Each has a warm-up of its own, because it runs other code. */
   public static List<Row> measure(Subject subject, Duration warmUp, Duration measured) {
     List<Row> rows = new ArrayList<>();
     try (Connections connections = subject.connect(CONNECTIONS)) {
@@ -24,8 +24,8 @@ public final class PeakLoad {
               workload("put", 1),
               workload("watch", WATCHERS))) {
         if (!warmUp.isZero()) {
-          Duration share = warmUp.dividedBy(workload.clients() == CLIENTS ? 2 : 8);
-          var unused = workload.run(subject, connections, new Span(Duration.ZERO, share, () -> {}));
+          var unused =
+              workload.run(subject, connections, new Span(Duration.ZERO, warmUp, () -> {}));
         }
         Row row =
             workload.run(subject, connections, new Span(measured.dividedBy(4), measured, () -> {}));

@@ -17,8 +17,7 @@ class PagesTest {
   void pagesAndChartsMatchTheCommittedResults() throws IOException {
     Map<Path, String> files = new Pages(Trees.repository()).render();
 
-    // Two pages, and a chart of each figure except AMOUNT, which has no published results.
-    assertThat(files).hasSize(2 + Figure.values().length - 1);
+    assertThat(files).hasSize(2 + Figure.values().length); // two pages, and a chart of each figure
     files.forEach(
         (file, text) ->
             assertThat(file)
