@@ -1,9 +1,12 @@
 package io.balsa.kv.daemon;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.function.Supplier;
 import javax.management.JMException;
 import javax.management.JMRuntimeException;
 import javax.management.ObjectName;
@@ -21,10 +24,13 @@ final class WarmUp {
 
   private static final Logger log = LoggerFactory.getLogger(WarmUp.class);
 
+  private static final Duration PAUSE = Duration.ofMillis(200);
+  private static final int PAUSES_MAX = 75;
+
   private WarmUp() {}
 
   /**
-   * Initializes the classes. An outdated or unreadable file is only logged. Must run before the member starts threads,
+   * Initializes the classes, and on one processor also waits for the compiler. An outdated or unreadable file is only logged. Must run before the member starts threads,
    * because two threads that enter a cycle of initializers at different classes deadlock.
    *
    * @throws LinkageError if a class outside Netty and gRPC can't be initialized
@@ -35,12 +41,32 @@ final class WarmUp {
       for (String name : Files.readAllLines(lib.resolve("balsa.classes"))) {
         initialize(name);
       }
+      // Calls that share the only processor with the compiler would queue up for seconds.
+      if (Runtime.getRuntime().availableProcessors() == 1) {
+        log.info("compiling the code before serving, because there is only one processor");
+        awaitIdle(WarmUp::cpuTime, () -> Uninterruptibles.sleepUninterruptibly(PAUSE));
+      }
     } catch (IOException | ClassNotFoundException | JMException | JMRuntimeException e) {
       log.warn(
           "can't warm up with the files in {}, so the first calls are slower; run balsa-archive again: {}",
           lib,
           e.toString());
     }
+  }
+
+  /** Returns after a pause in which the process was nearly idle, or after 15 s. The JVM doesn't report the end of its compilations. */
+  static void awaitIdle(Supplier<Duration> cpuTime, Runnable pause) {
+    for (int i = 0; i < PAUSES_MAX; i++) {
+      Duration before = cpuTime.get();
+      pause.run();
+      if (cpuTime.get().minus(before).compareTo(PAUSE.dividedBy(10)) < 0) {
+        return;
+      }
+    }
+  }
+
+  private static Duration cpuTime() {
+    return ProcessHandle.current().info().totalCpuDuration().orElse(Duration.ZERO);
   }
 
   /** Adds directives for the compilers. The JVM's option for this would print a line before the member's log. */

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -24,6 +26,21 @@ final class WarmUpTest {
     assertThatThrownBy(() -> WarmUp.run(lib)).isInstanceOf(UnsatisfiedLinkError.class);
 
     assertThat(IS_INITIALIZED).isTrue();
+  }
+
+  @Test
+  void waitEndsWithTheFirstIdlePauseOrAfterFifteenSeconds() {
+    assertThat(pausesIfBusyFor(0)).isEqualTo(1);
+    assertThat(pausesIfBusyFor(20)).isEqualTo(21);
+    assertThat(pausesIfBusyFor(1_000)).isEqualTo(75);
+  }
+
+  private static int pausesIfBusyFor(int busyPauses) {
+    AtomicInteger pauses = new AtomicInteger();
+    WarmUp.awaitIdle(
+        () -> Duration.ofMillis(100L * Math.min(busyPauses, pauses.get())),
+        pauses::incrementAndGet);
+    return pauses.get();
   }
 
   static final class Unlinked {
