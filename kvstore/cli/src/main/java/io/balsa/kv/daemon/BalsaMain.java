@@ -159,7 +159,9 @@ public final class BalsaMain {
   /** Opens the server, and lets a signal stop it. The start can take minutes, so a signal ends it at once, like a crash. */
   private static KvServer open(
       ServerConfig config, MemberEnvironment environment, AtomicInteger exitCode) {
-    AtomicReference<Runnable> close = new AtomicReference<>(() -> {});
+    AtomicReference<Runnable> close =
+        new AtomicReference<>(
+            () -> LoggerFactory.getLogger(BalsaMain.class).info("stopped during the start"));
     Thread hook = new Thread(() -> stop(close.get(), exitCode.get()), "balsa-stop");
     Runtime.getRuntime().addShutdownHook(hook);
     try {
