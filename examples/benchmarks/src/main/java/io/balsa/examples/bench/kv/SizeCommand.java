@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
     name = "size",
     description = {
       "Fills one member with values that don't compress, and measures it at each size. Measures Balsa and etcd."
-          + " BALSA_HEAP sets Balsa's heap (default: 512m; 368m is that of a member with 1 GiB)."
+          + " BALSA_HEAP sets Balsa's heap (default: as in bin/balsa; 368m is that of a member with 1 GiB)."
     },
     footerHeading = "%nFigures (medians of the rounds; less is better):%n",
     footer = {

@@ -101,7 +101,7 @@ final class Pages {
             Pair.count(first, "valueBytes"),
             bulkWork.stream()
                 .filter(pair -> !pair.balsa().text("case").equals("put"))
-                .map(pair -> pair.balsa().text("case") + " " + ratio(pair, Figure.AMOUNT))
+                .map(pair -> pair.step() + " " + ratio(pair, Figure.AMOUNT))
                 .collect(Collectors.joining(", ")));
   }
 

@@ -37,8 +37,8 @@ record Pair(Row balsa, Row etcd) {
           case "service" -> "one member on its own core, full load, " + balsa.text("case");
           case "paced" -> "one member, 1,000 calls a second, " + balsa.text("case");
           case "size" ->
-              "%s keys of %s B: %s"
-                  .formatted(count(balsa, "keys"), count(balsa, "valueBytes"), step());
+              "%s keys of %s B: %s in %s"
+                  .formatted(count(balsa, "keys"), count(balsa, "valueBytes"), step(), unit());
           case "quiet" -> "first " + count(balsa, "seconds") + " s: 250 calls a second";
           case "mix" -> "calls of Kubernetes 1.38, " + count(balsa, "nodes") + " nodes";
           case "watch" -> "watch, " + count(balsa, "clients") + " watchers";
@@ -56,11 +56,20 @@ record Pair(Row balsa, Row etcd) {
     return errors.equals("0 and 0") ? label : label + " (" + errors + " errors)";
   }
 
-  private String step() {
+  /** Names a step of {@code bench size}. */
+  String step() {
     return switch (balsa.text("case")) {
-      case "memory" -> "memory in MiB";
-      case "put" -> "p99 of puts in ms";
-      default -> balsa.text("case") + " in s";
+      case "put" -> "p99 of puts";
+      case "list" -> "list of 100,000";
+      default -> balsa.text("case");
+    };
+  }
+
+  private String unit() {
+    return switch (balsa.text("case")) {
+      case "memory" -> "MiB";
+      case "put" -> "ms";
+      default -> "s";
     };
   }
 
@@ -80,8 +89,9 @@ record Pair(Row balsa, Row etcd) {
     return balsa.ratio(etcd, figure.field);
   }
 
+  /** A ratio that is printed as 1.00 is no loss. */
   boolean isLoss(Figure figure) {
-    return figure == Figure.RATE ? ratio(figure) < 1 : ratio(figure) > 1;
+    return figure == Figure.RATE ? ratio(figure) < 0.995 : ratio(figure) >= 1.005;
   }
 
   String ratioText(Figure figure) {

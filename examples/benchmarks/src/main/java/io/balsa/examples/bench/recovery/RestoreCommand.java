@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
       "Restores a snapshot of etcd into a new member of etcd (etcdutl snapshot restore) and of"
           + " Balsa (balsactl snapshot restore), in turn, and starts the member. Needs etcd,"
           + " etcdctl and etcdutl on the PATH. BALSA_HEAP sets the heap of Balsa's programs"
-          + " (default: 512m)."
+          + " (default: as in bin/balsa)."
     },
     footerHeading = "%nFigures (medians of the trials):%n",
     footer = {
