@@ -44,6 +44,15 @@ final class DocumentsTest {
   }
 
   @Test
+  void indexListsEveryDecision() throws IOException {
+    Path index = DOCS.resolve("decisions/README.md");
+    assertThat(files(".md"))
+        .filteredOn(page -> page.startsWith(index.getParent()) && !page.equals(index))
+        .isNotEmpty()
+        .isSubsetOf(find(LINK, index).stream().map(index::resolveSibling).toList());
+  }
+
+  @Test
   void linksAndAnchorsResolve() throws IOException {
     List<String> broken = new ArrayList<>();
     for (Path page : files(".md")) {
