@@ -22,12 +22,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.logging.Level;
 import java.util.logging.LogManager;
 import java.util.logging.Logger;
@@ -159,15 +159,15 @@ public final class BalsaMain {
   /** Opens the server, and lets a signal stop it. The start can take minutes, so a signal ends it at once, like a crash. */
   private static KvServer open(
       ServerConfig config, MemberEnvironment environment, AtomicInteger exitCode) {
-    AtomicReference<Runnable> close =
-        new AtomicReference<>(
-            () -> LoggerFactory.getLogger(BalsaMain.class).info("stopped during the start"));
-    Thread hook = new Thread(() -> stop(close.get(), exitCode.get()), "balsa-stop");
+    CompletableFuture<Runnable> close = new CompletableFuture<>();
+    Runnable abort =
+        () -> LoggerFactory.getLogger(BalsaMain.class).info("stopped during the start");
+    Thread hook = new Thread(() -> stop(close.getNow(abort), exitCode.get()), "balsa-stop");
     Runtime.getRuntime().addShutdownHook(hook);
     try {
       Optional.ofNullable(System.getProperty(WarmUp.PROPERTY)).map(Path::of).ifPresent(WarmUp::run);
       KvServer server = KvServer.open(config, environment);
-      close.set(server::close);
+      close.complete(server::close);
       return server;
     } catch (RuntimeException | Error e) {
       Runtime.getRuntime().removeShutdownHook(hook); // It would replace the exit code.
