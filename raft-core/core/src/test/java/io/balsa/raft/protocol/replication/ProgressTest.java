@@ -29,6 +29,15 @@ class ProgressTest {
   }
 
   @Test
+  void lossOfLogKeepsTheTimeOfTheReturn() {
+    Progress progress = replicatingFrom(10, 4);
+    progress.onUnreachable();
+    progress.onContact(7);
+    assertThat(progress.restarted(1).wasUnreachableAfter(6)).isTrue();
+    assertThat(progress.restarted(1).wasUnreachableAfter(7)).isFalse();
+  }
+
+  @Test
   void suspectedLossOfLogDoesntEndRecovery() {
     Progress progress = replicatingFrom(10, 4);
     progress.awaitSnapshot();
