@@ -149,8 +149,8 @@ final class GrowingMember {
     ByteString end = keys.at(keys.space());
     var all = DeleteRangeRequest.newBuilder().setKey(first).setRangeEnd(end).build();
     if (!isAvailable(() -> expect("keys", kv.deleteRange(all).getDeleted(), keys.space()))) {
-      var last = RangeRequest.newBuilder().setKey(keys.at(keys.space() - 1)).build();
-      cluster.await(() -> isAvailable(() -> expect("keys", kv.range(last).getCount(), 0)));
+      var rest = RangeRequest.newBuilder().setKey(first).setRangeEnd(end).setLimit(1).build();
+      cluster.await(() -> isAvailable(() -> expect("keys", kv.range(rest).getCount(), 0)));
     }
   }
 
