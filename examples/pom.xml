@@ -18,8 +18,8 @@
   <modules>
     <module>quickstart</module>
     <module>spring-service</module>
-    <module>benchmarks</module>
-    <module>system-tests</module>
+    <module>tools/benchmarks</module>
+    <module>tools/system-tests</module>
   </modules>
 
   <dependencyManagement>

@@ -116,7 +116,6 @@
                 <resource>
                   <directory>../../storage-rocksdb/src/main/java</directory>
                   <excludes>
-                    <exclude>io/balsa/raft/storage/rocksdb/layout/</exclude>
                   </excludes>
                 </resource>
                 <resource>

@@ -38,12 +38,12 @@ find_java() {
 # jar, so a source counts as changed only if it is newer than both the jar and the stamp file.
 is_built() {
   [ -x "$root/kvstore/target/dist/bin/balsa" ] || return 1
-  jar=$(ls "$dist/lib/examples-$module"-*.jar 2>/dev/null | head -n 1)
+  jar=$(ls "$dist/lib/examples-${module#tools/}"-*.jar 2>/dev/null | head -n 1)
   [ -n "$jar" ] || return 1
   stamp=$dist/.built
   [ -e "$stamp" ] || stamp=$jar
   newer=$(cd "$root" && find ./* \
-    -type d \( -name target -o -path './examples/*' ! -path "./examples/$module*" \) -prune -o \
+    -type d \( -name target -o -path './examples/*' ! -path ./examples/tools ! -path "./examples/$module*" \) -prune -o \
     -type f \( -name pom.xml -o -path "*/$sources/*" \) -newer "$jar" -newer "$stamp" -print | head -n 1)
   [ -z "$newer" ]
 }
@@ -111,7 +111,7 @@ prepare() {
   skip_tests=-Dmaven.test.skip=true
   skip_archive=false
   case $module in quickstart | spring-service) skip_archive=true ;; esac
-  if [ "$module" = system-tests ]; then
+  if [ "$module" = tools/system-tests ]; then
     # This module also runs test code of other modules, such as the server with planted bugs.
     sources=src
     skip_tests=-DskipTests

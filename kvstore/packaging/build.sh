@@ -96,7 +96,7 @@ archive() {
 add_runtime() {
   "$jdk/bin/jlink" --output "$home/runtime" --no-header-files --no-man-pages \
     --add-modules java.logging,java.management,java.naming,java.xml,jdk.crypto.ec,jdk.jfr,jdk.management,jdk.unsupported
-  "$home/bin/balsa-archive"
+  "$home/bin/balsa-prepare"
   "$packaging/check.sh" "$home"
   set_times "$home"
 }

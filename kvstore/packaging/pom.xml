@@ -110,7 +110,7 @@
             <configuration>
               <executable>sh</executable>
               <arguments>
-                <argument>${dist}/bin/balsa-archive</argument>
+                <argument>${dist}/bin/balsa-prepare</argument>
                 <argument>--native</argument>
               </arguments>
             </configuration>

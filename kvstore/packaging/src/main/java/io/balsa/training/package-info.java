@@ -1,4 +1,4 @@
-/** The training runs of {@code balsa-archive}, in which the JVM records the classes that it loads. Not published. */
+/** The training runs of {@code balsa-prepare}, in which the JVM records the classes that it loads. Not published. */
 @NullMarked
 package io.balsa.training;
 

@@ -53,6 +53,8 @@ final class ArchitectureTest {
           "keys",
           "watch",
           "auth",
+          "snapshot",
+          "etcd",
           "maintenance",
           "lease",
           "lock",
@@ -196,7 +198,7 @@ final class ArchitectureTest {
             "io.balsa.raft.archive",
             "io.balsa.raft.transport.netty",
             "io.balsa.raft.transport.netty.tls",
-            "io.balsa.raft.storage.rocksdb",
+            "io.balsa.raft.storage.rocksdb.log",
             "io.balsa.raft.storage.rocksdb.database");
     assertThat(
             CLASSES.stream()

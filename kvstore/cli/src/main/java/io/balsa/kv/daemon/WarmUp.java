@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * touches no data.
  */
 final class WarmUp {
-  /** The system property in which {@code bin/balsa} names the directory with the files of {@code balsa-archive}. */
+  /** The system property in which {@code bin/balsa} names the directory with the files of {@code balsa-prepare}. */
   static final String PROPERTY = "balsa.warmUp";
 
   private static final Logger log = LoggerFactory.getLogger(WarmUp.class);
@@ -48,7 +48,7 @@ final class WarmUp {
       }
     } catch (IOException | ClassNotFoundException | JMException | JMRuntimeException e) {
       log.warn(
-          "can't warm up with the files in {}, so the first calls are slower; run balsa-archive again: {}",
+          "can't warm up with the files in {}, so the first calls are slower; run balsa-prepare again: {}",
           lib,
           e.toString());
     }

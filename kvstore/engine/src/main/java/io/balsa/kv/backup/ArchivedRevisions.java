@@ -1,6 +1,6 @@
 package io.balsa.kv.backup;
 
-import io.balsa.kv.maintenance.snapshot.StateSource;
+import io.balsa.kv.snapshot.StateSource;
 import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.ArchiveException;
 import io.balsa.raft.archive.ArchivedObject;

@@ -1,6 +1,6 @@
 package io.balsa.kv.backup;
 
-import io.balsa.kv.maintenance.snapshot.StateSource;
+import io.balsa.kv.snapshot.StateSource;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.rows.Alarm;

@@ -1,8 +1,8 @@
 package io.balsa.kv.maintenance;
 
-import io.balsa.kv.maintenance.etcd.EtcdSnapshot;
-import io.balsa.kv.maintenance.snapshot.SavedState;
-import io.balsa.kv.maintenance.snapshot.SnapshotArchive;
+import io.balsa.kv.etcd.EtcdSnapshot;
+import io.balsa.kv.snapshot.SavedState;
+import io.balsa.kv.snapshot.SnapshotArchive;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -10,7 +10,7 @@ import java.nio.file.Path;
 public final class SnapshotFiles {
   private SnapshotFiles() {}
 
-  /** @throws io.balsa.kv.maintenance.snapshot.SnapshotException if the file is neither, or is damaged or truncated */
+  /** @throws io.balsa.kv.snapshot.SnapshotException if the file is neither, or is damaged or truncated */
   public static SavedState open(Path file) throws IOException {
     return open(file, false);
   }

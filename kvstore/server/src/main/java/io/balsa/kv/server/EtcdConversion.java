@@ -1,8 +1,8 @@
 package io.balsa.kv.server;
 
-import io.balsa.kv.maintenance.bbolt.BboltException;
-import io.balsa.kv.maintenance.etcd.wal.StoppedMember;
-import io.balsa.kv.maintenance.etcd.wal.WalException;
+import io.balsa.kv.etcd.bbolt.BboltException;
+import io.balsa.kv.etcd.wal.StoppedMember;
+import io.balsa.kv.etcd.wal.WalException;
 import io.balsa.kv.members.BootstrapInfo;
 import io.balsa.kv.members.MemberList;
 import io.balsa.kv.model.StartupException;

@@ -1,13 +1,13 @@
 package io.balsa.kv.server;
 
-import io.balsa.kv.maintenance.bbolt.BboltEncoder;
-import io.balsa.kv.maintenance.etcd.EtcdExport;
-import io.balsa.kv.maintenance.snapshot.SnapshotArchive;
-import io.balsa.kv.maintenance.snapshot.SnapshotDownload;
+import io.balsa.kv.etcd.EtcdExport;
+import io.balsa.kv.etcd.bbolt.BboltEncoder;
 import io.balsa.kv.members.MemberList;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.EtcdFiles;
+import io.balsa.kv.snapshot.SnapshotArchive;
+import io.balsa.kv.snapshot.SnapshotDownload;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.history.PublishedState;

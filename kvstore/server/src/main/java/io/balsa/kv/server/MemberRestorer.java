@@ -1,8 +1,6 @@
 package io.balsa.kv.server;
 
 import io.balsa.kv.maintenance.SnapshotFiles;
-import io.balsa.kv.maintenance.snapshot.SavedState;
-import io.balsa.kv.maintenance.snapshot.StateSource;
 import io.balsa.kv.members.BootstrapInfo;
 import io.balsa.kv.members.InitialCluster;
 import io.balsa.kv.members.MemberList;
@@ -19,6 +17,8 @@ import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.EtcdFiles;
 import io.balsa.kv.server.directory.MemberIdentity;
 import io.balsa.kv.server.directory.RepairRecord;
+import io.balsa.kv.snapshot.SavedState;
+import io.balsa.kv.snapshot.StateSource;
 import io.balsa.kv.state.StateFiles;
 import io.balsa.kv.state.rows.Alarm;
 import io.balsa.raft.OfflineLog;
@@ -121,7 +121,7 @@ public final class MemberRestorer {
   /**
    * Creates the data directory. Leaves no files behind if it throws.
    *
-   * @throws io.balsa.kv.maintenance.snapshot.SnapshotException if the snapshot is incomplete or damaged
+   * @throws io.balsa.kv.snapshot.SnapshotException if the snapshot is incomplete or damaged
    * @throws RestoreException if the options are invalid or the directory can't be created
    */
   public static Result restore(Path snapshot, Options options) throws IOException {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.balsa.kv.embedded.EmbeddedStore;
-import io.balsa.kv.maintenance.etcd.EtcdSnapshot;
+import io.balsa.kv.etcd.EtcdSnapshot;
 import io.balsa.kv.rpc.ServerVersion;
 import io.balsa.kv.testkit.process.Programs;
 import java.io.IOException;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.balsa.kv.api.KeySpan;
-import io.balsa.kv.maintenance.bbolt.BboltFile;
-import io.balsa.kv.maintenance.etcd.EtcdDatabase;
-import io.balsa.kv.maintenance.etcd.EtcdSnapshot;
-import io.balsa.kv.maintenance.etcd.wal.EntryTranslator;
-import io.balsa.kv.maintenance.etcd.wal.EtcdWal;
+import io.balsa.kv.etcd.EtcdDatabase;
+import io.balsa.kv.etcd.EtcdSnapshot;
+import io.balsa.kv.etcd.bbolt.BboltFile;
+import io.balsa.kv.etcd.wal.EntryTranslator;
+import io.balsa.kv.etcd.wal.EtcdWal;
 import io.balsa.kv.proto.command.FollowedAuth;
 import io.balsa.kv.state.KvFixture;
 import io.balsa.kv.state.KvResult;

@@ -8,7 +8,7 @@ import io.balsa.raft.archive.ObjectStore;
 import io.balsa.raft.file.FileLogStore;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.spi.Snapshot;
-import io.balsa.raft.storage.rocksdb.RocksLogStore;
+import io.balsa.raft.storage.rocksdb.log.RocksLogStore;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
-import io.balsa.kv.maintenance.bbolt.BboltChecker;
+import io.balsa.kv.etcd.bbolt.BboltChecker;
 import io.balsa.kv.proto.CompactionRequest;
 import io.balsa.kv.proto.HashKVRequest;
 import io.balsa.kv.proto.KeyValue;

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * Failures are logged, shown by {@link #status}, and retried.
  *
  * <p>About once a minute, the leader proves that the archive can be restored, and the other nodes check that they see this
- * proof. One timeline {@linkplain Ownership owns} an archive. A new one takes over after three minutes of silence of all others,
+ * proof. One timeline {@linkplain Ownership owns} an archive. A new one takes over after 150 seconds of silence of all others,
  * and stops if one of them is alive.
  */
 public final class Archiver implements AutoCloseable {

@@ -1,7 +1,7 @@
 package io.balsa.kv.ctl.snapshot;
 
 import io.balsa.kv.ctl.output.Output;
-import io.balsa.kv.maintenance.snapshot.StateSource;
+import io.balsa.kv.snapshot.StateSource;
 import java.io.PrintWriter;
 
 /** Prints the progress of a long task, one line for each tenth of large files. Not thread-safe. */

@@ -1,8 +1,8 @@
 package io.balsa.kv.ctl.snapshot;
 
 import io.balsa.kv.ctl.client.Invocation;
-import io.balsa.kv.maintenance.snapshot.SavedState;
 import io.balsa.kv.server.config.JvmHeap;
+import io.balsa.kv.snapshot.SavedState;
 import io.balsa.raft.runtime.ThreadRuntime;
 import java.io.IOException;
 import java.nio.file.Files;

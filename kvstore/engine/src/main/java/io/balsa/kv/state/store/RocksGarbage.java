@@ -1,6 +1,6 @@
 package io.balsa.kv.state.store;
 
-import io.balsa.raft.storage.rocksdb.RocksFailures;
+import io.balsa.raft.storage.rocksdb.log.RocksFailures;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

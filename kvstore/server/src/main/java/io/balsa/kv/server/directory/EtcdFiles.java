@@ -1,8 +1,8 @@
 package io.balsa.kv.server.directory;
 
-import io.balsa.kv.maintenance.bbolt.BboltException;
-import io.balsa.kv.maintenance.bbolt.BboltFile;
-import io.balsa.kv.maintenance.etcd.EtcdDatabase;
+import io.balsa.kv.etcd.EtcdDatabase;
+import io.balsa.kv.etcd.bbolt.BboltException;
+import io.balsa.kv.etcd.bbolt.BboltFile;
 import io.balsa.kv.model.StartupException;
 import io.balsa.raft.file.disk.Disk;
 import java.io.IOException;

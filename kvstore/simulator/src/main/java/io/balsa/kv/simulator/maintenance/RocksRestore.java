@@ -1,8 +1,8 @@
 package io.balsa.kv.simulator.maintenance;
 
 import io.balsa.kv.maintenance.SnapshotFiles;
-import io.balsa.kv.maintenance.snapshot.SavedState;
-import io.balsa.kv.maintenance.snapshot.SnapshotDownload;
+import io.balsa.kv.snapshot.SavedState;
+import io.balsa.kv.snapshot.SnapshotDownload;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.StateFiles;

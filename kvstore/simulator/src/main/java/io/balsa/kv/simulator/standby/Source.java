@@ -2,8 +2,6 @@ package io.balsa.kv.simulator.standby;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KeySpan;
-import io.balsa.kv.maintenance.snapshot.SnapshotArchive;
-import io.balsa.kv.maintenance.snapshot.SnapshotEncoder;
 import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.proto.AuthRoleAddRequest;
 import io.balsa.kv.proto.LeaseGrantRequest;
@@ -14,6 +12,8 @@ import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.command.FollowedAuth;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.simulator.history.History;
+import io.balsa.kv.snapshot.SnapshotArchive;
+import io.balsa.kv.snapshot.SnapshotEncoder;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.rows.LeaseRecord;

@@ -5,7 +5,7 @@ import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.Snapshot;
-import io.balsa.raft.storage.rocksdb.RocksFailpoint;
+import io.balsa.raft.storage.rocksdb.log.RocksFailpoint;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;

@@ -1,6 +1,6 @@
 package io.balsa.raft.storage.rocksdb.database;
 
-import io.balsa.raft.storage.rocksdb.RocksFailures;
+import io.balsa.raft.storage.rocksdb.log.RocksFailures;
 import java.nio.file.Path;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDBException;

@@ -1,0 +1,238 @@
+package io.balsa.kv.etcd;
+
+import io.balsa.kv.etcd.bbolt.BboltException;
+import io.balsa.kv.etcd.bbolt.BboltFile;
+import io.balsa.kv.proto.AlarmType;
+import io.balsa.kv.snapshot.SavedState;
+import io.balsa.kv.snapshot.SnapshotArchive;
+import io.balsa.kv.snapshot.SnapshotEncoder;
+import io.balsa.kv.snapshot.SnapshotException;
+import io.balsa.kv.state.KvStateConfig;
+import io.balsa.kv.state.StateImporter;
+import io.balsa.kv.state.rows.Alarm;
+import io.balsa.raft.spi.RaftRuntime;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+
+/**
+ * A database file of etcd 3.4 or later: a saved snapshot, which ends with its SHA-256 hash, or the file
+ * {@code member/snap/db} of a stopped member, which has no hash. Reads the file in bounded memory.
+ */
+public final class EtcdSnapshot implements SavedState {
+  private static final int HASH_BYTES = 32;
+
+  /** The length of a database is a multiple of this number. */
+  private static final int SECTOR_BYTES = 512;
+
+  private static final int READ_BYTES = 64 << 10;
+
+  /** Small, because the JVM optimizes {@link MessageDigest#update} only after some thousand calls. */
+  private static final int HASHED_BYTES = 4 << 10;
+
+  private final Path path;
+  private final BboltFile file;
+  private final EtcdDatabase database;
+
+  /** Whether the file ends with its hash. Without one, damaged values may remain undetected. */
+  private final boolean hasHash;
+
+  private final boolean skipsHashCheck;
+
+  private final byte[] hash;
+
+  /** Ends the computation of the hash early, because the file was found to be damaged. */
+  private volatile boolean isCancelled;
+
+  private EtcdSnapshot(Path path, BboltFile file, boolean skipsHashCheck) throws IOException {
+    this.path = path;
+    this.file = file;
+    this.skipsHashCheck = skipsHashCheck;
+    this.database = new EtcdDatabase(file);
+    this.hasHash = file.bytes() % SECTOR_BYTES == HASH_BYTES;
+    if (!hasHash && file.bytes() % SECTOR_BYTES != 0) {
+      throw new SnapshotException(
+          path,
+          "is truncated or has unexpected bytes at its end: %d bytes at offset %d"
+              .formatted(file.bytes() - file.pageBytesInUse(), file.pageBytesInUse()));
+    }
+    if (hasHash) {
+      ByteBuffer end = ByteBuffer.allocate(HASH_BYTES);
+      file.read(file.bytes() - HASH_BYTES, end);
+      this.hash = end.array();
+    } else {
+      this.hash = sha256(file.bytes());
+    }
+  }
+
+  /** Returns whether a file looks like a database of etcd. */
+  public static boolean isEtcd(Path path) throws IOException {
+    return BboltFile.isBbolt(path);
+  }
+
+  /** @throws SnapshotException if the file is truncated or damaged. Most of the content isn't verified yet */
+  public static EtcdSnapshot open(Path path, boolean skipsHashCheck) throws IOException {
+    try {
+      BboltFile file = BboltFile.open(path);
+      try {
+        return new EtcdSnapshot(path, file, skipsHashCheck);
+      } catch (IOException | RuntimeException e) {
+        file.close();
+        throw e;
+      }
+    } catch (BboltException e) {
+      throw damaged(path, e);
+    }
+  }
+
+  private static SnapshotException damaged(Path path, BboltException e) {
+    return new SnapshotException(
+        path, "can't be used: " + e.getMessage() + "; save a new snapshot or use another copy");
+  }
+
+  @Override
+  public String hash() {
+    return HexFormat.of().formatHex(hash);
+  }
+
+  @Override
+  public long bytes() throws IOException {
+    return file.bytes();
+  }
+
+  @Override
+  public String version() throws IOException {
+    return reading(() -> "etcd " + database.readVersion().orElse("before 3.5"));
+  }
+
+  @Override
+  public Optional<SnapshotEncoder.Origin> savedBy() {
+    return Optional.empty();
+  }
+
+  /** Returns false for a backup of Balsa that was saved in this format, for example with {@code etcdctl}. */
+  @Override
+  public boolean isFromEtcd() throws IOException {
+    return reading(database::isWrittenByEtcd);
+  }
+
+  /** Returns the CORRUPT alarms. Alarms of type NOSPACE are about the disks of the old members. */
+  @Override
+  public List<Alarm> alarms() throws IOException {
+    return reading(
+        () ->
+            database.readAlarms().stream()
+                .filter(alarm -> alarm.type() == AlarmType.CORRUPT)
+                .toList());
+  }
+
+  /**
+   * The properties of the file that {@code etcdutl snapshot status} shows.
+   *
+   * @param bytes the size of the pages in use
+   * @param version the storage version; empty before etcd 3.6
+   */
+  public record Status(int hash, long bytes, String version) {}
+
+  /** Reads the whole file. */
+  public Status status() throws IOException {
+    return reading(
+        () -> new Status(file.checksum(), file.pageBytesInUse(), database.readStorageVersion()));
+  }
+
+  @FunctionalInterface
+  private interface Read<T> {
+    T run() throws IOException;
+  }
+
+  private <T> T reading(Read<T> read) throws IOException {
+    try {
+      return read.run();
+    } catch (BboltException e) {
+      throw damaged(path, e);
+    }
+  }
+
+  @Override
+  public <T> T createState(
+      RaftRuntime runtime, Path directory, KvStateConfig config, Progress progress, Supplier<T> use)
+      throws IOException {
+    // The hash is computed at the same time, because that takes as long as reading the pages.
+    isCancelled = false;
+    Executor hasher = runtime.lane("kv-import-hash");
+    CompletableFuture<Boolean> isIntact = CompletableFuture.supplyAsync(this::matchesHash, hasher);
+    try {
+      reading(
+          () -> {
+            try (StateImporter state = StateImporter.create(directory, config)) {
+              database.readTimeline().ifPresent(state::setTimeline);
+              EtcdImport.run(database, state, progress);
+            }
+            return directory;
+          });
+      try {
+        return use.get();
+      } finally {
+        // If the file is damaged, this is also the reason for any exception.
+        requireIntact(runtime, isIntact);
+      }
+    } finally {
+      isCancelled = true;
+      // It reads the file, which is closed next.
+      runtime.join(isIntact.handle((result, failure) -> true));
+    }
+  }
+
+  private void requireIntact(RaftRuntime runtime, CompletableFuture<Boolean> isIntact)
+      throws IOException {
+    boolean matches;
+    try {
+      matches = runtime.join(isIntact);
+    } catch (CompletionException e) {
+      throw new IOException("can't read " + path, e.getCause());
+    }
+    if (!matches) {
+      throw new SnapshotException(
+          path,
+          "is damaged at an unknown offset: its SHA-256 hash doesn't match; save a new snapshot"
+              + " or use another copy");
+    }
+  }
+
+  private boolean matchesHash() {
+    try {
+      return !hasHash
+          || skipsHashCheck
+          || MessageDigest.isEqual(hash, sha256(file.bytes() - HASH_BYTES));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private byte[] sha256(long bytes) throws IOException {
+    MessageDigest digest = SnapshotArchive.newSha256();
+    ByteBuffer buffer = ByteBuffer.allocate(READ_BYTES);
+    for (long at = 0; at < bytes && !isCancelled; at += READ_BYTES) {
+      buffer.clear().limit((int) Math.min(READ_BYTES, bytes - at));
+      file.read(at, buffer);
+      for (int from = 0; from < buffer.limit(); from += HASHED_BYTES) {
+        digest.update(buffer.array(), from, Math.min(HASHED_BYTES, buffer.limit() - from));
+      }
+    }
+    return digest.digest();
+  }
+
+  @Override
+  public void close() throws IOException {
+    file.close();
+  }
+}

@@ -1,8 +1,0 @@
-/**
- * etcd's write-ahead log (WAL): {@link io.balsa.kv.maintenance.etcd.wal.EtcdWal} reads it, and
- * {@link io.balsa.kv.maintenance.etcd.wal.EntryTranslator} turns its entries into Balsa's.
- */
-@NullMarked
-package io.balsa.kv.maintenance.etcd.wal;
-
-import org.jspecify.annotations.NullMarked;

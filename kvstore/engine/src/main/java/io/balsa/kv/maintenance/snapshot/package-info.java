@@ -1,9 +1,0 @@
-/**
- * The file format of a saved snapshot: writing, reading, and locating damage.
- *
- * <p>Depends on {@code state.store} for the files of a checkpoint. No class is thread-safe.
- */
-@NullMarked
-package io.balsa.kv.maintenance.snapshot;
-
-import org.jspecify.annotations.NullMarked;

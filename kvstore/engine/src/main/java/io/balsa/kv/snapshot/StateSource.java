@@ -1,0 +1,40 @@
+package io.balsa.kv.snapshot;
+
+import io.balsa.kv.state.KvStateConfig;
+import io.balsa.kv.state.rows.Alarm;
+import io.balsa.raft.spi.RaftRuntime;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Supplier;
+
+/** The origin of a new cluster's state: a file, or a moment in an archive. Not thread-safe. */
+public interface StateSource {
+  /** More revisions than clients are assumed to have seen after the state was saved. */
+  long USUAL_BUMP = 1_000_000_000;
+
+  /** Receives the number of bytes processed so far and in total. */
+  @FunctionalInterface
+  interface Progress {
+    void onProgress(long bytes, long total);
+  }
+
+  /** A text that differs for different states. For a file, its SHA-256 hash in hexadecimal. */
+  String hash();
+
+  /** The default increase of the revision. Like {@link #hash}, it may be unknown before {@link #createState}. */
+  long defaultBump() throws IOException;
+
+  /** The alarms that a restored cluster must keep, because they are about the data. */
+  List<Alarm> alarms() throws IOException;
+
+  /**
+   * Creates a state directory with the content, and verifies every byte. Returns the result of the given function.
+   *
+   * @param use works with the new state. May run while the rest of the file is verified
+   * @throws SnapshotException if the file is damaged; the caller must then delete the directory
+   */
+  <T> T createState(
+      RaftRuntime runtime, Path directory, KvStateConfig config, Progress progress, Supplier<T> use)
+      throws IOException;
+}

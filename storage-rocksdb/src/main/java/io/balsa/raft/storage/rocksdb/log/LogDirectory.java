@@ -1,0 +1,52 @@
+package io.balsa.raft.storage.rocksdb.log;
+
+import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.file.format.StoreFormatFile;
+import io.balsa.raft.model.StorageException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Set;
+
+/**
+ * The directory of the database. If the files of a database are missing, RocksDB can create an empty database, but the
+ * node would then forget its votes. The {@link StoreFormatFile} therefore distinguishes a new directory from a damaged one.
+ */
+final class LogDirectory {
+  static final int VERSION = 6;
+
+  private static final StoreFormatFile.Kind KIND =
+      new StoreFormatFile.Kind("balsa rocksdb log", VERSION);
+
+  /** Files that may exist in a new directory: those in the root of a file system, and an incomplete format file. */
+  private static final Set<String> HARMLESS = Set.of("lost+found", "store.new");
+
+  private final Path directory;
+  private final StoreFormatFile formatFile;
+
+  /** @throws StorageException if the directory is neither new nor a log of this format */
+  LogDirectory(Disk disk, Path directory) {
+    this.directory = directory;
+    try {
+      disk.createDirectories(directory);
+      boolean hasContent = !HARMLESS.containsAll(disk.list(directory));
+      this.formatFile = StoreFormatFile.open(disk, directory, KIND, hasContent);
+      disk.force(directory); // a crash may have followed the creation before it was durable
+    } catch (IOException e) {
+      throw new StorageException("can't use " + directory + " for a log: " + e, e);
+    }
+  }
+
+  /** Returns whether the database must still be created. */
+  boolean isNew() {
+    return formatFile.isNew();
+  }
+
+  /** Records that the database is durable. From then on, a missing database is reported as damage. */
+  void created() {
+    try {
+      formatFile.markCreated();
+    } catch (IOException e) {
+      throw new StorageException("can't finish creating the log in " + directory + ": " + e, e);
+    }
+  }
+}

@@ -1,0 +1,112 @@
+package io.balsa.raft.storage.rocksdb.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.model.DataCorruptionException;
+import io.balsa.raft.testkit.disk.RandomCases;
+import io.balsa.raft.testkit.disk.RecoveryWorkload;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+
+/**
+ * The files beside the database, which say whether it may be created and where it must end: every call of theirs fails, and the
+ * power fails before every change. {@code -Dcrash.cases=10000 -Dcrash.seed=1}.
+ */
+final class SmallFilesTest {
+  private static final Path DIRECTORY = Path.of("/member/log");
+
+  /** Whether the database must exist. */
+  private static final class Creation extends RecoveryWorkload<Boolean> {
+    Creation() {
+      super(DIRECTORY, false);
+    }
+
+    @Override
+    protected void run(Disk disk) throws Exception {
+      LogDirectory directory = new LogDirectory(disk, DIRECTORY);
+      assertThat(directory.isNew()).isTrue();
+      step(true, directory::created);
+      assertThat(new LogDirectory(disk, DIRECTORY).isNew()).isFalse();
+    }
+
+    @Override
+    protected Boolean recover(Disk disk) {
+      return !new LogDirectory(disk, DIRECTORY).isNew();
+    }
+  }
+
+  @Test
+  void createdLogIsNeverMistakenForNewOne() {
+    RecoveryWorkload.failEachCall(Creation::new);
+    RecoveryWorkload.crashBeforeEachChange(Creation::new, RandomCases.of("crash", 300));
+  }
+
+  /** The last write before each clean stop. */
+  private static final class Marks extends RecoveryWorkload<Long> {
+    Marks() {
+      super(DIRECTORY, 0L);
+    }
+
+    @Override
+    protected void run(Disk disk) throws Exception {
+      for (long sequence = 5; sequence < 8; sequence++) {
+        LogDirectory directory = new LogDirectory(disk, DIRECTORY);
+        boolean create = directory.isNew();
+        long last = sequence;
+        try (WriteMark mark = WriteMark.in(disk, DIRECTORY)) {
+          mark.check(last);
+          step(
+              last,
+              () -> {
+                mark.write(last);
+                if (create) {
+                  directory.created();
+                }
+                mark.keep();
+              });
+        }
+      }
+    }
+
+    @Override
+    protected Long recover(Disk disk) throws Exception {
+      long sequence = 0;
+      while (isRefused(disk, sequence)) {
+        sequence++;
+      }
+      if (sequence > 0) {
+        stopAnother(disk, sequence);
+      }
+      return sequence;
+    }
+
+    /** A start that writes nothing: until it stops, what it found may be in the cache only. */
+    private static void stopAnother(Disk disk, long last) {
+      LogDirectory directory = new LogDirectory(disk, DIRECTORY);
+      if (directory.isNew()) {
+        directory.created();
+      }
+      try (WriteMark mark = WriteMark.in(disk, DIRECTORY)) {
+        mark.check(last);
+        mark.write(last);
+        mark.keep();
+      }
+    }
+
+    private static boolean isRefused(Disk disk, long sequence) {
+      try (WriteMark mark = WriteMark.in(disk, DIRECTORY)) {
+        mark.check(sequence);
+        return false;
+      } catch (DataCorruptionException e) {
+        return true;
+      }
+    }
+  }
+
+  @Test
+  void flushedMarkSurvivesUntilNextOne() {
+    RecoveryWorkload.failEachCall(Marks::new);
+    RecoveryWorkload.crashBeforeEachChange(Marks::new, RandomCases.of("crash", 300));
+  }
+}
