@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds or removes a member. During an election, or if the group is busy with another change, such as the promotion of the
+ * Changes the membership. During an election, or if the group is busy with another change, such as the promotion of the
  * member that was added before, the request is repeated for up to ten seconds, each time based on the new membership.
  */
 final class MemberRequest extends PendingProposal<Membership> {

@@ -107,7 +107,7 @@ public final class RaftNode<R> implements AutoCloseable {
   /**
    * Proposes a command. A follower forwards the command to the leader.
    *
-   * <p>If this node doesn't know yet that all members have the command's {@link StateMachine#requiredVersion}, it first
+   * <p>If this node doesn't know yet that the group has the command's {@link StateMachine#requiredVersion}, it first
    * asks the leader. Later commands can then overtake the command.
    *
    * <p>The future completes when this node has applied the command, or when the command has been refused or rejected.
@@ -308,6 +308,23 @@ public final class RaftNode<R> implements AutoCloseable {
         () -> {
           NodeStatus now = status();
           return MembershipChange.removing(now.membershipId(), now.membership(), node);
+        });
+  }
+
+  /**
+   * Raises the group's version to this node's {@link StateMachine#version}. <b>Afterwards, no member can return to older code.</b>
+   *
+   * <p>Waits up to ten seconds for an election and for other changes of the membership. The outcomes are those of
+   * {@link #changeMembership}. The change is rejected with {@link io.balsa.raft.model.RejectReason#MEMBER_TOO_OLD} unless all
+   * members have last reported this version or a higher one; {@link Membership#olderThan} names the others.
+   */
+  public CompletableFuture<Outcome<Membership>> finalizeUpgrade() {
+    return MemberRequest.send(
+        driver,
+        () -> {
+          NodeStatus now = status();
+          return MembershipChange.keepingMembers(now.membershipId(), now.membership())
+              .withVersion(stateMachine.version());
         });
   }
 

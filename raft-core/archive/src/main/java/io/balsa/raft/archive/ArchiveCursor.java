@@ -6,6 +6,7 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.Versions;
 import io.balsa.raft.spi.StateMachine;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -15,7 +16,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.stream.Collectors;
 
 /** Reads each entry of a timeline once and in order. For one thread at a time. A failed call can be repeated. */
 public final class ArchiveCursor {
@@ -156,10 +156,7 @@ public final class ArchiveCursor {
 
   /** Returns the members of a restored group with the version that it had reached. */
   Membership withVersion(Membership members) {
-    return version == 0
-        ? members
-        : members.withVersions(
-            members.members().stream().collect(Collectors.toMap(id -> id, id -> version)));
+    return members.withVersions(Versions.of(version));
   }
 
   ArchiveException missing(long lastIndex) {

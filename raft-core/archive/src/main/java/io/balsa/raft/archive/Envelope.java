@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Envelope {
   private static final int MAGIC = 0x42415243; // "BARC"
-  private static final byte VERSION = 3;
+  private static final byte VERSION = 4;
   private static final int NONCE_BYTES = 12;
   private static final int HEADER_BYTES = 6 + NONCE_BYTES;
   private static final int TAG_BYTES = 16;
@@ -64,7 +64,8 @@ final class Envelope {
     if (!isIntact(name, object)) {
       throw new ArchiveException(name, "is damaged or belongs elsewhere: checksum mismatch");
     } else if (header.getInt() != MAGIC || header.get() != VERSION) {
-      throw new ArchiveException(name, "has an unknown format: use the release that wrote it");
+      throw new ArchiveException(
+          name, "has an unknown format: use the release that wrote it, or a newer one");
     } else if ((header.get() == 0) != (key == null)) {
       throw new ArchiveException(
           name,

@@ -10,6 +10,7 @@ import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.model.Versions;
 import io.balsa.raft.protocol.CoreConfig;
 import io.balsa.raft.protocol.Input;
 import io.balsa.raft.protocol.RaftCore;
@@ -58,8 +59,18 @@ final class GroupStartup<R> {
               + " as a witness. "
               + WitnessState.HOW_TO_CHANGE_KIND);
     }
-    Membership own = initial.contains(host.self()) ? initial : Membership.NONE;
+    Membership own = initial.contains(host.self()) ? asNewGroup(initial) : Membership.NONE;
     return assemble(recover(own), groups);
+  }
+
+  /**
+   * Lets a new group begin with this node's version at most. The initial voters may disagree about this limit: only that of the
+   * leader counts, and no version is finalized before all members have reported it.
+   */
+  private Membership asNewGroup(Membership initial) {
+    return stateMachine.version() > 0 && initial.versions().equals(Versions.NONE)
+        ? initial.withVersions(Versions.ofNewGroup(stateMachine.version()))
+        : initial;
   }
 
   private boolean isWitness() {

@@ -114,12 +114,10 @@ public final class StoredGroups {
             Math.max(knownEpoch, Epochs.of(recovered.hardState().term())), self.value());
     EntryId id = new EntryId(term, recovered.lastIndex() + 1);
     long timeMillis = recovery.timeAt(log, group, recovered.lastIndex());
-    // The group's version must not fall, although a removed node has no recorded one.
-    Map<NodeId, Integer> versions = old.version() == 0 ? Map.of() : Map.of(self, old.version());
     Membership soleVoter =
         Membership.ofVoters(List.of(self))
             .withEndpoints(old.endpoints())
-            .withVersions(versions)
+            .withVersions(old.versions())
             .withData(data.apply(old));
     log.persist(
         List.of(

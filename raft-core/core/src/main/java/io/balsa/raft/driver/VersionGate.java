@@ -11,8 +11,6 @@ import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.StateMachine;
 import java.time.Duration;
-import java.util.Collections;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.SortedSet;
@@ -21,7 +19,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a command out of the log until the committed membership has the version that it requires. Thread-safe.
+ * Keeps a command out of the log until the group has finalized the version that it requires. Thread-safe.
  *
  * <p>A read barrier precedes each refusal, because this node may lag. The members of a new group get two election timeouts
  * to report their versions.
@@ -98,12 +96,8 @@ public final class VersionGate<R> {
 
   private void decide(Held<R> held, @Nullable Throwable failure) {
     Membership membership = committed();
-    Map<NodeId, Integer> versions = membership.versions();
-    SortedSet<NodeId> older = membership.members();
-    older.removeIf(
-        id -> membership.isWitness(id) || versions.getOrDefault(id, 0) >= held.version());
-    boolean isUnknown = !older.isEmpty() && Collections.disjoint(older, versions.keySet());
-    if (failure == null && isUnknown && host.now() - held.deadline() < 0) {
+    boolean isAboutToReach = membership.versions().initialMax().orElse(0) >= held.version();
+    if (failure == null && isAboutToReach && host.now() - held.deadline() < 0) {
       pause(held);
       return;
     }
@@ -114,14 +108,22 @@ public final class VersionGate<R> {
       RejectReason reason =
           failure instanceof ReadFailedException read ? read.reason() : RejectReason.NO_LEADER;
       held.listener().onRejected(reason, group.status().leader());
-    } else if (older.isEmpty()) {
+    } else if (membership.version() >= held.version()) {
       group.propose(held.command(), held.listener());
     } else {
-      held.listener()
-          .onRefused(
-              "the command requires version %d of the state machine on all members. Upgrade and start %s, or remove them"
-                  .formatted(held.version(), older));
+      held.listener().onRefused(refusal(membership, held.version()));
     }
+  }
+
+  private static String refusal(Membership membership, int version) {
+    SortedSet<NodeId> older = membership.olderThan(version);
+    return "the command requires version %d, but the group has version %d. %s the upgrade"
+        .formatted(
+            version,
+            membership.version(),
+            older.isEmpty()
+                ? "Finalize"
+                : "Upgrade and start " + older + ", or remove them, and then finalize");
   }
 
   private void pause(Held<R> held) {

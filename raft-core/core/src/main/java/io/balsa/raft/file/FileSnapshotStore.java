@@ -67,7 +67,7 @@ public final class FileSnapshotStore implements SnapshotStore {
   private static final String SUFFIX = ".snapshot";
   private static final String TEMPORARY_SUFFIX = SUFFIX + ".tmp";
 
-  private static final StoreFormatFile.Kind KIND = new StoreFormatFile.Kind("balsa snapshots", 4);
+  private static final StoreFormatFile.Kind KIND = new StoreFormatFile.Kind("balsa snapshots", 5);
 
   private final Disk disk;
   private final Path directory;

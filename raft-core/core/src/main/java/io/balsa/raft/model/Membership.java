@@ -27,7 +27,7 @@ import java.util.TreeSet;
  * @param witnesses members that store no commands, but only the ids of the entries that contain them. A witness votes
  *     and acknowledges entries, but never becomes the leader. A member remains a witness until it is removed
  * @param data the application's data. Data of nodes that aren't members is ignored
- * @param versions the versions of the members' state machines, as the leader has recorded them; see {@link #version()}
+ * @param versions the group's version, and those of the members' state machines
  * @param directories the {@linkplain HostIdentity#directory directory} of each voter. Votes and acknowledgements from another
  *     directory don't count. Empty for a group whose voters are still the founders of the cluster
  */
@@ -40,7 +40,7 @@ public record Membership(
     SortedMap<NodeId, Integer> priorities,
     SortedSet<NodeId> witnesses,
     Data data,
-    SortedMap<NodeId, Integer> versions,
+    Versions versions,
     SortedMap<NodeId, Long> directories) {
   public static final int PRIORITY_MAX = 1_000;
 
@@ -93,7 +93,7 @@ public record Membership(
     endpoints = immutable(retain(endpoints, members));
     priorities = immutable(retain(priorities, members));
     data = new Data(retain(data.members(), members), data.group());
-    versions = immutable(retain(versions, members));
+    versions = versions.withMembers(retain(versions.members(), members));
     directories = immutable(retain(directories, union(voters, outgoingVoters, emptySet())));
     members.retainAll(witnesses);
     witnesses = immutable(members);
@@ -113,7 +113,7 @@ public record Membership(
         Collections.emptySortedMap(),
         emptySet(),
         Data.NONE,
-        Collections.emptySortedMap(),
+        Versions.NONE,
         Collections.emptySortedMap());
   }
 
@@ -187,7 +187,7 @@ public record Membership(
   }
 
   /** Returns a copy with these versions. */
-  public Membership withVersions(Map<NodeId, Integer> newVersions) {
+  public Membership withVersions(Versions newVersions) {
     return new Membership(
         voters,
         outgoingVoters,
@@ -197,7 +197,7 @@ public record Membership(
         priorities,
         witnesses,
         data,
-        new TreeMap<>(newVersions),
+        newVersions,
         directories);
   }
 
@@ -216,16 +216,16 @@ public record Membership(
         new TreeMap<>(newDirectories));
   }
 
-  /**
-   * Returns the group's version: the lowest {@code StateMachine.version()} of all members except witnesses. A member
-   * without a recorded version counts as 0. The version of the committed membership never decreases.
-   */
+  /** Returns the group's {@linkplain Versions#finalized finalized version}. */
   public int version() {
-    return members().stream()
-        .filter(member -> !isWitness(member))
-        .mapToInt(member -> versions.getOrDefault(member, 0))
-        .min()
-        .orElse(0);
+    return versions.finalized();
+  }
+
+  /** Returns the members that aren't known to support a version. Witnesses support all. */
+  public SortedSet<NodeId> olderThan(int version) {
+    SortedSet<NodeId> older = members();
+    older.removeIf(id -> isWitness(id) || versions.members().getOrDefault(id, 0) >= version);
+    return older;
   }
 
   /** Returns a membership with other members. Nodes that remain members keep all their properties. */
@@ -339,6 +339,6 @@ public record Membership(
         + (endpoints.isEmpty() ? "" : " endpoints=" + endpoints)
         + (priorities.isEmpty() ? "" : " priorities=" + priorities)
         + (witnesses.isEmpty() ? "" : " witnesses=" + witnesses)
-        + (versions.isEmpty() ? "" : " versions=" + versions);
+        + (versions.equals(Versions.NONE) ? "" : " versions=" + versions);
   }
 }

@@ -32,6 +32,8 @@ import java.util.TreeSet;
  *     member or the reverse, remove the member first, and add it again with an empty disk
  * @param data the new application data. Members without an entry keep their data, and so does the group if its new data
  *     is empty
+ * @param version the version to {@linkplain Versions#finalized finalize}, which all members must support. The group keeps a
+ *     higher one
  */
 public record MembershipChange(
     Optional<EntryId> expected,
@@ -42,7 +44,8 @@ public record MembershipChange(
     SortedMap<NodeId, String> endpoints,
     SortedMap<NodeId, Integer> priorities,
     SortedSet<NodeId> witnesses,
-    Membership.Data data) {
+    Membership.Data data,
+    int version) {
   private static final int ENDPOINT_LENGTH_MAX = 1000;
 
   /** The encoded size of {@code requiresCaughtUpVoters} and {@code expected}. */
@@ -63,7 +66,8 @@ public record MembershipChange(
         Collections.emptySortedMap(),
         Collections.emptySortedMap(),
         Collections.emptySortedSet(),
-        Membership.Data.NONE);
+        Membership.Data.NONE,
+        0);
   }
 
   public MembershipChange(
@@ -186,7 +190,7 @@ public record MembershipChange(
                 priorities,
                 witnesses,
                 data,
-                Collections.emptySortedMap(),
+                Versions.of(version),
                 Collections.emptySortedMap())
             .encode();
     EntryId base = expected.orElse(EntryId.ZERO);
@@ -217,7 +221,8 @@ public record MembershipChange(
         target.endpoints(),
         target.priorities(),
         target.witnesses(),
-        target.data());
+        target.data(),
+        target.version());
   }
 
   public MembershipChange withEndpoints(Map<NodeId, String> newEndpoints) {
@@ -236,6 +241,20 @@ public record MembershipChange(
     return with(endpoints, priorities, witnesses, newData);
   }
 
+  public MembershipChange withVersion(int newVersion) {
+    return new MembershipChange(
+        expected,
+        voters,
+        learners,
+        promotable,
+        requiresCaughtUpVoters,
+        endpoints,
+        priorities,
+        witnesses,
+        data,
+        newVersion);
+  }
+
   private MembershipChange with(
       SortedMap<NodeId, String> newEndpoints,
       SortedMap<NodeId, Integer> newPriorities,
@@ -250,6 +269,7 @@ public record MembershipChange(
         newEndpoints,
         newPriorities,
         newWitnesses,
-        newData);
+        newData,
+        version);
   }
 }

@@ -8,6 +8,7 @@ import java.io.DataOutput;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -16,7 +17,7 @@ import java.util.TreeSet;
 /** The format of memberships in the log, in snapshots and on the wire. */
 final class MembershipCodec {
   /** Raise the formats of the stores with it. Otherwise, they report an older membership as damage. */
-  private static final int VERSION = 5;
+  private static final int VERSION = 6;
 
   private static final int MEMBERS_MAX = 10_000;
 
@@ -44,15 +45,13 @@ final class MembershipCodec {
         writeBytes(out, data.getValue());
       }
       writeBytes(out, membership.data().group());
-      if (!membership.versions().isEmpty() || !membership.directories().isEmpty()) {
-        writeNumbers(out, membership.versions());
-      }
-      if (!membership.directories().isEmpty()) {
-        out.writeInt(membership.directories().size());
-        for (Map.Entry<NodeId, Long> directory : membership.directories().entrySet()) {
-          out.writeUTF(directory.getKey().value());
-          out.writeLong(directory.getValue());
-        }
+      out.writeInt(membership.versions().finalized());
+      writeNumbers(out, membership.versions().members());
+      out.writeInt(membership.versions().initialMax().orElse(-1));
+      out.writeInt(membership.directories().size());
+      for (Map.Entry<NodeId, Long> directory : membership.directories().entrySet()) {
+        out.writeUTF(directory.getKey().value());
+        out.writeLong(directory.getValue());
       }
       return Bytes.wrap(bytes.toByteArray());
     } catch (IOException e) {
@@ -77,8 +76,8 @@ final class MembershipCodec {
               readMap(in, DataInput::readInt),
               readNodes(in),
               new Membership.Data(readMap(in, MembershipCodec::readBytes), readBytes(in)),
-              in.available() > Integer.BYTES ? readMap(in, DataInput::readInt) : new TreeMap<>(),
-              in.available() > Integer.BYTES ? readMap(in, DataInput::readLong) : new TreeMap<>());
+              readVersions(in),
+              readMap(in, DataInput::readLong));
       if (in.available() > 0) {
         throw new IllegalArgumentException(
             in.available() + " unexpected bytes follow the membership");
@@ -87,6 +86,14 @@ final class MembershipCodec {
     } catch (IOException e) {
       throw new IllegalArgumentException("truncated membership: " + encoded, e);
     }
+  }
+
+  private static Versions readVersions(DataInputStream in) throws IOException {
+    int finalized = in.readInt();
+    SortedMap<NodeId, Integer> members = readMap(in, DataInput::readInt);
+    int initialMax = in.readInt();
+    return new Versions(
+        finalized, members, initialMax < 0 ? OptionalInt.empty() : OptionalInt.of(initialMax));
   }
 
   private static void writeNodes(DataOutputStream out, SortedSet<NodeId> nodes) throws IOException {

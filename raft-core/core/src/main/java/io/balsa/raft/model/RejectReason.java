@@ -19,7 +19,8 @@ public enum RejectReason {
   NOT_A_WITNESS(
       "a member that stores data can't become a witness; remove it first, then add it again with an"
           + " empty disk"),
-  TOO_MANY_WITNESSES("more than half of the voters would be witnesses, which store no data");
+  TOO_MANY_WITNESSES("more than half of the voters would be witnesses, which store no data"),
+  MEMBER_TOO_OLD("a member isn't known to support the version");
 
   private final String explanation;
 

@@ -82,6 +82,10 @@ final class MembershipChanger {
     if (witnessProblem.isPresent()) {
       return witnessProblem;
     }
+    if (change.version() > membership.version()
+        && !membership.olderThan(change.version()).isEmpty()) {
+      return Optional.of(RejectReason.MEMBER_TOO_OLD);
+    }
     if (addsLaggingVoter(leader, change)) {
       return Optional.of(RejectReason.NOT_CAUGHT_UP);
     }

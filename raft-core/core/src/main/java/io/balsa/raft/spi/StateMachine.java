@@ -41,15 +41,16 @@ public interface StateMachine<R> {
   default void validate(Bytes command) {}
 
   /**
-   * Returns the version of this code: a constant that isn't negative. Raise it with each release that adds commands. Once
-   * all members have reached a version, a node with a lower one stops, and can't be started. Called on any thread.
+   * Returns the version of this code: a constant that isn't negative. Raise it with each release that adds commands. A new
+   * group begins with the lowest version of its members, and {@link io.balsa.raft.RaftNode#finalizeUpgrade} raises it. A node below
+   * its group's version stops, and can't be started. Called on any thread.
    */
   default int version() {
     return 0;
   }
 
   /**
-   * Returns the first {@link #version} that can apply the command. Until all members have it, also those that are down,
+   * Returns the first {@link #version} that can apply the command. Until the group has this version,
    * the proposal completes with {@link io.balsa.raft.Outcome.Refused}, which names the older members.
    *
    * <p>Called after {@link #validate}, under the same rules, unless the version is 0.

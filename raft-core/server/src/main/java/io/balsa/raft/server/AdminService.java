@@ -100,6 +100,7 @@ final class AdminService {
                       replica.getGroup(), replica.getEpoch(), replica.getKnownEpoch()));
       case DISCARD ->
           onReplica(request.getDiscard(), replica -> replicas.discardMetadata(replica.getEpoch()));
+      case FINALIZE_UPGRADE -> finalizeUpgrade(request.getFinalizeUpgrade());
       case REQUEST_NOT_SET ->
           throw new IllegalArgumentException("this host is too old for the request; upgrade it");
     };
@@ -157,6 +158,18 @@ final class AdminService {
                 Bytes.utf8(
                     "the bootstrap waits until all of " + first + " run and reach each other")));
     return result;
+  }
+
+  private CompletableFuture<Bytes> finalizeUpgrade(long group) {
+    return Optional.ofNullable(replicas.open.get(group))
+        .flatMap(Replica::node)
+        .map(node -> node.finalizeUpgrade().thenApply(AdminService::obstacleIn))
+        .orElseGet(() -> CompletableFuture.completedFuture("it has no replica with data"))
+        .thenApply(Bytes::utf8);
+  }
+
+  private static String obstacleIn(Outcome<?> outcome) {
+    return outcome instanceof Outcome.Rejected<?> rejected ? rejected.reason().explanation() : "";
   }
 
   /** Adds records to a change, or returns the reason to try again later. */

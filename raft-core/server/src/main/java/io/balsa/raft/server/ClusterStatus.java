@@ -1,6 +1,7 @@
 package io.balsa.raft.server;
 
 import io.balsa.raft.model.HostIdentity;
+import io.balsa.raft.model.Versions;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,13 +29,15 @@ public record ClusterStatus(
    * @param places the hosts of its wanted voters, beginning with the preferred leader
    * @param ready the hosts whose replicas have caught up. All hosts have one of the metadata
    * @param deletedAt the time of the deletion, which {@link RaftAdmin#undeleteGroup(String, Instant)} accepts
+   * @param versions the version of the group, and those of its replicas; see {@link RaftAdmin#finalizeUpgrade}
    */
   public record Group(
       String name,
       List<String> places,
       List<String> ready,
       Optional<String> leader,
-      Optional<Instant> deletedAt) {
+      Optional<Instant> deletedAt,
+      Versions versions) {
     public boolean isDeleted() {
       return deletedAt.isPresent();
     }
@@ -56,14 +59,18 @@ public record ClusterStatus(
       hostRows.add(List.of(host.name, host.endpoint, state));
     }
     List<List<String>> groupRows =
-        new ArrayList<>(List.of(List.of("GROUP", "LEADER", "PLACES", "READY")));
+        new ArrayList<>(List.of(List.of("GROUP", "LEADER", "PLACES", "READY", "VERSION")));
     for (Group group : groups) {
       groupRows.add(
           List.of(
               group.name,
               group.deletedAt.map(time -> "(deleted " + time + ")").or(group::leader).orElse("-"),
               String.join(",", group.places),
-              String.join(",", group.ready)));
+              String.join(",", group.ready),
+              group.versions.finalized()
+                  + (group.versions.isUpgrading()
+                      ? ", upgrading: " + group.versions.members()
+                      : "")));
     }
     String summary =
         "cluster %s, %d replicas: %s"
@@ -92,13 +99,14 @@ public record ClusterStatus(
         groups.stream()
             .map(
                 group ->
-                    "{\"name\":%s,\"places\":%s,\"ready\":%s,\"leader\":%s,\"deletedAt\":%s}"
+                    "{\"name\":%s,\"places\":%s,\"ready\":%s,\"leader\":%s,\"deletedAt\":%s,\"versions\":%s}"
                         .formatted(
                             quote(group.name),
                             quote(group.places),
                             quote(group.ready),
                             group.leader.map(ClusterStatus::quote).orElse("null"),
-                            group.deletedAt.map(time -> quote(time.toString())).orElse("null")));
+                            group.deletedAt.map(time -> quote(time.toString())).orElse("null"),
+                            toJson(group.versions)));
     return "{\"cluster\":%s,\"replicas\":%s,\"isReady\":%s,\"pending\":%s,\"hosts\":%s,\"groups\":%s}"
         .formatted(
             quote(HostIdentity.format(cluster)),
@@ -107,6 +115,14 @@ public record ClusterStatus(
             quote(pending),
             hostObjects.toList(),
             groupObjects.toList());
+  }
+
+  private static String toJson(Versions versions) {
+    return versions.members().entrySet().stream()
+        .map(member -> quote(member.getKey().value()) + ":" + member.getValue())
+        .collect(
+            Collectors.joining(
+                ",", "{\"finalized\":" + versions.finalized() + ",\"members\":{", "}}"));
   }
 
   private static List<String> quote(List<String> texts) {

@@ -92,7 +92,11 @@ record ClusterView(
 
   /** Returns the endpoints of the hosts whose metadata a linearizable read has confirmed. */
   List<String> current() {
-    return ready(Metadata.GROUP).stream()
+    return readyEndpoints(Metadata.GROUP);
+  }
+
+  List<String> readyEndpoints(long group) {
+    return ready(group).stream()
         .map(copy -> Objects.requireNonNull(endpoints.get(copy.host())))
         .toList();
   }
@@ -250,6 +254,11 @@ record ClusterView(
     return "";
   }
 
+  /** Returns the membership of the group's newest replica. */
+  Membership membership(long group) {
+    return newestMembership(copies(group));
+  }
+
   private static Membership newestMembership(List<Copy> copies) {
     return copies.stream()
         .filter(Copy::hasData)
@@ -377,6 +386,7 @@ record ClusterView(
         group.getPlacesList(),
         ready,
         leader.map(Copy::host),
-        isDeleted ? Optional.of(Instant.ofEpochMilli(group.getDeletedMillis())) : Optional.empty());
+        isDeleted ? Optional.of(Instant.ofEpochMilli(group.getDeletedMillis())) : Optional.empty(),
+        newestMembership(copies).versions());
   }
 }

@@ -4,6 +4,7 @@ import io.balsa.raft.NodeStatus;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipChange;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.Versions;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupTag;
 import io.balsa.raft.server.wire.ClusterWire.HostRecord;
@@ -89,7 +90,7 @@ record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader) {
         .withData(GroupTags.data(tag().toBuilder().setGeneration(group.getGeneration()).build()));
   }
 
-  /** Returns the record with what the metadata doesn't know yet: a recovery, a lost change of places, or the end of a move. */
+  /** Returns the record with what the metadata doesn't know yet: a recovery, a lost change of places, an upgrade, or the end of a move. */
   GroupRecord report() {
     if (!isCommitted()) {
       return group;
@@ -102,6 +103,13 @@ record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader) {
       return group;
     } else if (isAhead()) {
       return adopt(group, leader.membership());
+    }
+    Versions versions = leader.membership().versions();
+    if (versions.isUpgrading() != group.hasUpgradingFrom()
+        || (versions.isUpgrading() && versions.finalized() != group.getUpgradingFrom())) {
+      return versions.isUpgrading()
+          ? group.toBuilder().setUpgradingFrom(versions.finalized()).build()
+          : group.toBuilder().clearUpgradingFrom().build();
     }
     boolean hasArrived =
         isPrepared()

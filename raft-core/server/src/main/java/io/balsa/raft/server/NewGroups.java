@@ -2,6 +2,7 @@ package io.balsa.raft.server;
 
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.Versions;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupTag;
 import io.balsa.raft.server.wire.ClusterWire.HostRecord;
@@ -93,6 +94,17 @@ final class NewGroups {
         .withDirectories(directories)
         .withEndpoints(endpoints)
         .withWitnesses(witnesses)
+        .withVersions(firstVersions())
         .withData(GroupTags.data(tag));
+  }
+
+  /** During an upgrade, a new group must not keep its hosts from going back, even if all of them have the new code. */
+  private Versions firstVersions() {
+    return metadata.live().stream()
+        .filter(GroupRecord::hasUpgradingFrom)
+        .map(GroupRecord::getUpgradingFrom)
+        .min(Integer::compare)
+        .map(Versions::ofNewGroup)
+        .orElse(Versions.NONE);
   }
 }

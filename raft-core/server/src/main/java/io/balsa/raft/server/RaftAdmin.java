@@ -3,6 +3,8 @@ package io.balsa.raft.server;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.HostIdentity;
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.NodeId;
 import io.balsa.raft.server.wire.ClientWire.Kind;
 import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
@@ -144,6 +146,38 @@ public final class RaftAdmin {
     return AdminRequest.Create.newBuilder()
         .setName(Metadata.checkName(name))
         .setId(ServerContext.newGroupId(runtime));
+  }
+
+  /**
+   * Raises the version of each group to that of its state machines. <b>Afterwards, no host can return to older code.</b> Begins only
+   * when the cluster is ready, and the replicas of each group have the same version.
+   */
+  public void finalizeUpgrade() {
+    repeat(client.timeout(), () -> finalizeOnce(observe(true)));
+  }
+
+  /** Succeeds only when no report shows an upgrade any more. */
+  private String finalizeOnce(ClusterView view) {
+    List<String> obstacles = new ArrayList<>(view.toStatus().pending());
+    List<GroupRecord> upgrading =
+        view.metadata().live().stream()
+            .filter(group -> view.membership(group.getId()).versions().isUpgrading())
+            .toList();
+    for (GroupRecord group : upgrading) {
+      Membership members = view.membership(group.getId());
+      Set<NodeId> older = members.olderThan(Collections.max(members.versions().members().values()));
+      if (!older.isEmpty()) {
+        obstacles.add(older + " have an older version of " + group.getName() + ". Upgrade them");
+      }
+    }
+    if (obstacles.isEmpty()) {
+      for (GroupRecord group : upgrading) {
+        var request = AdminRequest.newBuilder().setFinalizeUpgrade(group.getId());
+        String obstacle = sendToAny(view.readyEndpoints(group.getId()), request);
+        obstacles.add(group.getName() + " isn't finalized yet " + obstacle);
+      }
+    }
+    return String.join("; ", obstacles);
   }
 
   /** Stops a group. Its data is kept for the {@linkplain RaftServer.Builder#retention retention}, and then deleted. */

@@ -120,6 +120,9 @@ final class DialedConnection extends ChannelInboundHandlerAdapter {
     CompletableFuture<Bytes> future = inFlight.remove(response.getId());
     if (admitted == null && response.hasFailure()) {
       end(Handshake.printable(response.getFailure()));
+    } else if (admitted == null
+        && !ProtocolVersions.supported().contains(response.getProtocolVersion())) {
+      end("the host has chosen the unsupported protocol version " + response.getProtocolVersion());
     } else if (admitted == null) {
       admitted = context.channel();
       ConnectionPipeline.prepareForClient(

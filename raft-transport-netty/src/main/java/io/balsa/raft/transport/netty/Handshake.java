@@ -25,7 +25,7 @@ import java.util.function.Predicate;
  *
  * <pre>
  *   opener                                    acceptor
- *     │ Hello: version, cluster, sender, receiver │
+ *     │ Hello: versions, cluster, sender, receiver│
  *     ├──────────────────────────────────────────►│ check: if refused, answer and close
  *     │ HelloAnswer: version, cluster, refusal,   │
  *     │              endpoints of members         │
@@ -43,7 +43,6 @@ import java.util.function.Predicate;
  */
 record Handshake(NodeId self, long clusterId, LongSupplier cluster) {
   static final int MAGIC = 0x42414C53; // "BALS"
-  static final int PROTOCOL_VERSION = 5;
 
   /** The maximum size of a frame's body until the handshake is complete, except for {@link HelloAnswer}. */
   static final int BODY_BYTES_MAX = 1024;
@@ -72,7 +71,8 @@ record Handshake(NodeId self, long clusterId, LongSupplier cluster) {
   static Hello.Builder helloTo(long clusterId) {
     return Hello.newBuilder()
         .setMagic(MAGIC)
-        .setProtocolVersion(PROTOCOL_VERSION)
+        .setProtocolVersion(ProtocolVersions.supported().newest())
+        .setOldestProtocolVersion(ProtocolVersions.supported().oldest())
         .setClusterId(clusterId);
   }
 
@@ -84,8 +84,26 @@ record Handshake(NodeId self, long clusterId, LongSupplier cluster) {
   }
 
   /** Returns the response that accepts a connection, with the {@code endpoints} of members. */
-  HelloAnswer accept(Map<String, String> endpoints) {
-    return answer().putAllEndpoints(endpoints).build();
+  HelloAnswer accept(Hello hello, Map<String, String> endpoints) {
+    return answer().setProtocolVersion(versionOf(hello)).putAllEndpoints(endpoints).build();
+  }
+
+  /** Returns the protocol version of the connection that begins with an accepted hello. */
+  static int versionOf(Hello hello) {
+    return ProtocolVersions.supported().negotiate(offerIn(hello)).orElseThrow();
+  }
+
+  private static ProtocolVersions offerIn(Hello hello) {
+    return new ProtocolVersions(hello.getOldestProtocolVersion(), hello.getProtocolVersion());
+  }
+
+  private static Optional<HandshakeRefusal> checkVersions(ProtocolVersions offer) {
+    return ProtocolVersions.supported().negotiate(offer).isPresent()
+        ? Optional.empty()
+        : refused(
+            HandshakeRefusal.Reason.UNSUPPORTED_VERSION,
+            "protocol " + offer,
+            ProtocolVersions.supported() + ". Upgrade the older side");
   }
 
   /** Returns the response that refuses a connection, with {@code messages} for a node that was removed. */
@@ -107,7 +125,6 @@ record Handshake(NodeId self, long clusterId, LongSupplier cluster) {
   private HelloAnswer.Builder answer() {
     return HelloAnswer.newBuilder()
         .setMagic(MAGIC)
-        .setProtocolVersion(PROTOCOL_VERSION)
         .setClusterId(clusterId)
         .setAnswerer(self.value());
   }
@@ -115,7 +132,8 @@ record Handshake(NodeId self, long clusterId, LongSupplier cluster) {
   static Question question(Bytes question) {
     return Question.newBuilder()
         .setMagic(MAGIC)
-        .setProtocolVersion(PROTOCOL_VERSION)
+        .setProtocolVersion(ProtocolVersions.supported().newest())
+        .setOldestProtocolVersion(ProtocolVersions.supported().oldest())
         .setQuestion(PayloadBytes.toWire(question))
         .build();
   }
@@ -134,10 +152,12 @@ record Handshake(NodeId self, long clusterId, LongSupplier cluster) {
   static Bytes readQuestion(Frame frame) throws WireFormatException {
     Question question = frame.parse(FrameType.QUESTION, Question.parser());
     requireMagic(question.getMagic());
-    if (question.getProtocolVersion() != PROTOCOL_VERSION) {
-      throw new WireFormatException(
-          "a query has the unsupported protocol version "
-              + Integer.toUnsignedString(question.getProtocolVersion()));
+    Optional<HandshakeRefusal> refusal =
+        checkVersions(
+            new ProtocolVersions(
+                question.getOldestProtocolVersion(), question.getProtocolVersion()));
+    if (refusal.isPresent()) {
+      throw new WireFormatException("a query has " + refusal.get().text());
     }
     return PayloadBytes.fromWire(question.getQuestion());
   }
@@ -201,13 +221,11 @@ record Handshake(NodeId self, long clusterId, LongSupplier cluster) {
                     + " knows. If it is new, add it; if it was removed, stop it"));
   }
 
-  /** Returns empty if the hello has the protocol version and the cluster id of this host. */
+  /** Returns empty if the hello offers a supported protocol version, and has the cluster id of this host. */
   Optional<HandshakeRefusal> checkCluster(Hello hello) {
-    if (hello.getProtocolVersion() != PROTOCOL_VERSION) {
-      return refused(
-          HandshakeRefusal.Reason.UNSUPPORTED_VERSION,
-          "protocol version " + Integer.toUnsignedString(hello.getProtocolVersion()),
-          Integer.toString(PROTOCOL_VERSION));
+    Optional<HandshakeRefusal> unsupported = checkVersions(offerIn(hello));
+    if (unsupported.isPresent()) {
+      return unsupported;
     }
     if (hello.getClusterId() != clusterId) {
       return refused(
@@ -232,7 +250,8 @@ record Handshake(NodeId self, long clusterId, LongSupplier cluster) {
       HandshakeRefusal.Reason reason = HandshakeRefusal.Reason.ofCode(answer.getRefusal());
       return Optional.of(new HandshakeRefusal(reason, printable(answer.getRefusalText())));
     }
-    if (answer.getProtocolVersion() != PROTOCOL_VERSION || answer.getClusterId() != clusterId) {
+    if (!ProtocolVersions.supported().contains(answer.getProtocolVersion())
+        || answer.getClusterId() != clusterId) {
       throw new WireFormatException(
           "the peer accepted the connection despite a different protocol version or cluster id");
     }

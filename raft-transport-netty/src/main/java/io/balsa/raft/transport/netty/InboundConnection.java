@@ -176,6 +176,7 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
           .add("a client at " + acceptor.describe(channel), refusal.get(), RepeatedProblem.RESTART);
       answer.setFailure(refusal.get());
     } else {
+      answer.setProtocolVersion(Handshake.versionOf(hello));
       ConnectionPipeline.prepareForClient(channel, frames, false);
       InboundClient client = new InboundClient(channel, acceptor.clients());
       frames.admitBodies(client::admit);
@@ -227,7 +228,7 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
     int millis = hello.getLivenessTimeoutMillis();
     Duration timeout = millis > 0 ? Duration.ofMillis(millis) : settings.config().livenessTimeout();
     context.pipeline().addFirst(new LivenessMonitor(timeout, false));
-    answer(context, settings.handshake().accept(settings.endpoints().toSend()))
+    answer(context, settings.handshake().accept(hello, settings.endpoints().toSend()))
         .addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
   }
 

@@ -109,9 +109,25 @@ final class HandshakeTest {
   @Test
   void anotherProtocolVersionIsRefused() throws Exception {
     assertRefused(
-        hello().setProtocolVersion(1),
+        hello().setOldestProtocolVersion(1).setProtocolVersion(4),
         HandshakeRefusal.Reason.UNSUPPORTED_VERSION,
-        "protocol version 1 instead of 5");
+        "protocol versions 1 to 4 instead of version 5. Upgrade the older side");
+    assertRefused(
+        hello().setOldestProtocolVersion(6).setProtocolVersion(6),
+        HandshakeRefusal.Reason.UNSUPPORTED_VERSION,
+        "protocol version 6 instead of version 5. Upgrade the older side");
+  }
+
+  @Test
+  void newerPeerGetsTheNewestCommonVersion() throws Exception {
+    try (RawClient client = connect()) {
+      client.send(
+          FrameType.HELLO, hello().setOldestProtocolVersion(4).setProtocolVersion(9).build());
+
+      var answer = client.readAnswer();
+      assertThat(answer.getRefusal()).isZero();
+      assertThat(answer.getProtocolVersion()).isEqualTo(5);
+    }
   }
 
   @Test

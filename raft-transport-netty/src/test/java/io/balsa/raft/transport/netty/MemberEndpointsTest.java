@@ -19,7 +19,10 @@ final class MemberEndpointsTest {
     }
     Map<String, String> sent = endpoints.toSend();
     assertThat(sent).hasSizeBetween(500, 5_000);
-    assertThat(new Handshake(A, -1, () -> 0).accept(sent).getSerializedSize())
+    assertThat(
+            new Handshake(A, -1, () -> 0)
+                .accept(Handshake.helloTo(0).build(), sent)
+                .getSerializedSize())
         .isLessThan(Handshake.ANSWER_BYTES_MAX);
   }
 

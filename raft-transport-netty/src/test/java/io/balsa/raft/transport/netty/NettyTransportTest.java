@@ -69,7 +69,7 @@ final class NettyTransportTest {
           track(builder(A).outboundBytesMax(1 << 20).peer(B, addressOf(listener)).build());
       a.start(new RecordingInbound());
       try (Socket deaf = listener.accept()) {
-        var answer = new Handshake(B, 0, () -> 0).accept(Map.of());
+        var answer = new Handshake(B, 0, () -> 0).accept(Handshake.helloTo(0).build(), Map.of());
         deaf.getOutputStream().write(RawClient.bytes(FrameType.HELLO_ANSWER, answer));
         await(() -> a.stats().peer(B).orElseThrow().connectionsOpened() == 1, a);
 

@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 final class LogDirectory implements AutoCloseable {
   private static final Pattern SEGMENT_NAME = Pattern.compile("([0-9a-f]{16})\\.log");
 
-  private static final StoreFormatFile.Kind KIND = new StoreFormatFile.Kind("balsa file log", 7);
+  private static final StoreFormatFile.Kind KIND = new StoreFormatFile.Kind("balsa file log", 8);
 
   private final Disk disk;
   private final Path path;

@@ -2,6 +2,7 @@ package io.balsa.raft.protocol.membership;
 
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.Versions;
 import io.balsa.raft.protocol.replication.Progress;
 import java.util.Map;
 import java.util.Optional;
@@ -17,25 +18,39 @@ public final class MemberVersions {
   /** Returns the membership with the reported versions, unless it already has them. */
   public static Optional<Membership> updated(
       Membership current, NodeId leader, int leaderVersion, Map<NodeId, Progress> followers) {
-    Membership next = with(current, current, leader, leaderVersion);
+    Versions next = with(current, current.versions(), leader, leaderVersion);
     for (Map.Entry<NodeId, Progress> peer : followers.entrySet()) {
       next = with(current, next, peer.getKey(), peer.getValue().version());
     }
-    return next.versions().equals(current.versions()) ? Optional.empty() : Optional.of(next);
+    next = withInitialVersion(current, next);
+    return next == current.versions() ? Optional.empty() : Optional.of(current.withVersions(next));
   }
 
-  private static Membership with(Membership current, Membership next, NodeId member, int reported) {
-    int recorded = next.versions().getOrDefault(member, next.versions().isEmpty() ? 0 : -1);
-    // A member below the group's version can't lower it: the log may contain newer commands.
+  private static Versions with(Membership current, Versions versions, NodeId member, int reported) {
+    int recorded = versions.members().getOrDefault(member, versions.members().isEmpty() ? 0 : -1);
     if (reported == recorded
         || reported < 0
-        || current.isWitness(member)
-        || reported < current.version()) {
-      return next;
+        || !current.contains(member)
+        || current.isWitness(member)) {
+      return versions;
     }
-    Map<NodeId, Integer> versions = new TreeMap<>(next.versions());
-    versions.put(member, reported);
-    return next.withVersions(versions);
+    Map<NodeId, Integer> members = new TreeMap<>(versions.members());
+    members.put(member, reported);
+    return versions.withMembers(members);
+  }
+
+  /** Finalizes the first version of a new group, once all members have reported theirs. */
+  private static Versions withInitialVersion(Membership current, Versions versions) {
+    if (versions.initialMax().isEmpty()) {
+      return versions;
+    }
+    int lowest = versions.initialMax().getAsInt();
+    for (NodeId member : current.members()) {
+      if (!current.isWitness(member)) {
+        lowest = Math.min(lowest, versions.members().getOrDefault(member, -1));
+      }
+    }
+    return lowest < 0 ? versions : versions.withFinalized(lowest);
   }
 
   /** Returns false for a learner that is about to stop because of its version, and so must not become a voter. */

@@ -31,18 +31,10 @@ public final class MembershipRules {
         priorities(current, change),
         union(current.witnesses(), change.witnesses()),
         data(current.data(), change.data()),
-        versions(current, change),
+        change.version() > current.version()
+            ? current.versions().withFinalized(change.version())
+            : current.versions(),
         current.directories());
-  }
-
-  /** A new member starts with the group's version, which must not decrease. An older one stops itself. */
-  private static SortedMap<NodeId, Integer> versions(Membership current, MembershipChange change) {
-    SortedMap<NodeId, Integer> versions = new TreeMap<>(current.versions());
-    int version = current.version();
-    if (version > 0) {
-      change.learners().forEach(learner -> versions.putIfAbsent(learner, version));
-    }
-    return versions;
   }
 
   private static Membership.Data data(Membership.Data current, Membership.Data change) {

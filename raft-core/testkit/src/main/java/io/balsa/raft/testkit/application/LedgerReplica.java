@@ -3,6 +3,7 @@ package io.balsa.raft.testkit.application;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.spi.StateMachine;
 import java.util.List;
 import java.util.Objects;
@@ -64,6 +65,14 @@ final class LedgerReplica extends Replica<Long> implements ReplicaState {
   @Override
   void work() {
     long floor = history.floor();
+    if (upgrades && stage.oneIn(20)) {
+      calls()
+          .add(
+              "finalizeUpgrade",
+              node().finalizeUpgrade(),
+              NodeStoppedException.class,
+              outcome -> {});
+    }
     if (stage.oneIn(4)) {
       calls()
           .addRead(

@@ -31,7 +31,7 @@ final class Administrator {
     offer("new-endpoints", 0.25, this::moveHost);
     offer("replica-changes", 0.3, this::setReplicas);
     offer("group-changes", 0.5, this::changeGroup, this::changeGroup);
-    offer("upgrades", 0.4, this::upgrade, this::upgrade);
+    offer("upgrades", 0.4, this::upgrade, this::upgrade, this::finalizeUpgrade);
     offer("repeated-bootstraps", 0.3, this::bootstrapAgain);
     offer("disasters", 0.25, () -> loseHosts(center.some(site.hosts)));
     offer("false-claims", 0.2, this::claimLoss);
@@ -197,6 +197,12 @@ final class Administrator {
     }
   }
 
+  private void finalizeUpgrade() {
+    if (site.release > 1) {
+      client.attempt("finalize the upgrade", RaftAdmin::finalizeUpgrade);
+    }
+  }
+
   private List<Host> presentHosts() {
     return client.status().hosts().stream().map(host -> site.host(host.name())).toList();
   }
@@ -204,6 +210,7 @@ final class Administrator {
   /** Archives commands of the new version. A host without replicas is the first choice for a restore. */
   private void restoreOnOldHost() {
     upgrade(presentHosts());
+    finalizeUpgrade();
     center.world.sleep(8 * World.SECOND);
     site.groups.delete(client, "x");
     site.hosts.forEach(this::addHost);

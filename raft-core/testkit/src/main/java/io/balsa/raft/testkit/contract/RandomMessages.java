@@ -12,6 +12,7 @@ import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.model.Versions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -155,7 +156,7 @@ public final class RandomMessages {
         ? membership
             .withWitnesses(learners)
             .withPriorities(priorities(voters))
-            .withVersions(priorities(voters))
+            .withVersions(Versions.of(voters.size()).withMembers(priorities(voters)))
         : membership;
   }
 

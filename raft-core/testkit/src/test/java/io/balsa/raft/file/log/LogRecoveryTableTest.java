@@ -61,7 +61,7 @@ final class LogRecoveryTableTest {
     long severalPages = 4 * SEGMENT_BYTES;
     SegmentedLog store = SegmentedLog.on(disk, DIRECTORY, severalPages);
     store.open(GROUP);
-    for (long index = 1; index <= 155; index++) {
+    for (long index = 1; index <= 140; index++) {
       appendOne(store, index);
       store.compact(GROUP, new SnapshotMeta(new EntryId(1, index), SnapshotMeta.NONE.membership()));
     }
@@ -76,7 +76,7 @@ final class LogRecoveryTableTest {
     assertThat(AuditedLog.isIntact(disk, DIRECTORY)).isTrue();
     try (SegmentedLog found = SegmentedLog.on(disk, DIRECTORY, severalPages)) {
       assertThat(Bytes.wrap(disk.content(last))).as("recovery does not truncate").isEqualTo(before);
-      assertThat(found.open(GROUP).lastIndex()).isEqualTo(155);
+      assertThat(found.open(GROUP).lastIndex()).isEqualTo(140);
     }
   }
 
@@ -171,10 +171,10 @@ final class LogRecoveryTableTest {
     write(1, 3);
     replaceStore("balsa file log, format 4, id 00000000000000ff\n");
     assertRejected(
-        "has format 4, written by an older version of Balsa; this version reads only format 7");
-    replaceStore("balsa file log, format 8, id 00000000000000ff\n");
+        "has format 4, written by an older version of Balsa; this version reads only format 8");
+    replaceStore("balsa file log, format 9, id 00000000000000ff\n");
     assertRejected(
-        "has format 8, written by a newer version of Balsa; this version reads only format 7");
+        "has format 9, written by a newer version of Balsa; this version reads only format 8");
     replaceStore("balsa snapshots, format 3, id 00000000000000ff\n");
     assertRejected("contains 'balsa snapshots', not 'balsa file log'");
   }

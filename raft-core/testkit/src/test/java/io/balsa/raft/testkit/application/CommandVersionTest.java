@@ -49,9 +49,11 @@ final class CommandVersionTest {
     assertThat(propose(node, 0)).startsWith("Committed");
     assertThat(propose(node, 1)).startsWith("Refused").contains("version 1", "[c]");
 
+    assertThat(finalizeUpgrade(node)).contains("MEMBER_TOO_OLD");
     c.open(1, all);
+    assertThat(propose(node, 1)).startsWith("Refused").contains("Finalize the upgrade");
+    assertThat(finalizeUpgrade(node)).startsWith("Committed");
     assertThat(propose(node, 1)).startsWith("Committed");
-
     assertThatThrownBy(() -> c.restart().open(0, all)).hasMessageContaining("Upgrade this node");
     b.restart().open(1, all);
     assertThat(propose(a.restart().open(1, all), 1)).startsWith("Committed");
@@ -61,21 +63,45 @@ final class CommandVersionTest {
   void removalOfTheOldMemberEnablesTheCommand() {
     RaftNode<Long> node = upgradeWithoutC();
     runtime.join(node.removeMember(c.id));
+    finalizeUpgrade(node);
     assertThat(propose(node, 1)).startsWith("Committed");
   }
 
   @Test
-  void memberCanBeDowngradedUntilAllAreUpgraded() {
+  void everyMemberCanGoBackUntilTheUpgradeIsFinalized() {
     RaftNode<Long> node = upgradeWithoutC();
-    b.restart().open(0, all);
-    runtime.advance(PAUSE);
     c.open(1, all);
+    runtime.advance(PAUSE);
+    b.restart().open(0, all);
+
+    assertThat(finalizeUpgrade(node)).contains("MEMBER_TOO_OLD");
     assertThat(propose(node, 1)).startsWith("Refused").contains("[b]");
+    c.restart().open(0, all);
+    assertThat(propose(a.restart().open(0, all), 0)).startsWith("Committed");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void upgradeOfAllMembersAtOnceIsNotFinalizedByItself(int first) {
+    propose(a.open(first, List.of(a.id)), 0);
+
+    assertThat(propose(a.restart().open(2, List.of(a.id)), 2)).startsWith("Refused");
+    assertThat(propose(a.restart().open(first, List.of(a.id)), first)).startsWith("Committed");
+  }
+
+  @Test
+  void newGroupBeginsWithTheLowestVersionOfItsMembers() {
+    RaftNode<Long> node = a.open(2, all);
+    b.open(1, all);
+    c.open(3, all);
+
+    assertThat(propose(node, 1)).startsWith("Committed");
+    assertThat(propose(node, 2)).startsWith("Refused").contains("[b]");
   }
 
   @Test
   void closeFailsAHeldCommand() {
-    var held = upgradeWithoutC().propose(Bytes.ofLong(1));
+    var held = a.open(1, all).propose(Bytes.ofLong(1));
     runtime.runDueTasks();
     a.host.close();
     assertThat(held).isCompletedExceptionally();
@@ -103,7 +129,7 @@ final class CommandVersionTest {
   void recoveryByARemovedMemberKeepsTheVersion() {
     RaftNode<Long> node = upgradeWithoutC();
     c.open(1, all);
-    assertThat(propose(node, 1)).startsWith("Committed");
+    assertThat(finalizeUpgrade(node)).startsWith("Committed");
     runtime.join(node.removeMember(c.id));
     runtime.advance(PAUSE);
 
@@ -136,6 +162,11 @@ final class CommandVersionTest {
     RaftNode<Long> node = a.restart().open(1, all);
     runtime.advance(PAUSE);
     return node;
+  }
+
+  private String finalizeUpgrade(RaftNode<Long> node) {
+    runtime.advance(PAUSE);
+    return runtime.join(node.finalizeUpgrade()).toString();
   }
 
   private String propose(RaftNode<Long> node, int version) {

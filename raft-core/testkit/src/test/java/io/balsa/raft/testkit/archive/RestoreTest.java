@@ -212,6 +212,7 @@ final class RestoreTest {
   @Test
   void restoredGroupKeepsItsVersionAndOlderCodeCannotRestoreIt() throws IOException {
     RaftNode<Long> upgraded = restoreAfterWrites(new HashOfVersion2());
+    runtime.join(upgraded.finalizeUpgrade());
     runtime.join(upgraded.propose(Bytes.ofLong(1)));
     runtime.join(startArchiver(upgraded, archive, Timeline.first("t1").branch("t2", 1)).flush());
     Membership members = Membership.ofVoters(List.of(NodeId.of("a"), NodeId.of("b")));

@@ -101,6 +101,10 @@ final class UpgradeTest {
     runtime.advance(SETTLE);
   }
 
+  private void finalizeUpgrade() {
+    cluster.server("a").admin().finalizeUpgrade();
+  }
+
   private void remove(String name) {
     cluster.server("a").admin().setReplicas(cluster.servers.size() - 1);
     cluster.server("a").admin().removeHost(name);
@@ -138,13 +142,46 @@ final class UpgradeTest {
 
     assertThat(node("c").stopped()).isNotDone();
 
+    assertThatThrownBy(this::finalizeUpgrade).hasMessageContaining("[c] have an older version");
+
+    start("c", NEW);
+    assertRefused(a.orders.put(2L, new Order(2, "SALE")), "Finalize the upgrade");
+    assertThat(cluster.server("a").admin().status().toString())
+        .contains("0, upgrading: {a=2, b=2, c=2}");
+    start("c", OLD);
+    assertThat(cluster.server("c").whyNotReady()).isEmpty();
+
     Maps<Order> c = start("c", NEW);
+    finalizeUpgrade();
     runtime.join(a.orders.put(2L, new Order(2, "SALE")));
     assertThat(runtime.join(c.orders.all()).values())
         .containsExactly(new Order(1, null), new Order(2, "SALE"));
     start("c", OLD);
     assertThat(node("c").stopped()).isDone();
     assertThat(cluster.server("c").whyNotReady()).isPresent();
+  }
+
+  @Test
+  void groupThatIsCreatedDuringAnUpgradeLetsItsHostsGoBack() {
+    IntFunction<Consumer<RaftServer.Builder>> release =
+        version ->
+            builder ->
+                builder.groups(
+                    (name, directory) ->
+                        ReplicatedMap.hosting(Long.class, Order.class, Codec.json(), version)
+                            .apply(directory));
+    cluster.install(release.apply(1), "a");
+    cluster.server("a").admin().createGroup("before");
+    runtime.advance(SETTLE);
+    cluster.start("a", release.apply(2));
+    runtime.advance(SETTLE);
+
+    cluster.server("a").admin().createGroup("during");
+    runtime.advance(SETTLE);
+    cluster.start("a", release.apply(1));
+
+    cluster.server("a").admin().awaitReady(SETTLE.multipliedBy(2));
+    assertThat(cluster.node("a", "during").status().membership().version()).isEqualTo(1);
   }
 
   @Test
@@ -162,6 +199,7 @@ final class UpgradeTest {
     bootstrap("a", "b");
     remove("b");
     Maps<Order> a = start("a", NEW);
+    finalizeUpgrade();
     runtime.join(a.orders.put(0L, new Order(0, "SALE")));
 
     add("b", OLD);
@@ -194,6 +232,7 @@ final class UpgradeTest {
     }
 
     Maps<Item> a = start("a", new Release<>(2, Item.class));
+    finalizeUpgrade();
 
     Item seen = runtime.join(a.orders.get(1L)).orElseThrow();
     assertThat(runtime.join(a.orders.replace(1L, seen, new Item(2, 1, 3)))).isTrue();
@@ -210,6 +249,7 @@ final class UpgradeTest {
     assertRefused(client.orders.put(1L, new Order(1, "SALE")), "upgrade the hosts first");
 
     start("a", NEW);
+    finalizeUpgrade();
     runtime.join(client.orders.put(1L, new Order(1, "SALE")));
   }
 
@@ -231,6 +271,7 @@ final class UpgradeTest {
   void olderClientCannotReadAndSoCannotTruncateANewerValue() {
     bootstrap("a");
     Maps<Order> a = start("a", NEW);
+    finalizeUpgrade();
     runtime.join(a.orders.put(1L, new Order(1, "SALE")));
     Maps<OldOrder> client = client(OLD);
     assertThatThrownBy(() -> runtime.join(client.orders.get(1L)))
@@ -378,6 +419,9 @@ final class UpgradeTest {
         runtime.join(node(name).takeSnapshot());
         start(name, release);
       }
+      if (id >= 6 && node("a").status().membership().olderThan(2).isEmpty()) {
+        finalizeUpgrade();
+      }
       Order order = new Order(id, random.nextBoolean() ? "SALE" : null);
       if (runtime.join(a.orders.put(id, order).handle((old, failure) -> failure == null))) {
         acknowledged.put(id, order);
@@ -410,7 +454,7 @@ final class UpgradeTest {
     assertRefused(orders.put(1L, StringValue.of("x")), "Upgrade and start [b]");
 
     cluster.start("b", release.apply(2));
-    runtime.advance(SETTLE);
+    finalizeUpgrade();
     assertThat(runtime.join(orders.put(1L, StringValue.of("x")))).isEmpty();
   }
 }

@@ -248,6 +248,7 @@ final class MessageDecoder {
       case WIRE_REJECT_REASON_NOTHING_TO_CHANGE -> RejectReason.NOTHING_TO_CHANGE;
       case WIRE_REJECT_REASON_NOT_A_WITNESS -> RejectReason.NOT_A_WITNESS;
       case WIRE_REJECT_REASON_TOO_MANY_WITNESSES -> RejectReason.TOO_MANY_WITNESSES;
+      case WIRE_REJECT_REASON_MEMBER_TOO_OLD -> RejectReason.MEMBER_TOO_OLD;
       case WIRE_REJECT_REASON_UNSPECIFIED, UNRECOGNIZED ->
           throw new WireFormatException("a rejection has an unknown reason");
     };

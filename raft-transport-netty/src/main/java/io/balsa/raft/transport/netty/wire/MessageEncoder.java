@@ -228,6 +228,7 @@ final class MessageEncoder implements Message.Visitor<WireGroupMessage.Builder> 
       case NOTHING_TO_CHANGE -> WireRejectReason.WIRE_REJECT_REASON_NOTHING_TO_CHANGE;
       case NOT_A_WITNESS -> WireRejectReason.WIRE_REJECT_REASON_NOT_A_WITNESS;
       case TOO_MANY_WITNESSES -> WireRejectReason.WIRE_REJECT_REASON_TOO_MANY_WITNESSES;
+      case MEMBER_TOO_OLD -> WireRejectReason.WIRE_REJECT_REASON_MEMBER_TOO_OLD;
     };
   }
 }

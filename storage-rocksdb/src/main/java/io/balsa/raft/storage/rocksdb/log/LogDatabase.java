@@ -1,9 +1,9 @@
 package io.balsa.raft.storage.rocksdb.log;
 
 import io.balsa.raft.model.StorageException;
+import io.balsa.raft.storage.rocksdb.database.TableFormat;
 import java.nio.file.Path;
 import java.util.Properties;
-import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.Cache;
 import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.CompressionType;
@@ -147,8 +147,7 @@ final class LogDatabase implements AutoCloseable {
         .setKeepLogFileNum(INFO_LOG_FILES_MAX)
         .setMaxLogFileSize(INFO_LOG_BYTES_MAX)
         .setStatsDumpPeriodSec(0)
-        .setTableFormatConfig(
-            new BlockBasedTableConfig().setBlockCache(cache).setBlockSize(BLOCK_BYTES));
+        .setTableFormatConfig(TableFormat.pinned().setBlockCache(cache).setBlockSize(BLOCK_BYTES));
   }
 
   private static StorageException refused(RocksLogConfig config, RocksDBException e) {

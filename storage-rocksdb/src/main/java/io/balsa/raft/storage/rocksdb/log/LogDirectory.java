@@ -12,7 +12,7 @@ import java.util.Set;
  * node would then forget its votes. The {@link StoreFormatFile} therefore distinguishes a new directory from a damaged one.
  */
 final class LogDirectory {
-  static final int VERSION = 6;
+  static final int VERSION = 7;
 
   private static final StoreFormatFile.Kind KIND =
       new StoreFormatFile.Kind("balsa rocksdb log", VERSION);

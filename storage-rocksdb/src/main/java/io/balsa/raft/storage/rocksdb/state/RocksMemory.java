@@ -2,6 +2,7 @@ package io.balsa.raft.storage.rocksdb.state;
 
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.storage.rocksdb.database.Database;
+import io.balsa.raft.storage.rocksdb.database.TableFormat;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
@@ -9,7 +10,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
-import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
 import org.rocksdb.Cache;
 import org.rocksdb.ColumnFamilyDescriptor;
@@ -75,7 +75,7 @@ public final class RocksMemory {
             .setMaxBytesForLevelBase(4 * FILE_BYTES)
             .setCompressionType(CompressionType.LZ4_COMPRESSION)
             .setTableFormatConfig(
-                new BlockBasedTableConfig()
+                TableFormat.pinned()
                     .setBlockCache(cache)
                     .setFilterPolicy(filter)
                     .setCacheIndexAndFilterBlocks(true));

@@ -79,8 +79,8 @@ final class RocksLogStoreTest extends LogStoreContract {
     store.close();
     List<String> before = names(directory());
     String valid = Files.readString(directory().resolve("store"));
-    refuses(3, "format 3, written by an older version of Balsa; this version reads only format 6");
-    refuses(7, "format 7, written by a newer version of Balsa; this version reads only format 6");
+    refuses(3, "format 3, written by an older version of Balsa; this version reads only format 7");
+    refuses(8, "format 8, written by a newer version of Balsa; this version reads only format 7");
     assertThat(names(directory())).isEqualTo(before);
     Files.writeString(directory().resolve("store"), valid);
     store = RocksLogStore.at(directory());
@@ -114,7 +114,7 @@ final class RocksLogStoreTest extends LogStoreContract {
 
   @Test
   void interruptedCreationContinues() throws Exception {
-    for (String text : List.of("", "balsa rocksdb", "balsa rocksdb log, format 6\n")) {
+    for (String text : List.of("", "balsa rocksdb", "balsa rocksdb log, format 7\n")) {
       Path cut = Files.createTempDirectory(temporary, "cut");
       Files.writeString(cut.resolve("store.new"), text);
       try (RocksLogStore log = RocksLogStore.at(cut)) {
