@@ -13,6 +13,7 @@ import io.balsa.kv.ctl.cluster.DowngradeCommand;
 import io.balsa.kv.ctl.cluster.EndpointCommand;
 import io.balsa.kv.ctl.cluster.MoveLeaderCommand;
 import io.balsa.kv.ctl.cluster.TopCommand;
+import io.balsa.kv.ctl.cluster.UpgradeCommand;
 import io.balsa.kv.ctl.help.CompletionCommand;
 import io.balsa.kv.ctl.help.OptionsCommand;
 import io.balsa.kv.ctl.help.VersionCommand;
@@ -71,6 +72,7 @@ final class CommandIndex {
           "check",
           "make-mirror",
           "standby",
+          "upgrade",
           "downgrade",
           "log",
           "completion",
@@ -95,6 +97,7 @@ final class CommandIndex {
           "auth",
           "check",
           "standby",
+          "upgrade",
           "downgrade",
           "log");
 
@@ -144,6 +147,7 @@ final class CommandIndex {
       case "migrate" -> StorageFormatCommand.class;
       case "standby" -> StandbyCommand.class;
       case "hashkv" -> HashKvCommand.class;
+      case "upgrade" -> UpgradeCommand.class;
       case "downgrade" -> DowngradeCommand.class;
       case "log" -> LogCommand.class;
       case "completion" -> CompletionCommand.class;

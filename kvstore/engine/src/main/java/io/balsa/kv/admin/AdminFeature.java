@@ -2,6 +2,7 @@ package io.balsa.kv.admin;
 
 import io.balsa.kv.backup.BackupFeature;
 import io.balsa.kv.call.Handlers;
+import io.balsa.kv.call.Rpc;
 import io.balsa.kv.lease.LeaseFeature;
 import io.balsa.kv.proto.admin.MemberDetails;
 import io.balsa.kv.request.DiagnosticLane;
@@ -10,6 +11,7 @@ import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.PeerCalls;
 import io.balsa.kv.request.PeerMethod;
 import io.balsa.kv.watch.WatchFeature;
+import java.time.Duration;
 
 /** The Admin service, and the measurements that it reports. Thread-safe. */
 public final class AdminFeature implements Feature {
@@ -17,6 +19,8 @@ public final class AdminFeature implements Feature {
   private final MemberReport report;
   private final DiagnosticLane reports;
   private final AdminService service;
+  private final Upgrades upgrades;
+  private final MemberContext context;
 
   public AdminFeature(
       MemberContext context,
@@ -26,6 +30,7 @@ public final class AdminFeature implements Feature {
       LeaseFeature leases,
       BackupFeature backup,
       long quotaBytes) {
+    this.context = context;
     this.peers = peers;
     this.reports = new DiagnosticLane(context.runtime(), "kv-status");
     ElectionHistory elections = new ElectionHistory(context.runtime()::currentTimeMillis);
@@ -37,11 +42,10 @@ public final class AdminFeature implements Feature {
             elections,
             new MemberReport.Counts(
                 watches.hub()::watcherCount, leases::count, backup::status, quotaBytes));
-    this.service =
-        new AdminService(
-            context,
-            peers,
-            new StatusCollector(context, peers, () -> reports.run(report::details)));
+    StatusCollector collector =
+        new StatusCollector(context, peers, () -> reports.run(report::details));
+    this.service = new AdminService(context, peers, collector);
+    this.upgrades = new Upgrades(context, collector);
   }
 
   /** Returns the current details of this member. May wait for the store. */
@@ -52,10 +56,13 @@ public final class AdminFeature implements Feature {
   @Override
   public void serve(Handlers handlers) {
     service.serve(handlers);
+    handlers.unary(
+        Rpc.FINALIZE_UPGRADE, (request, call) -> upgrades.finalizeUpgrade(call.caller()));
   }
 
   @Override
   public void start() {
+    context.timers().repeat(Duration.ofSeconds(1), upgrades::catchUp);
 
     peers.serve(PeerMethod.MOVE_LEADER, service::moveLeaderLocally);
     peers.serve(PeerMethod.DETAILS, (request, caller) -> reports.run(report::details));

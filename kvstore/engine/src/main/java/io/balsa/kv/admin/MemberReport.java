@@ -1,6 +1,7 @@
 package io.balsa.kv.admin;
 
 import io.balsa.kv.model.MemberId;
+import io.balsa.kv.model.StoreVersion;
 import io.balsa.kv.proto.admin.BackupStatus;
 import io.balsa.kv.proto.admin.MemberDetails;
 import io.balsa.kv.request.MemberContext;
@@ -47,6 +48,7 @@ final class MemberReport {
             .setRole(roleOf(node))
             .setTerm(node.term())
             .setVersion(ServerVersion.BALSA)
+            .setSupportedVersion(StoreVersion.supported())
             .setStartedUnixMs(startedMillis)
             .setFirstIndex(node.firstIndex())
             .setLastIndex(node.lastIndex())

@@ -3,6 +3,7 @@ package io.balsa.kv.admin;
 import com.google.protobuf.Empty;
 import io.balsa.kv.api.KvException;
 import io.balsa.kv.model.MemberId;
+import io.balsa.kv.model.StoreVersion;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.admin.ClusterStatusResponse;
 import io.balsa.kv.proto.admin.MemberDetails;
@@ -55,7 +56,8 @@ final class StatusCollector {
     return latest.copy();
   }
 
-  private CompletableFuture<ClusterStatusResponse> collect() {
+  /** Like {@link #status}, but never shares an earlier result. */
+  CompletableFuture<ClusterStatusResponse> collect() {
     List<CompletableFuture<MemberStatus.Builder>> answers =
         context.members().members().stream().map(this::ask).toList();
     return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
@@ -98,6 +100,7 @@ final class StatusCollector {
     members.forEach(status::addMembers);
     context.state().alarms().active().stream().map(Alarm::toMember).forEach(status::addAlarms);
     return status
+        .setStoreVersion(StoreVersion.of(context.replica().status().committedMembership()))
         .addAllElections(
             ElectionHistory.merge(
                 members.stream()

@@ -92,6 +92,7 @@ public enum Rpc {
   KEY_HISTORY("balsa.kv.Admin/KeyHistory", DEFERRED, "balsa/history", LIMITED, LEARNER),
   REVISION_AT("balsa.kv.Admin/RevisionAt", USER_READ, "balsa/revision", LIMITED),
   CLAIM_BACKUP("balsa.kv.Admin/ClaimBackup", ROOT, "balsa/claim-backup"),
+  FINALIZE_UPGRADE("balsa.kv.Admin/FinalizeUpgrade", ROOT, "balsa/finalize-upgrade"),
 
   FOLLOW("balsa.kv.Standby/Follow", ROOT, ""),
 

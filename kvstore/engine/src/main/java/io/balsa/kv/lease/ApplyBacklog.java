@@ -90,7 +90,7 @@ final class ApplyBacklog {
           ALARM,
           AUTO_ALARM,
           SPACE_REPORT,
-          DOWNGRADE,
+          UPGRADE,
           MEMBER_REMOVED,
           TIMELINE_START,
           TOKEN_ISSUE,

@@ -1,6 +1,7 @@
 package io.balsa.kv.maintenance;
 
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.api.KvError.Code;
 import io.balsa.kv.call.Call;
 import io.balsa.kv.call.Handlers;
 import io.balsa.kv.call.Rpc;
@@ -11,6 +12,7 @@ import io.balsa.kv.proto.AlarmResponse;
 import io.balsa.kv.proto.AlarmType;
 import io.balsa.kv.proto.DefragmentRequest;
 import io.balsa.kv.proto.DefragmentResponse;
+import io.balsa.kv.proto.DowngradeInfo;
 import io.balsa.kv.proto.DowngradeRequest;
 import io.balsa.kv.proto.DowngradeResponse;
 import io.balsa.kv.proto.HashKVRequest;
@@ -26,6 +28,7 @@ import io.balsa.kv.proto.StatusResponse;
 import io.balsa.kv.request.DiagnosticLane;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.RequestRouter;
+import io.balsa.kv.rpc.CallException;
 import io.balsa.kv.rpc.CommandResults;
 import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.rpc.ServerVersion;
@@ -42,7 +45,6 @@ public final class MaintenanceService implements AutoCloseable {
   private final KvStateMachine state;
   private final QuotaEnforcer quota;
   private final SpaceReclaimer reclaimer;
-  private final DowngradeValidator downgrades;
   private final SnapshotStreams snapshots;
   private final DiagnosticLane reports;
 
@@ -62,7 +64,6 @@ public final class MaintenanceService implements AutoCloseable {
     this.hashes = Scheduler.ofThreads(member.runtime(), "kv-hash", 1);
     this.reports = new DiagnosticLane(member.runtime(), "kv-status");
     this.snapshots = snapshots;
-    this.downgrades = new DowngradeValidator(router, state);
   }
 
   void serve(Handlers handlers) {
@@ -90,7 +91,7 @@ public final class MaintenanceService implements AutoCloseable {
             .setRaftIndex(node.commitIndex())
             .setRaftAppliedIndex(node.appliedIndex())
             .setIsLearner(member.isLearner())
-            .setDowngradeInfo(state.downgrade());
+            .setDowngradeInfo(DowngradeInfo.getDefaultInstance());
     node.leader()
         .ifPresentOrElse(
             leader -> status.setLeader(MemberId.of(leader).value()),
@@ -132,15 +133,21 @@ public final class MaintenanceService implements AutoCloseable {
     return reclaimer.reclaim().thenApply(done -> DefragmentResponse.getDefaultInstance());
   }
 
+  /** Refuses all downgrades, because their versions are etcd's. So there is never one to cancel. */
   private CompletableFuture<DowngradeResponse> downgrade(DowngradeRequest request, Call call) {
-    return downgrades
-        .handle(request, call.command())
-        .thenApply(
-            done ->
-                DowngradeResponse.newBuilder()
-                    .setHeader(header())
-                    .setVersion(ServerVersion.CLUSTER_MINOR)
-                    .build());
+    if (request.getAction() == DowngradeRequest.DowngradeAction.CANCEL) {
+      return CompletableFuture.completedFuture(
+          DowngradeResponse.newBuilder()
+              .setHeader(header())
+              .setVersion(ServerVersion.CLUSTER_MINOR)
+              .build());
+    } else if (!request.getVersion().matches("\\d+\\.\\d+(\\.\\d+([-+].*)?)?")) {
+      throw KvError.WRONG_DOWNGRADE_VERSION_FORMAT.exception();
+    }
+    throw new CallException(
+        Code.FAILED_PRECONDITION,
+        "balsa: no downgrade was started. Until 'balsactl upgrade finalize', just restart each member with the former release of Balsa."
+            + " To return to etcd, use 'balsactl snapshot save --format=etcd'");
   }
 
   private CompletableFuture<HashResponse> hash(HashRequest request, Call call) {

@@ -4,13 +4,14 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.proto.command.KvCommandOrBuilder;
 import io.balsa.raft.model.Bytes;
 import java.io.IOException;
 
 /** Encodes and decodes the commands in log entries. Stateless and thread-safe. */
 public final class CommandCodec {
-  /** The only command format that this version writes and reads. */
-  public static final int FORMAT = 1;
+  /** The first byte of a command: the tag of its version. */
+  private static final int VERSION_TAG = KvCommand.VERSION_FIELD_NUMBER << 3;
 
   /**
    * The maximum nesting depth of a decoded command. gRPC accepts requests of up to 100 levels, protobuf's default, and
@@ -20,13 +21,25 @@ public final class CommandCodec {
 
   private CommandCodec() {}
 
-  /** Encodes a command and sets its format. */
+  /** Encodes a command, and raises its version to the one that it requires. */
   public static Bytes encode(KvCommand.Builder command) {
-    KvCommand built = command.setFormat(FORMAT).build();
+    KvCommand built =
+        command.setVersion(Math.max(command.getVersion(), introducedIn(command))).build();
     if (built.getBodyCase() == KvCommand.BodyCase.BODY_NOT_SET) {
       throw new IllegalArgumentException("a command needs a body");
     }
     return Bytes.wrap(built.toByteArray());
+  }
+
+  /** Returns the store version that has introduced the newest part of a command. */
+  @SuppressWarnings("UnusedVariable") // All commands are of the first version so far.
+  private static int introducedIn(KvCommandOrBuilder command) {
+    return StoreVersion.FIRST;
+  }
+
+  /** Returns the version of an encoded command, which must be below 128, without decoding the rest. */
+  public static int version(Bytes encoded) {
+    return encoded.size() > 1 && encoded.byteAt(0) == VERSION_TAG ? encoded.byteAt(1) : 0;
   }
 
   /**
@@ -37,12 +50,8 @@ public final class CommandCodec {
    */
   public static KvCommand decode(Bytes encoded) {
     KvCommand command = parse(encoded, true);
-    if (command.getFormat() != FORMAT) {
-      throw new UnknownCommandException(
-          "the command has format "
-              + command.getFormat()
-              + ", but this version supports only format "
-              + FORMAT);
+    if (command.getVersion() > StoreVersion.supported()) {
+      throw new UnknownCommandException(StoreVersion.tooNew("the command", command.getVersion()));
     }
     return switch (command.getBodyCase()) {
       case PUT, DELETE_RANGE, TXN -> command;

@@ -8,6 +8,7 @@ import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.SpaceCost;
 import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.rpc.CallException;
 import io.balsa.kv.state.KvResult;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.Outcome;
@@ -267,7 +268,8 @@ public final class RequestRouter implements AutoCloseable {
           NOT_CAUGHT_UP,
           NOTHING_TO_CHANGE,
           NOT_A_WITNESS,
-          TOO_MANY_WITNESSES ->
+          TOO_MANY_WITNESSES,
+          MEMBER_TOO_OLD ->
           throw new AssertionError("only membership changes are rejected with " + reason);
     };
   }
@@ -371,6 +373,8 @@ public final class RequestRouter implements AutoCloseable {
         onCommitted(committed.result());
       } else if (outcome instanceof Outcome.Rejected<KvResult> rejected) {
         onRejected(rejected.reason(), KvError.NOT_PROPOSED);
+      } else if (outcome instanceof Outcome.Refused<KvResult> refused) {
+        fail(new CallException(KvError.Code.FAILED_PRECONDITION, "balsa: " + refused.reason()));
       } else {
         fail(KvError.TIMEOUT.exception());
       }

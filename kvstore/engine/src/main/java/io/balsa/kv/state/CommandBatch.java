@@ -12,7 +12,6 @@ import io.balsa.kv.proto.AlarmResponse;
 import io.balsa.kv.proto.AlarmType;
 import io.balsa.kv.proto.CompactionRequest;
 import io.balsa.kv.proto.CompactionResponse;
-import io.balsa.kv.proto.DowngradeInfo;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseGrantResponse;
 import io.balsa.kv.proto.LeaseRevokeRequest;
@@ -47,6 +46,7 @@ import io.balsa.kv.state.rows.Alarms;
 import io.balsa.kv.state.rows.AppliedStateRow;
 import io.balsa.kv.state.rows.BatchOverlay;
 import io.balsa.kv.state.rows.ClaimTable;
+import io.balsa.kv.state.rows.EffectChecksum.Effect;
 import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.kv.state.rows.LeaseTable;
 import io.balsa.kv.state.rows.Tables;
@@ -83,6 +83,7 @@ final class CommandBatch {
   private long puts;
   private long deletes;
   private EntryId entry;
+  private int version;
 
   /** Grows by one with each command that changes keys; an expiry command adds one revision per lease with keys. */
   private long revision;
@@ -136,6 +137,7 @@ final class CommandBatch {
     this.rows = rows;
     this.appliedBefore = before.applied();
     this.entry = before.applied();
+    this.version = before.version();
     this.revision = before.revision();
     this.compacted = before.compacted();
     this.hash = before.hash();
@@ -158,6 +160,7 @@ final class CommandBatch {
     isResponseDropped = false;
     try {
       KvCommand decoded = CommandCodec.decode(command.payload());
+      raiseVersion(decoded.getVersion());
       isFromEtcd = decoded.getFromEtcd();
       stamp = Stamp.of(command.timeMillis(), decoded);
       if (auth.enabled()) {
@@ -173,7 +176,14 @@ final class CommandBatch {
       return;
     }
     // A rejected command also changes the hash, in the same way as a command without writes.
-    hash = (Long.rotateLeft(hash, 7) ^ rows.checksum() ^ command.index()) * HASH_FACTOR;
+    hash = (Long.rotateLeft(hash, 7) ^ rows.effects().value() ^ command.index()) * HASH_FACTOR;
+  }
+
+  private void raiseVersion(int required) {
+    if (required > version) {
+      version = required;
+      rows.effects().add(Effect.VERSION, version);
+    }
   }
 
   private void recordHash(long index) {
@@ -217,7 +227,7 @@ final class CommandBatch {
   }
 
   AppliedStateRow newState() {
-    return new AppliedStateRow(entry, revision, compacted, hash, writtenBytes);
+    return new AppliedStateRow(version, entry, revision, compacted, hash, writtenBytes);
   }
 
   Alarms alarms() {
@@ -269,7 +279,7 @@ final class CommandBatch {
       case ALARM -> applyAlarm(alarms.requireRoomFor(command.getAlarm()));
       case AUTO_ALARM -> applyAlarm(command.getAutoAlarm());
       case SPACE_REPORT -> applySpaceReport(command.getSpaceReport());
-      case DOWNGRADE -> applyDowngrade(command.getDowngrade());
+      case UPGRADE -> emptyResponse();
       case AUTH_ENABLE,
           AUTH_DISABLE,
           USER_ADD,
@@ -306,15 +316,19 @@ final class CommandBatch {
 
   private void applyFollowed(FollowedChanges changes) {
     checkFollowed(changes);
+    rows.effects()
+        .add(
+            Effect.FOLLOWED,
+            changes.getPosition().getIndex(),
+            changes.getPromoteAt(),
+            changes.getPromoteBump());
     if (changes.hasPosition() || changes.getRevisionsCount() + changes.getStagedCount() > 0) {
       rows.put(Tables.STANDBY, changes.getPosition().toByteArray());
       TimelineTable.branchAt(rows, changes.getPosition().getIndex());
       mayChangeTimeline = true;
     }
     if (changes.hasAuth() && changes.getAuth().getSettings().getRevision() >= auth.revision()) {
-      AuthState newState = AuthState.of(changes.getAuth());
-      AuthTable.store(rows, auth, newState);
-      auth = newState;
+      store(AuthState.of(changes.getAuth()));
     }
     for (Lease lease : changes.getGrantedLeasesList()) {
       startLease(lease.getID(), lease.getTTL());
@@ -467,6 +481,7 @@ final class CommandBatch {
   private void startLease(long id, long ttlSeconds) {
     LeaseRecord lease = new LeaseRecord(id, ttlSeconds, 0, isFromEtcd ? 0 : entry.index());
     boolean replaces = LeaseTable.exists(rows, id);
+    rows.effects().add(Effect.LEASE, id, ttlSeconds);
     LeaseTable.store(rows, lease);
     notifications.add(listener -> listener.onLeaseGranted(lease, replaces));
   }
@@ -512,7 +527,8 @@ final class CommandBatch {
         LeaseRecord updated =
             new LeaseRecord(lease.id(), lease.grantedTtlSeconds(), deadline, lease.grantIndex());
         // The state hash omits the TTL, which each member of etcd has raised to its own minimum.
-        rows.writeAs(seen.toByteArray(), () -> LeaseTable.store(rows, updated));
+        rows.effects().add(Effect.LEASE_DEADLINE, lease.id(), deadline);
+        LeaseTable.store(rows, updated);
       }
     }
     return emptyResponse();
@@ -561,12 +577,16 @@ final class CommandBatch {
   private Message applyAuthChange(KvCommand command) {
     AuthState newState = AuthCommands.of(command, auth);
     if (newState != auth) {
-      // The state hash covers only the auth revision and the settings, because the rows can differ
-      // between converted members: each member of etcd 3.4 chooses its own salt for a password.
-      rows.writeAs(newState.settings().toByteArray(), () -> AuthTable.store(rows, auth, newState));
-      auth = newState;
+      store(newState);
     }
     return emptyResponse();
+  }
+
+  /** The state hash omits users and roles, because each member of etcd 3.4 has chosen its own salt for a password. */
+  private void store(AuthState newState) {
+    rows.effects().add(Effect.AUTH, newState.revision(), newState.enabled() ? 1 : 0);
+    AuthTable.store(rows, auth, newState);
+    auth = newState;
   }
 
   private void raise(Alarm alarm) {
@@ -579,19 +599,6 @@ final class CommandBatch {
   private void clear(Alarm alarm) {
     AlarmTable.remove(rows, alarm);
     alarms = alarms.without(alarm);
-  }
-
-  /** If two members enable a downgrade concurrently, the second one is rejected. */
-  private Message applyDowngrade(DowngradeInfo request) {
-    if (request.getEnabled()) {
-      if (rows.get(Tables.DOWNGRADE) != null) {
-        throw KvError.DOWNGRADE_IN_PROGRESS.exception();
-      }
-      rows.put(Tables.DOWNGRADE, request.toByteArray());
-    } else {
-      rows.delete(Tables.DOWNGRADE);
-    }
-    return emptyResponse();
   }
 
   /** Reports a new token to the listeners. Each member keeps tokens in memory and expires them by its own clock. */

@@ -1,9 +1,9 @@
 package io.balsa.kv.state;
 
-import com.google.protobuf.InvalidProtocolBufferException;
+import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.model.KvFailpoint;
 import io.balsa.kv.model.ResultMemory;
-import io.balsa.kv.proto.DowngradeInfo;
+import io.balsa.kv.model.StoreVersion;
 import io.balsa.kv.proto.command.StandbyPosition;
 import io.balsa.kv.proto.command.TimelineRow;
 import io.balsa.kv.state.auth.AuthState;
@@ -32,7 +32,6 @@ import io.balsa.kv.state.store.StoreSnapshot;
 import io.balsa.kv.state.store.StoreWrites;
 import io.balsa.raft.failpoint.Failpoints;
 import io.balsa.raft.model.Bytes;
-import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.SnapshotMeta;
@@ -218,20 +217,6 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
     return stateHashes.hashes();
   }
 
-  /** The downgrade in progress; the default instance if there is none. */
-  public DowngradeInfo downgrade() {
-    return publisher.read(now -> downgrade(now.snapshot()));
-  }
-
-  private static DowngradeInfo downgrade(OrderedReader rows) {
-    byte[] row = rows.get(Tables.DOWNGRADE);
-    try {
-      return row == null ? DowngradeInfo.getDefaultInstance() : DowngradeInfo.parseFrom(row);
-    } catch (InvalidProtocolBufferException e) {
-      throw new DataCorruptionException("the downgrade row is damaged", e);
-    }
-  }
-
   /** The latest timeline of this state; see {@link TimelineTable}. Never blocks or fails. */
   public TimelineRow timeline() {
     return timeline;
@@ -313,6 +298,18 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
 
   KvStateConfig config() {
     return config;
+  }
+
+  @Override
+  public int version() {
+    return StoreVersion.supported();
+  }
+
+  /** Commands of the first version needn't wait until a new cluster has learned its members' versions. */
+  @Override
+  public int requiredVersion(Bytes command) {
+    int version = CommandCodec.version(command);
+    return version > StoreVersion.FIRST ? version : 0;
   }
 
   @Override

@@ -108,25 +108,30 @@ public final class StateFiles {
 
   /**
    * Converts a state into the initial state of a new cluster. Replaces the old cluster's alarms; keeps
-   * keys, leases, users and roles. Returns the new revision.
+   * keys, leases, users and roles. Returns the new state.
    *
    * @throws IllegalArgumentException if the new revision would be too high
    */
-  public static long startNewCluster(Path dir, KvStateConfig config, NewCluster newCluster) {
+  public static AppliedStateRow startNewCluster(
+      Path dir, KvStateConfig config, NewCluster newCluster) {
     try (OrderedStore store = config.openStore(dir)) {
       // A backup may contain a partly written batch.
       UndoLog unused = UndoLog.open(store, config.limits().stepBytes());
       StoreWrites writes = new StoreWrites();
-      long revision;
+      AppliedStateRow started;
       try (StoreSnapshot rows = store.snapshot()) {
         AppliedStateRow old = AppliedStateRow.decode(rows.get(Tables.STATE));
-        revision = increase(old.revision(), newCluster.bump());
+        long revision = increase(old.revision(), newCluster.bump());
         long compacted = newCluster.compact() ? revision : old.compacted();
-        writes.put(
-            Tables.STATE,
+        started =
             new AppliedStateRow(
-                    newCluster.applied(), revision, compacted, old.hash(), old.writtenBytes())
-                .encode());
+                old.version(),
+                newCluster.applied(),
+                revision,
+                compacted,
+                old.hash(),
+                old.writtenBytes());
+        writes.put(Tables.STATE, started.encode());
 
         // The old cluster may have renewed a lease after this state was saved.
         LeaseTable.clearDeadlines(rows, store, config.limits().stepBytes());
@@ -144,7 +149,7 @@ public final class StateFiles {
       }
       store.write(writes);
       store.flush();
-      return revision;
+      return started;
     }
   }
 

@@ -1,6 +1,7 @@
 package io.balsa.kv.state;
 
 import io.balsa.kv.model.Stamp;
+import io.balsa.kv.model.StoreVersion;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.auth.AuthTable;
@@ -9,6 +10,7 @@ import io.balsa.kv.state.rows.Alarm;
 import io.balsa.kv.state.rows.AlarmTable;
 import io.balsa.kv.state.rows.AppliedStateRow;
 import io.balsa.kv.state.rows.BatchOverlay;
+import io.balsa.kv.state.rows.EffectChecksum.Effect;
 import io.balsa.kv.state.rows.HistoryPosition;
 import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.kv.state.rows.LeaseTable;
@@ -65,6 +67,7 @@ public final class StateImporter implements AutoCloseable {
   }
 
   public void addLease(LeaseRecord lease) {
+    rows.effects().add(Effect.LEASE, lease.id(), lease.grantedTtlSeconds());
     LeaseTable.store(rows, lease);
   }
 
@@ -75,6 +78,7 @@ public final class StateImporter implements AutoCloseable {
 
   /** Sets the users and roles. */
   public void setAuth(AuthState auth) {
+    rows.effects().add(Effect.AUTH, auth.revision(), auth.enabled() ? 1 : 0);
     AuthTable.store(rows, AuthState.INITIAL, auth);
   }
 
@@ -104,10 +108,15 @@ public final class StateImporter implements AutoCloseable {
    * @param removedBefore the revision before which compacted history has been removed; -1 for none
    */
   public void finish(long revision, long compacted, long removedBefore) {
-    long hash = continued.isPresent() ? 0 : rows.checksum();
+    long hash = continued.isPresent() ? 0 : rows.effects().value();
     AppliedStateRow state =
         new AppliedStateRow(
-            continued.orElse(EntryId.ZERO), revision, compacted, hash, writtenBytes);
+            StoreVersion.FIRST,
+            continued.orElse(EntryId.ZERO),
+            revision,
+            compacted,
+            hash,
+            writtenBytes);
     rows.put(Tables.STATE, state.encode());
     if (removedBefore >= 0) {
       rows.put(

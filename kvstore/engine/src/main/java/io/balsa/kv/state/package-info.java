@@ -25,7 +25,7 @@
  *  │ users        name                  ► password hash, roles                            authorization           │
  *  │ roles        name                  ► permissions                                     authorization           │
  *  │ single rows  name of the row       ► applied entry, revisions, compaction progress,  restart                 │
- *  │                                      auth settings, downgrade                                                │
+ *  │                                      auth settings                                                           │
  *  └──────────────────────────────────────────────────────────────────────────────────────────────────────────────┘
  * </pre>
  */

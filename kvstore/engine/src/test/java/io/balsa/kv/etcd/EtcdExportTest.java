@@ -164,7 +164,7 @@ final class EtcdExportTest {
     PublishedState raised =
         new PublishedState(
             kv.store.snapshot(),
-            new AppliedStateRow(kv.machine.lastApplied(), 1000, -1, 0, 0),
+            new AppliedStateRow(1, kv.machine.lastApplied(), 1000, -1, 0, 0),
             kv.machine.auth(),
             VersionCache.DISABLED,
             new RangeCache(1024, 1, 1));

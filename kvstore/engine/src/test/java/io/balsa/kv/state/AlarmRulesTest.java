@@ -16,7 +16,6 @@ import io.balsa.kv.proto.AlarmRequest.AlarmAction;
 import io.balsa.kv.proto.AlarmResponse;
 import io.balsa.kv.proto.AlarmType;
 import io.balsa.kv.proto.DeleteRangeRequest;
-import io.balsa.kv.proto.DowngradeInfo;
 import io.balsa.kv.proto.LeaseRevokeRequest;
 import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.command.KvCommand;
@@ -38,7 +37,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The rules for alarms and downgrades. */
+/** The rules for alarms. */
 public class AlarmRulesTest {
   private final KvFixture kv = new KvFixture();
 
@@ -160,10 +159,9 @@ public class AlarmRulesTest {
   }
 
   @Test
-  void alarmsAndDowngradeSurviveSnapshotAndRestart() throws IOException {
+  void alarmsSurviveSnapshotAndRestart() throws IOException {
     kv.apply(report(7, true));
     alarm(AlarmAction.ACTIVATE, 8, AlarmType.CORRUPT);
-    kv.apply(downgrade(true));
     try (KvFixture other = new KvFixture()) {
       ByteArrayOutputStream bytes = new ByteArrayOutputStream();
       try (Snapshot snapshot = kv.machine.capture()) {
@@ -174,23 +172,12 @@ public class AlarmRulesTest {
               kv.machine.lastApplied(), new MembershipEntry(EntryId.ZERO, Membership.NONE)),
           new DataInputStream(new ByteArrayInputStream(bytes.toByteArray())));
       assertThat(other.machine.alarms().active()).isEqualTo(kv.machine.alarms().active());
-      assertThat(other.machine.downgrade().getTargetVersion()).isEqualTo("3.5.0");
     }
     EntryId flushed = kv.machine.flush();
     try (KvStateMachine restarted = KvStateMachine.on(kv.store.afterCrash(), KvFixture.CONFIG)) {
       assertThat(restarted.lastApplied()).isEqualTo(flushed);
       assertThat(restarted.alarms().active()).isEqualTo(kv.machine.alarms().active());
     }
-  }
-
-  @Test
-  void onlyOneDowngradeCanBeEnabled() {
-    kv.apply(downgrade(false));
-    kv.apply(downgrade(true));
-    assertThat(kv.refused(downgrade(true))).isEqualTo(KvError.DOWNGRADE_IN_PROGRESS);
-    assertThat(kv.machine.downgrade().getEnabled()).isTrue();
-    kv.apply(downgrade(false));
-    assertThat(kv.machine.downgrade()).isEqualTo(DowngradeInfo.getDefaultInstance());
   }
 
   private AlarmResponse alarm(AlarmAction action, long member, AlarmType type) {
@@ -206,14 +193,6 @@ public class AlarmRulesTest {
   private static KvCommand.Builder report(long member, boolean full) {
     return KvCommand.newBuilder()
         .setSpaceReport(SpaceReport.newBuilder().setMemberId(member).setFull(full));
-  }
-
-  private static KvCommand.Builder downgrade(boolean enabled) {
-    return KvCommand.newBuilder()
-        .setDowngrade(
-            DowngradeInfo.newBuilder()
-                .setEnabled(enabled)
-                .setTargetVersion(enabled ? "3.5.0" : ""));
   }
 
   private static KvCommand.Builder put() {

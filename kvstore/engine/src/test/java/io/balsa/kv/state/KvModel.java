@@ -69,7 +69,7 @@ final class KvModel {
           yield CommandDone.newBuilder().setHeader(header()).build();
         }
         case LEASE_CHECKPOINT -> checkpoint(command.getLeaseCheckpoint(), term);
-        case ALARM, AUTO_ALARM, SPACE_REPORT, DOWNGRADE ->
+        case ALARM, AUTO_ALARM, SPACE_REPORT, UPGRADE ->
             throw new AssertionError("see AlarmRulesTest");
         case FOLLOWED_CHANGES -> throw new AssertionError("see StandbyRulesTest");
         case MEMBER_REMOVED, TIMELINE_START -> CommandDone.newBuilder().setHeader(header()).build();

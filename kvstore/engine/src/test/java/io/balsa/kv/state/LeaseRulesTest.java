@@ -18,7 +18,6 @@ import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.store.StoreSnapshot;
 import io.balsa.raft.model.EntryId;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -166,10 +165,9 @@ class LeaseRulesTest {
   }
 
   @Test
-  void stateWithRemainingSecondsInsteadOfDeadlinesIsRefused() {
-    byte[] row = new AppliedStateRow(EntryId.ZERO, 1, -1, 0, 0).encode();
-    ByteBuffer.wrap(row).putInt(4);
-    assertThatThrownBy(() -> AppliedStateRow.decode(row)).hasMessageContaining("--format=etcd");
+  void stateOfALaterVersionIsRefused() {
+    byte[] row = new AppliedStateRow(2, EntryId.ZERO, 1, -1, 0, 0).encode();
+    assertThatThrownBy(() -> AppliedStateRow.decode(row)).hasMessageContaining("store version 2");
   }
 
   private static KvCommand.Builder revoke(long id) {

@@ -28,6 +28,7 @@ public final class RevisionLossBug {
         StoreWrites forgotten = new StoreWrites();
         AppliedStateRow row =
             new AppliedStateRow(
+                1,
                 stored.applied(),
                 newest,
                 Math.min(stored.compacted(), newest),

@@ -12,7 +12,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.balsa.kv.api.KvError;
-import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.model.UnknownCommandException;
 import io.balsa.kv.proto.Compare;
 import io.balsa.kv.proto.Compare.CompareResult;
@@ -305,11 +304,11 @@ class RevisionRulesTest {
   @Test
   void undecodableCommandStopsNode() {
     kv.put("a", "1");
-    KvCommand future = KvCommand.newBuilder().setFormat(2).setPut(putRequest("a", "2")).build();
+    KvCommand future = KvCommand.newBuilder().setVersion(2).setPut(putRequest("a", "2")).build();
     for (byte[] unknown :
         new byte[][] {
           future.toByteArray(),
-          KvCommand.newBuilder().setFormat(CommandCodec.FORMAT).build().toByteArray(),
+          KvCommand.newBuilder().setVersion(1).build().toByteArray(),
           {(byte) 0xff, 1, 2},
           {}
         }) {

@@ -2,6 +2,7 @@ package io.balsa.kv.metrics;
 
 import io.balsa.kv.engine.Engine;
 import io.balsa.kv.model.MemberId;
+import io.balsa.kv.model.StoreVersion;
 import io.balsa.kv.proto.AlarmType;
 import io.balsa.kv.proto.admin.Activity;
 import io.balsa.kv.proto.admin.BackupStatus;
@@ -178,6 +179,7 @@ public final class MemberMetrics {
   }
 
   private void addIdentity(MemberId self) {
+    labelled("balsa_server_version", "Release of Balsa.", "server_version", ServerVersion.BALSA);
     labelled("etcd_server_id", "ID of this member.", "server_id", self.toString());
     labelled(
         "etcd_server_version", "etcd version of the API.", "server_version", ServerVersion.ETCD);
@@ -189,6 +191,16 @@ public final class MemberMetrics {
   }
 
   private void addRaft(RequestRouter router, BooleanSupplier isLearner) {
+    ofNode(
+        "balsa_store_version",
+        "Store version that the cluster has finalized.",
+        router,
+        node -> StoreVersion.of(node.committedMembership()));
+    ofNode(
+        "balsa_store_version_supported",
+        "Newest store version that this member supports.",
+        router,
+        node -> StoreVersion.supported());
     ofNode(
         "etcd_server_has_leader",
         "Whether the cluster has a leader.",

@@ -18,6 +18,7 @@ import io.balsa.kv.server.directory.EtcdFiles;
 import io.balsa.kv.server.directory.KnownMembers;
 import io.balsa.kv.server.directory.MemberIdentity;
 import io.balsa.kv.server.directory.RemovedException;
+import io.balsa.kv.server.directory.VersionFile;
 import io.balsa.kv.server.peer.PeerPort;
 import io.balsa.kv.server.peer.UnknownPeers;
 import io.balsa.kv.state.ApplyHooks;
@@ -220,6 +221,8 @@ public final class LocalMember {
             frontend.features());
     Engine created = new Engine(config, parts, resources);
     unknownPeers.serve(created.membership().peerPort());
+    VersionFile version = directory.versionFile();
+    node.addListener(status -> version.raise(status.committedMembership().version()));
     // Only now, because a blank log that has replaced a lost one may have joined another cluster.
     node.addListener(
         status -> {

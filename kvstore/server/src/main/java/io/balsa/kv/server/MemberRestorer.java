@@ -21,12 +21,15 @@ import io.balsa.kv.snapshot.SavedState;
 import io.balsa.kv.snapshot.StateSource;
 import io.balsa.kv.state.StateFiles;
 import io.balsa.kv.state.rows.Alarm;
+import io.balsa.kv.state.rows.AppliedStateRow;
 import io.balsa.raft.OfflineLog;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.StorageException;
+import io.balsa.raft.model.Versions;
 import io.balsa.raft.spi.LogStore;
 import java.io.Closeable;
 import java.io.IOException;
@@ -307,23 +310,24 @@ public final class MemberRestorer {
   /** Returns the new revision. */
   private long startNewCluster(
       DataDirectory directory, ServerConfig config, Revisions revisions, List<Alarm> alarms) {
+    AppliedStateRow state =
+        StateFiles.startNewCluster(
+            directory.state(),
+            config.state(),
+            new StateFiles.NewCluster(
+                SNAPSHOT_ENTRY,
+                alarms,
+                revisions.standby(),
+                revisions.bump(),
+                revisions.markCompacted()));
+    Membership members = MemberList.initial(members(config.initialCluster()));
     try (LogStore log = environment.log(directory.log())) {
       OfflineLog.bootstrap(
-          log,
-          GroupId.DEFAULT,
-          SNAPSHOT_ENTRY,
-          MemberList.initial(members(config.initialCluster())));
+          log, GroupId.DEFAULT, SNAPSHOT_ENTRY, members.withVersions(Versions.of(state.version())));
     }
     directory.recordLogLocation();
-    return StateFiles.startNewCluster(
-        directory.state(),
-        config.state(),
-        new StateFiles.NewCluster(
-            SNAPSHOT_ENTRY,
-            alarms,
-            revisions.standby(),
-            revisions.bump(),
-            revisions.markCompacted()));
+    directory.versionFile().raise(state.version());
+    return state.revision();
   }
 
   /**

@@ -82,7 +82,11 @@ final class AccessTable {
         named,
         "RoleAdd RoleGet RoleDelete RoleGrantPermission RoleRevokePermission");
     rows("balsa.kv.Admin", Needs.USER, none, "ClusterStatus RevisionAt");
-    rows("balsa.kv.Admin", Needs.PERMISSION, none, "MoveLeader ListKeys ClaimBackup");
+    rows(
+        "balsa.kv.Admin",
+        Needs.PERMISSION,
+        none,
+        "MoveLeader ListKeys ClaimBackup FinalizeUpgrade");
     rows("balsa.kv.Admin", Needs.PERMISSION, named, "KeyHistory");
     rows("balsa.kv.Standby", Needs.PERMISSION, none, "Follow");
     rows("grpc.health.v1.Health", Needs.NOTHING, none, "Check Watch");

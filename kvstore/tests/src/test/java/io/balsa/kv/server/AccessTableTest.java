@@ -12,7 +12,6 @@ import io.balsa.kv.api.KvError;
 import io.balsa.kv.proto.AuthEnableRequest;
 import io.balsa.kv.proto.AuthUserChangePasswordRequest;
 import io.balsa.kv.proto.AuthUserDeleteRequest;
-import io.balsa.kv.proto.DowngradeRequest;
 import io.balsa.kv.proto.LeaseKeepAliveRequest;
 import io.balsa.kv.proto.LeaseKeepAliveResponse;
 import io.balsa.kv.proto.MoveLeaderRequest;
@@ -380,22 +379,5 @@ final class AccessTableTest {
         .isInstanceOfSatisfying(
             Status.class,
             status -> assertThat(status.getCode()).isEqualTo(Status.Code.UNAVAILABLE));
-  }
-
-  /** The command is proposed after a read barrier, and therefore outside the context of the call. */
-  @Test
-  void downgradeIsProposedOnBehalfOfItsUser() throws Exception {
-    start(3, Loss.USER_DELETED);
-    DowngradeRequest.Builder request = DowngradeRequest.newBuilder().setVersion("3.6");
-    client
-        .maintenance()
-        .downgrade(request.setAction(DowngradeRequest.DowngradeAction.ENABLE).build());
-    assertThat(
-            client
-                .maintenance()
-                .status(StatusRequest.getDefaultInstance())
-                .getDowngradeInfo()
-                .getEnabled())
-        .isTrue();
   }
 }

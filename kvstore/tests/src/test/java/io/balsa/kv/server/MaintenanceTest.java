@@ -5,6 +5,7 @@ import static io.balsa.kv.server.MemberClient.assertFails;
 import static io.balsa.kv.server.MemberClient.putRequest;
 import static io.balsa.kv.server.MemberClient.rangeRequest;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
@@ -144,7 +145,7 @@ final class MaintenanceTest {
   }
 
   @Test
-  void downgradeResponsesMatchEtcd() throws Exception {
+  void downgradeIsRefusedBecauseItWouldHaveNoEffect() throws Exception {
     try (Cluster cluster = TestClusters.start(dir, 1);
         MemberClient member = new MemberClient(cluster, 0)) {
       for (String odd : List.of("", "3", "v3.5", "3.x", "3.5.0.0")) {
@@ -152,20 +153,12 @@ final class MaintenanceTest {
             KvError.WRONG_DOWNGRADE_VERSION_FORMAT,
             () -> downgrade(member, DowngradeAction.VALIDATE, odd));
       }
-      for (String far : List.of("3.5", "3.7", "3.8", "2.6")) {
-        assertFails(
-            KvError.INVALID_DOWNGRADE_VERSION,
-            () -> downgrade(member, DowngradeAction.ENABLE, far));
+      for (DowngradeAction action : List.of(DowngradeAction.VALIDATE, DowngradeAction.ENABLE)) {
+        assertThatThrownBy(() -> downgrade(member, action, "3.6"))
+            .hasMessageContainingAll("FAILED_PRECONDITION", "upgrade finalize");
       }
-      assertThat(downgrade(member, DowngradeAction.CANCEL, "")).isEqualTo("3.7");
-      assertThat(downgrade(member, DowngradeAction.VALIDATE, "3.6")).isEqualTo("3.7");
       assertThat(status(member).getDowngradeInfo().getEnabled()).isFalse();
-      assertThat(downgrade(member, DowngradeAction.ENABLE, "3.6.7")).isEqualTo("3.7");
-      assertThat(status(member).getDowngradeInfo().getTargetVersion()).isEqualTo("3.6.0");
-      assertFails(
-          KvError.DOWNGRADE_IN_PROGRESS, () -> downgrade(member, DowngradeAction.VALIDATE, "3.6"));
       assertThat(downgrade(member, DowngradeAction.CANCEL, "")).isEqualTo("3.7");
-      assertThat(status(member).getDowngradeInfo().getEnabled()).isFalse();
     }
   }
 

@@ -151,7 +151,7 @@ public final class StatusScreen {
         .orElse(Long.toHexString(id));
   }
 
-  private static String name(MemberStatus member) {
+  static String name(MemberStatus member) {
     String name = member.getMember().getName();
     return name.isEmpty() ? Long.toHexString(member.getMember().getID()) : name;
   }

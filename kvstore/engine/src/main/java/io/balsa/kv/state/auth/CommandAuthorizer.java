@@ -39,7 +39,6 @@ public final class CommandAuthorizer {
       }
       case COMPACTION,
           ALARM,
-          DOWNGRADE,
           AUTH_ENABLE,
           AUTH_DISABLE,
           USER_ADD,
@@ -63,6 +62,7 @@ public final class CommandAuthorizer {
           LEASE_CHECKPOINT,
           MEMBER_REMOVED,
           SPACE_REPORT,
+          UPGRADE,
           AUTO_ALARM,
           AUTO_COMPACTION,
           TOKEN_ISSUE,

@@ -5,6 +5,7 @@ import io.balsa.kv.model.Stamp;
 import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.state.rows.BatchOverlay;
+import io.balsa.kv.state.rows.EffectChecksum.Effect;
 import io.balsa.kv.state.rows.EventRow;
 import io.balsa.kv.state.rows.HistoryPosition;
 import io.balsa.kv.state.rows.LeaseTable;
@@ -216,6 +217,17 @@ public final class MvccWriter {
     changes++;
     writtenBytes += event.rowBytes(stamp);
     EventRow stored = rows.putEvent(position, event, stamp);
+    if (prev != null) {
+      HistoryPosition at = prev.position();
+      rows.effects()
+          .add(
+              Effect.REPLACED,
+              at.revision(),
+              at.sub(),
+              prev.create(),
+              prev.version(),
+              prev.lease());
+    }
     if (event.isIndexed() && prev != null) {
       rows.put(
           Tables.index(event.key(), position.revision(), position.sub()),

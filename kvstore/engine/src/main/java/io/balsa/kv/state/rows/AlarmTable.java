@@ -3,6 +3,7 @@ package io.balsa.kv.state.rows;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.balsa.kv.proto.AlarmType;
 import io.balsa.kv.proto.command.StandbyPosition;
+import io.balsa.kv.state.rows.EffectChecksum.Effect;
 import io.balsa.kv.state.rows.Tables.Span;
 import io.balsa.kv.state.store.OrderedReader;
 import io.balsa.kv.state.store.OrderedReader.Direction;
@@ -42,6 +43,7 @@ public final class AlarmTable {
   }
 
   public static void store(BatchOverlay rows, Alarm alarm) {
+    rows.effects().add(Effect.ALARM, alarm.memberId(), alarm.type().getNumber(), 1);
     rows.put(key(alarm), value(alarm));
   }
 
@@ -54,6 +56,7 @@ public final class AlarmTable {
   }
 
   public static void remove(BatchOverlay rows, Alarm alarm) {
+    rows.effects().add(Effect.ALARM, alarm.memberId(), alarm.type().getNumber(), 0);
     rows.delete(key(alarm));
   }
 

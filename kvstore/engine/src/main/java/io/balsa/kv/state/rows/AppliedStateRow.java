@@ -1,5 +1,6 @@
 package io.balsa.kv.state.rows;
 
+import io.balsa.kv.model.StoreVersion;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.StorageException;
 import java.nio.ByteBuffer;
@@ -10,28 +11,29 @@ import org.jspecify.annotations.Nullable;
  * changes that it describes, so after a crash, the row always matches the rest of the state.
  *
  * <pre>
- * +------------+----------+-----------+--------------+---------------+----------+-------------+
- * | format (4) | term (8) | index (8) | revision (8) | compacted (8) | hash (8) | written (8) |
- * +------------+----------+-----------+--------------+---------------+----------+-------------+
+ * +-------------+----------+-----------+--------------+---------------+----------+-------------+
+ * | version (4) | term (8) | index (8) | revision (8) | compacted (8) | hash (8) | written (8) |
+ * +-------------+----------+-----------+--------------+---------------+----------+-------------+
  * </pre>
  *
+ * @param version the {@link StoreVersion} of the state, which determines the formats of new rows and the definition of the hash
  * @param applied the last applied entry
  * @param revision the revision of the newest change. Invariant: never decreases, even when all history is removed
  * @param compacted the oldest readable revision; -1 before the first compaction. Invariant: never above
  *     {@code revision}
- * @param hash a hash of everything that commands have written, in order; equal on all members that applied the same
- *     commands
+ * @param hash a hash of the {@linkplain EffectChecksum effects} of all commands, in order; equal on all members that
+ *     applied the same commands
  * @param writtenBytes the total size of all events that were ever added to the history; see {@link EventRow#rowBytes}
  */
 public record AppliedStateRow(
-    EntryId applied, long revision, long compacted, long hash, long writtenBytes) {
-  static final AppliedStateRow INITIAL = new AppliedStateRow(EntryId.ZERO, 1, -1, 0, 0);
+    int version, EntryId applied, long revision, long compacted, long hash, long writtenBytes) {
+  static final AppliedStateRow INITIAL =
+      new AppliedStateRow(StoreVersion.FIRST, EntryId.ZERO, 1, -1, 0, 0);
 
-  private static final int FORMAT = 6;
   private static final int BYTES = 52;
 
   public byte[] encode() {
-    ByteBuffer out = ByteBuffer.allocate(BYTES).putInt(FORMAT);
+    ByteBuffer out = ByteBuffer.allocate(BYTES).putInt(version);
     out.putLong(applied.term()).putLong(applied.index()).putLong(revision).putLong(compacted);
     out.putLong(hash).putLong(writtenBytes);
     return out.array();
@@ -40,23 +42,23 @@ public record AppliedStateRow(
   /**
    * Decodes the row. Returns the initial state if the row is missing.
    *
-   * @throws StorageException if another version of Balsa wrote the row in a format that this version can't read
+   * @throws StorageException if the state is too new for this build
    */
   public static AppliedStateRow decode(byte @Nullable [] row) {
     if (row == null) {
       return INITIAL;
     }
     ByteBuffer in = ByteBuffer.wrap(row);
-    if (row.length != BYTES || in.getInt() != FORMAT) {
-      throw new StorageException(
-          "another version of Balsa wrote the state in a format that this version can't read. With that version, run"
-              + " 'balsactl snapshot save --format=etcd FILE', and restore FILE with this one");
+    int version = in.getInt();
+    if (version > StoreVersion.supported()) {
+      throw new StorageException(StoreVersion.tooNew("the state", version));
     }
     EntryId applied = new EntryId(in.getLong(), in.getLong());
-    return new AppliedStateRow(applied, in.getLong(), in.getLong(), in.getLong(), in.getLong());
+    return new AppliedStateRow(
+        version, applied, in.getLong(), in.getLong(), in.getLong(), in.getLong());
   }
 
   public AppliedStateRow withApplied(EntryId entry) {
-    return new AppliedStateRow(entry, revision, compacted, hash, writtenBytes);
+    return new AppliedStateRow(version, entry, revision, compacted, hash, writtenBytes);
   }
 }

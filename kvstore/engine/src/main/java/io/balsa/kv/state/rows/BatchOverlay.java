@@ -1,6 +1,7 @@
 package io.balsa.kv.state.rows;
 
 import io.balsa.kv.model.Stamp;
+import io.balsa.kv.state.rows.EffectChecksum.Effect;
 import io.balsa.kv.state.store.OrderedReader;
 import io.balsa.kv.state.store.StoreCursor;
 import io.balsa.kv.state.store.StoreSnapshot;
@@ -9,7 +10,6 @@ import java.util.Arrays;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.NoSuchElementException;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,8 +35,7 @@ public final class BatchOverlay implements OrderedReader, AutoCloseable {
   private final VersionCache versionCache;
   private final long stepBytes;
   private final Steps steps;
-  private final CRC32C checksum = new CRC32C();
-  private boolean isChecksummed = true;
+  private final EffectChecksum effects = new EffectChecksum();
   private boolean hasWritten;
   private long eventRevision;
 
@@ -65,12 +64,23 @@ public final class BatchOverlay implements OrderedReader, AutoCloseable {
   }
 
   public void put(byte[] key, byte[] value) {
-    beforeWrite(key, value);
+    beforeWrite();
     writes.put(key, value);
   }
 
   /** Adds an event to the history. Returns an equal event that retains only its row, and not the command's array. */
   public EventRow putEvent(HistoryPosition position, EventRow event, Stamp stamp) {
+    effects
+        .add(
+            event.isDelete() ? Effect.DELETE : Effect.PUT,
+            position.revision(),
+            position.sub(),
+            event.create(),
+            event.version(),
+            event.lease(),
+            stamp.timeMillis())
+        .and(event.key())
+        .and(event.value());
     byte[] row = event.encode(stamp);
     put(Tables.log(position.revision(), position.sub()), row);
     eventRevision = position.revision();
@@ -78,11 +88,11 @@ public final class BatchOverlay implements OrderedReader, AutoCloseable {
   }
 
   public void delete(byte[] key) {
-    beforeWrite(key, Tables.EMPTY_VALUE);
+    beforeWrite();
     writes.delete(key);
   }
 
-  private void beforeWrite(byte[] key, byte[] value) {
+  private void beforeWrite() {
     if (writes.bytes() >= stepBytes) {
       StoreSnapshot newer = steps.write(writes, eventRevision);
       close();
@@ -91,33 +101,21 @@ public final class BatchOverlay implements OrderedReader, AutoCloseable {
       writes = new StoreWrites();
     }
     hasWritten = true;
-    if (isChecksummed) {
-      checksum.update(key);
-      checksum.update(value);
-    }
   }
 
-  /** Resets {@link #checksum} and {@link #hasWritten}. */
+  /** Resets {@link #effects} and {@link #hasWritten}. */
   public void startCommand() {
-    checksum.reset();
+    effects.reset();
     hasWritten = false;
   }
 
-  /** The checksum of the command's writes, in their order. It doesn't depend on the size of the steps. */
-  public long checksum() {
-    return checksum.getValue();
+  /** The checksum to which the command adds the meaning of its writes. */
+  public EffectChecksum effects() {
+    return effects;
   }
 
   public boolean hasWritten() {
     return hasWritten;
-  }
-
-  /** Makes writes whose rows may differ between members. The checksum covers a substitute instead. */
-  public void writeAs(byte[] substitute, Runnable differingWrites) {
-    checksum.update(substitute);
-    isChecksummed = false;
-    differingWrites.run();
-    isChecksummed = true;
   }
 
   /** Whether a part of the batch has moved to the store. */

@@ -4,6 +4,7 @@ import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.TxnResponse;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.proto.command.TicketClaim;
+import io.balsa.kv.state.rows.EffectChecksum.Effect;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,10 +46,12 @@ public final class ClaimTable {
     byte[] before = rows.get(key);
     TxnResponse response = evaluator.apply(command.getTxn());
     if (before == null && rows.get(key) != null) {
+      rows.effects().add(Effect.CLAIM, claim.getId(), 1);
       rows.put(key, encode(List.of(claim.getId())));
     } else if (before != null && before.length > 0) {
       List<Long> ids = decode(before);
       ids.add(claim.getId());
+      rows.effects().add(Effect.CLAIM, claim.getId(), ids.size());
       rows.put(key, ids.size() > CLAIMS_PER_KEY_MAX ? Tables.EMPTY_VALUE : encode(ids));
     }
     return response;
@@ -59,10 +62,12 @@ public final class ClaimTable {
     byte[] row = rows.get(key);
     List<Long> ids = decode(row == null ? Tables.EMPTY_VALUE : row);
     if (ids.removeIf(id -> id == claim.getId())) {
+      rows.effects().add(Effect.CLAIM, claim.getId(), ids.size());
       rows.put(key, encode(ids));
       return ids.isEmpty();
     }
     if (claim.getAction() == TicketClaim.Action.ABORT && !isFenced(rows, claim)) {
+      rows.effects().add(Effect.CLAIM, claim.getId(), -1);
       rows.put(Tables.JOIN_FENCE, ByteBuffer.allocate(Long.BYTES).putLong(index).array());
     }
     return false;

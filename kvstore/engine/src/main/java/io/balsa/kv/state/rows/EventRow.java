@@ -47,8 +47,8 @@ public record EventRow(
   public static final int PREV_END = 1 + Long.BYTES + Integer.BYTES;
 
   /**
-   * The maximum number of links to follow from an indexed version to an older one. Must be the same on all members and
-   * never change, because it determines which index rows exist, and the state hash covers these rows.
+   * The maximum number of links to follow from an indexed version to an older one. Must never change, because it
+   * determines which index rows exist.
    */
   static final int LINKS_MAX = 16;
 

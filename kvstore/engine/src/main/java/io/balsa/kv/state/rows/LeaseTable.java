@@ -2,6 +2,7 @@ package io.balsa.kv.state.rows;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.model.ResultMemory;
+import io.balsa.kv.state.rows.EffectChecksum.Effect;
 import io.balsa.kv.state.rows.Tables.Span;
 import io.balsa.kv.state.store.OrderedReader;
 import io.balsa.kv.state.store.OrderedReader.Direction;
@@ -136,11 +137,13 @@ public final class LeaseTable {
 
   public static void advanceClock(BatchOverlay rows, long toMillis) {
     if (toMillis > clockMillis(rows)) {
+      rows.effects().add(Effect.LEASE_CLOCK, toMillis);
       rows.put(Tables.LEASE_CLOCK, ByteBuffer.allocate(Long.BYTES).putLong(toMillis).array());
     }
   }
 
   public static void remove(BatchOverlay rows, long id) {
+    rows.effects().add(Effect.LEASE_REMOVAL, id);
     rows.delete(Tables.lease(id));
     rows.versionCache().forget(Tables.lease(id));
   }

@@ -24,7 +24,6 @@ public final class Tables {
    *   'M' | 'c'                                    ->  the lease clock (8)                            (LeaseTable)
    *   'M' | 'j'                                    ->  the index that a lock call must have seen (8)  (ClaimTable)
    *   'M' | 't'                                    ->  TimelineRow                                    (TimelineTable)
-   *   'M' | 'd'                                    ->  DowngradeInfo, while a downgrade is enabled
    *   'M' | 's'                                    ->  applied entry, revision, compacted revision    (AppliedStateRow)
    *   'M' | 'f'                                    ->  StandbyPosition: this is a standby cluster, which follows another one
    *   'M' | 'h'                                    ->  what the compaction has removed                (RemovedHistoryRow)
@@ -58,7 +57,6 @@ public final class Tables {
   public static final byte[] LEASE_CLOCK = {'M', 'c'};
   public static final byte[] JOIN_FENCE = {'M', 'j'};
   public static final byte[] TIMELINE = {'M', 't'};
-  public static final byte[] DOWNGRADE = {'M', 'd'};
   public static final byte[] STANDBY = {'M', 'f'};
   static final byte[] UNFINISHED = {'M', 'u'};
   public static final byte[] EMPTY_VALUE = new byte[0];

@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.balsa.kv.proto.command.ArchiveWriter;
 import io.balsa.kv.proto.command.TimelineRow;
 import io.balsa.kv.proto.command.TimelineStart;
+import io.balsa.kv.state.rows.EffectChecksum.Effect;
 import io.balsa.kv.state.store.OrderedReader;
 import io.balsa.kv.state.store.StoreWrites;
 import io.balsa.raft.archive.Writer;
@@ -38,7 +39,7 @@ public final class TimelineTable {
     TimelineRow old = load(rows);
     boolean isCurrent = isCurrent(old, start.getClusterId());
     if (isCurrent && old.getId().equals(start.getId())) {
-      rows.put(Tables.TIMELINE, updated(old, start).toByteArray());
+      store(rows, updated(old, start));
       return;
     } else if (!start.getIsNew() || (isCurrent && !start.getTakesOver())) {
       return;
@@ -57,7 +58,14 @@ public final class TimelineTable {
           .setParent(old.getId())
           .setBranchIndex(old.getEndIndex() == 0 ? index - 1 : old.getEndIndex());
     }
-    rows.put(Tables.TIMELINE, next.build().toByteArray());
+    store(rows, next.build());
+  }
+
+  private static void store(BatchOverlay rows, TimelineRow row) {
+    rows.effects()
+        .add(Effect.TIMELINE, row.getClusterId(), row.getBranchIndex(), row.getWritersCount())
+        .and(row.getIdBytes());
+    rows.put(Tables.TIMELINE, row.toByteArray());
   }
 
   public static TimelineRow updated(TimelineRow row, TimelineStart update) {

@@ -37,7 +37,7 @@ public record VersionRow(
   /** The size of a row without its value. */
   public static final int HEADER_BYTES = 37;
 
-  /** The maximum size of an inline value. Must never change, because the state hash covers the inline values. */
+  /** The maximum size of an inline value. */
   public static final int SMALL_VALUE_BYTES_MAX = 256;
 
   private static final byte INLINE = 0;

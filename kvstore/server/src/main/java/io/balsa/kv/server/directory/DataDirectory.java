@@ -20,6 +20,7 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  * identity     cluster and member that own the data
+ * version      the finalized store version, if it isn't the first; see VersionFile
  * removed      exists if the member was removed from its cluster
  * members      a recent member list, see KnownMembers
  * cluster      the id of the Raft cluster, see KnownMembers
@@ -172,6 +173,7 @@ public final class DataDirectory implements AutoCloseable {
    * @throws StartupException if another build of Balsa wrote the directory in a format that this one can't read
    */
   public static void requireSupportedFormat(Path dir) throws IOException {
+    new VersionFile(Disk.ofSystem(), filesIn(dir)).requireSupported();
     requireSupportedFormat(Disk.ofSystem(), filesIn(dir).resolve(IDENTITY));
   }
 
@@ -233,6 +235,7 @@ public final class DataDirectory implements AutoCloseable {
       rejectMisplacedData(disk, dir);
       return Optional.empty();
     }
+    new VersionFile(disk, filesIn(dir)).requireSupported();
     try {
       return Optional.of(MemberIdentity.decode(disk.read(file)));
     } catch (IllegalArgumentException e) {
@@ -294,6 +297,10 @@ public final class DataDirectory implements AutoCloseable {
 
   public MemberIdentity identity() {
     return identity;
+  }
+
+  public VersionFile versionFile() {
+    return new VersionFile(disk, filesIn(dir));
   }
 
   public KnownMembers knownMembers() {

@@ -26,7 +26,7 @@ public record MemberIdentity(long clusterId, MemberId member, String name, Boots
   /*
    * The file is readable text with a checksum:
    *
-   *   balsa-data-format=5
+   *   balsa-data-format=6
    *   cluster-id=cdf818194e3a8c32
    *   member-id=8e9e05c52164694d
    *   name=default
@@ -34,7 +34,7 @@ public record MemberIdentity(long clusterId, MemberId member, String name, Boots
    *   peers-8e9e05c52164694d=http://localhost:2380
    *   crc32c=1b2c3d4e
    */
-  private static final int FORMAT = 5;
+  private static final int FORMAT = 6;
   private static final String FORMAT_KEY = "balsa-data-format";
 
   private static final String PEERS_KEY = "peers-";

@@ -60,6 +60,7 @@ final class Attempts {
               rpc ->
                   !rpc.has(Rpc.Trait.STATELESS)
                       && rpc != Rpc.CLAIM_BACKUP // It would end the archive's timeline.
+                      && rpc != Rpc.FINALIZE_UPGRADE // The workload of upgrades decides when.
                       && rpc != Rpc.AUTHENTICATE
                       && rpc != Rpc.AUTH_STATUS)
           .toList();

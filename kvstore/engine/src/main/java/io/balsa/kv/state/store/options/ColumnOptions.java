@@ -1,6 +1,7 @@
 package io.balsa.kv.state.store.options;
 
 import io.balsa.raft.invariant.Invariant;
+import io.balsa.raft.storage.rocksdb.database.TableFormat;
 import java.time.Duration;
 import java.util.Properties;
 import org.rocksdb.BlockBasedTableConfig;
@@ -102,7 +103,7 @@ public final class ColumnOptions {
    * they exceed a shard of the cache, each lookup reads them again.
    */
   private static BlockBasedTableConfig tableFormat(Cache cache, Filter filter) {
-    return new BlockBasedTableConfig()
+    return TableFormat.pinned()
         .setBlockCache(cache)
         .setFilterPolicy(filter)
         .setIndexType(IndexType.kTwoLevelIndexSearch)

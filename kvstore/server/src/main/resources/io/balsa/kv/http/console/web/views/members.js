@@ -84,7 +84,14 @@ export function members({ status }) {
       <thead><tr><th>Member</th><th>ID</th><th>Peer URL</th><th>Client URL</th><th>Running</th><th>Actions</th></tr></thead>
       <tbody>${status.members.map((one) => row(one, status))}</tbody>
     </table>
+    <p class="version">${versionNote(status)}</p>
   </section>`;
+}
+
+function versionNote({ members, store_version }) {
+  const isUpgrading = members.some(({ details }) => details?.supported_version > store_version);
+  const next = html` An upgrade has begun. Members can go back until you run <code>balsactl upgrade finalize</code>.`;
+  return html`The cluster has store version ${store_version}.${isUpgrading ? next : ''}`;
 }
 
 function row(one, status) {
@@ -96,7 +103,7 @@ function row(one, status) {
     <td data-label="ID" class="code">${hexId(member.ID)}</td>
     <td data-label="Peer URL" class="code">${member.peerURLs.join(' ')}</td>
     <td data-label="Client URL" class="code">${member.clientURLs?.join(' ') ?? '–'}</td>
-    <td data-label="Running">${running} ${details ? html`<small>${details.version}</small>` : ''}</td>
+    <td data-label="Running">${running} ${details ? html`<small>${details.version}, supports store version ${details.supported_version}</small>` : ''}</td>
     <td data-label="Actions" class="actions">
       ${mayLead ? html`<button @click=${() => lead(one)}>Make leader</button>` : ''}
       ${member.isLearner ? html`<button @click=${() => promote(one, status)}>Promote</button>` : ''}

@@ -1,0 +1,51 @@
+package io.balsa.kv.server.directory;
+
+import io.balsa.kv.model.StartupException;
+import io.balsa.kv.model.StoreVersion;
+import io.balsa.raft.file.disk.Disk;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The file {@code version}, with the store version that a member's cluster has finalized. An older build reads it before it
+ * changes a file. If it is missing or damaged, the log and the state refuse that build instead. Thread-safe.
+ */
+public final class VersionFile {
+  private static final Logger log = LoggerFactory.getLogger(VersionFile.class);
+  private static final String NAME = "version";
+
+  private final Disk disk;
+  private final Path files;
+  private int recorded = StoreVersion.FIRST;
+
+  VersionFile(Disk disk, Path files) {
+    this.disk = disk;
+    this.files = files;
+  }
+
+  /** @throws StartupException if this build is too old for the files */
+  void requireSupported() throws IOException {
+    Path file = files.resolve(NAME);
+    String text = disk.exists(file) ? new String(disk.read(file), StandardCharsets.US_ASCII) : "";
+    int version = text.matches("\\d{1,3}\n") ? Integer.parseInt(text.strip()) : StoreVersion.FIRST;
+    if (version > StoreVersion.supported()) {
+      throw new StartupException(
+          StoreVersion.tooNew("the data in " + files, version) + ". Nothing was changed");
+    }
+  }
+
+  /** Records a version, unless it isn't newer than the last one. Blocks only if it writes. */
+  public synchronized void raise(int version) {
+    if (version > recorded) {
+      recorded = version;
+      try {
+        disk.replace(files, NAME, (version + "\n").getBytes(StandardCharsets.US_ASCII));
+      } catch (IOException e) {
+        log.warn("can't record the store version in {}; trying again at the next start", files, e);
+      }
+    }
+  }
+}
