@@ -112,7 +112,7 @@ prepare() {
   skip_archive=false
   case $module in quickstart | spring-service) skip_archive=true ;; esac
   if [ "$module" = tools/system-tests ]; then
-    # This module also runs test code of other modules, such as the server with planted bugs.
+    # This module also runs test code of other modules, such as the reference model of the store.
     sources=src
     skip_tests=-DskipTests
   fi

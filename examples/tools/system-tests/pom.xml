@@ -53,7 +53,7 @@
       <groupId>io.balsa</groupId>
       <artifactId>balsa-raft-testkit</artifactId>
     </dependency>
-    <!-- The wire codec and the store as the simulator runs them, and parts of chaos's planted bugs. -->
+    <!-- The wire codec and the store as the simulator runs them. -->
     <dependency>
       <groupId>io.balsa</groupId>
       <artifactId>balsa-transport-netty</artifactId>

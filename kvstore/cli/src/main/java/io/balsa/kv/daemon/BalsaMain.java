@@ -72,7 +72,7 @@ public final class BalsaMain {
         .ifPresent(sizer -> runPeriodically(sizer, HeapSizer.PERIOD_SECONDS));
     Thread.setDefaultUncaughtExceptionHandler(BalsaMain::onUncaught);
     disableDnsCache();
-    int code = run(List.of(args), MemberEnvironment.SYSTEM);
+    int code = run(List.of(args));
     if (code != STOPPED) {
       System.exit(code);
     }
@@ -93,7 +93,7 @@ public final class BalsaMain {
   }
 
   /** Runs the server until it fails or the member is removed. After a signal, the shutdown hook ends the process. */
-  public static int run(List<String> args, MemberEnvironment environment) {
+  private static int run(List<String> args) {
     ServerConfig config;
     Flags flags;
     try {
@@ -112,7 +112,7 @@ public final class BalsaMain {
       return fail(INVALID_USAGE, e);
     }
     try {
-      return serve(config, flags, environment);
+      return serve(config, flags);
     } catch (RemovedException e) {
       return fail(REMOVED, e);
     } catch (StartupException e) {
@@ -123,7 +123,7 @@ public final class BalsaMain {
     }
   }
 
-  private static int serve(ServerConfig config, Flags flags, MemberEnvironment environment) {
+  private static int serve(ServerConfig config, Flags flags) {
     org.slf4j.Logger log = LoggerFactory.getLogger(BalsaMain.class);
     flags.withoutEffect().forEach(log::info);
     for (String warning : flags.warnings()) {
@@ -136,7 +136,7 @@ public final class BalsaMain {
       log.warn("{} is set, for tests only: this member injects faults", Failpoints.PROPERTY);
     }
     AtomicInteger exitCode = new AtomicInteger(STOPPED);
-    KvServer server = open(config, environment, exitCode);
+    KvServer server = open(config, exitCode);
     server.publish(); // A member that has reported its readiness must handle SIGTERM.
     var unused = server.ready().thenRunAsync(SystemdNotifier::notifyReady);
     try {
@@ -157,8 +157,7 @@ public final class BalsaMain {
   }
 
   /** Opens the server, and lets a signal stop it. The start can take minutes, so a signal ends it at once, like a crash. */
-  private static KvServer open(
-      ServerConfig config, MemberEnvironment environment, AtomicInteger exitCode) {
+  private static KvServer open(ServerConfig config, AtomicInteger exitCode) {
     CompletableFuture<Runnable> close = new CompletableFuture<>();
     Runnable abort =
         () -> LoggerFactory.getLogger(BalsaMain.class).info("stopped during the start");
@@ -166,7 +165,7 @@ public final class BalsaMain {
     Runtime.getRuntime().addShutdownHook(hook);
     try {
       Optional.ofNullable(System.getProperty(WarmUp.PROPERTY)).map(Path::of).ifPresent(WarmUp::run);
-      KvServer server = KvServer.open(config, environment);
+      KvServer server = KvServer.open(config, MemberEnvironment.SYSTEM);
       close.complete(server::close);
       return server;
     } catch (RuntimeException | Error e) {

@@ -209,7 +209,7 @@ public final class LocalMember {
             runtime,
             environment.processors(),
             state,
-            environment.events(state),
+            state.events(),
             node,
             environment.replica(Replica.of(node)),
             peers,

@@ -8,8 +8,6 @@ import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.peer.PeerPort;
 import io.balsa.kv.server.peer.TcpPeerPort;
 import io.balsa.kv.state.KvStateConfig;
-import io.balsa.kv.state.KvStateMachine;
-import io.balsa.kv.state.history.EventSource;
 import io.balsa.kv.state.store.OrderedStore;
 import io.balsa.raft.file.FileLogStore;
 import io.balsa.raft.file.disk.Disk;
@@ -69,10 +67,6 @@ public interface MemberEnvironment {
 
   default OrderedStore store(Path dir, KvStateConfig config) {
     return config.openStore(dir);
-  }
-
-  default EventSource events(KvStateMachine state) {
-    return state.events();
   }
 
   /** Returns the replica that handles proposals and reads. */

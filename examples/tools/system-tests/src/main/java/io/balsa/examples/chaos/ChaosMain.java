@@ -1,7 +1,7 @@
 package io.balsa.examples.chaos;
 
-import io.balsa.examples.chaos.cluster.BuggyServer;
 import io.balsa.examples.chaos.cluster.LockServer;
+import io.balsa.examples.chaos.cluster.PatchedServer;
 import io.balsa.examples.chaos.fault.Fault;
 import io.balsa.examples.chaos.fault.Faults;
 import io.balsa.examples.chaos.fault.LibraryContext;
@@ -11,6 +11,7 @@ import io.balsa.kv.testkit.cluster.ServerProgram;
 import io.balsa.kv.testkit.command.Commands;
 import io.balsa.kv.testkit.process.HarnessException;
 import io.balsa.kv.testkit.process.Trees;
+import io.balsa.raft.testkit.zoo.PlantedBug;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
@@ -19,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
@@ -165,6 +167,7 @@ public final class ChaosMain implements Callable<Integer> {
           "the workload library supports neither --tls nor --failpoints, and only the faults "
               + LibraryContext.FAULTS.stream().map(Fault::name).toList());
     }
+    Optional<PlantedBug> planted = plantedBug();
     Path dir = directory();
     ChaosPlan plan =
         new ChaosPlan(
@@ -182,7 +185,8 @@ public final class ChaosMain implements Callable<Integer> {
             dir);
     writer.println(plan.replay());
     boolean terminal = Boolean.getBoolean("balsa.terminal");
-    ChaosReport report = ChaosRun.run(plan, server(dir), new Progress(writer, terminal));
+    ServerProgram server = server(planted, dir.resolve("patched"));
+    ChaosReport report = ChaosRun.run(plan, server, new Progress(writer, terminal));
     return report(writer, dir, plan.replay(), report.toString(), report.passed());
   }
 
@@ -229,11 +233,19 @@ public final class ChaosMain implements Callable<Integer> {
     return passed ? 0 : 1;
   }
 
-  private ServerProgram server(Path dir) {
+  private ServerProgram server(Optional<PlantedBug> planted, Path dir) {
     if (workload == WorkloadKind.LIBRARY) {
-      return LockServer.program(bug, dir);
+      return LockServer.program(planted, dir);
     }
-    return bug.isEmpty() ? ServerProgram.balsa() : BuggyServer.withBug(bug, dir);
+    return planted.map(edits -> PatchedServer.build(edits, dir)).orElseGet(ServerProgram::balsa);
+  }
+
+  private Optional<PlantedBug> plantedBug() {
+    try {
+      return bug.isEmpty() ? Optional.empty() : Optional.of(PlantedBug.named(bug));
+    } catch (IllegalArgumentException unknown) {
+      throw usageError(unknown.getMessage() + "; simulate --list-bugs prints the names");
+    }
   }
 
   private Path directory() {

@@ -55,7 +55,7 @@ final class ChaosMainTest {
             WorkloadKind.LEASE,
             true,
             true,
-            "reply-before-fsync",
+            "REPLY_BEFORE_FSYNC",
             3,
             40,
             dir);
@@ -63,6 +63,6 @@ final class ChaosMainTest {
         .isEqualTo(
             "examples/bin/chaos --minutes 0.50 --nodes 5 --seed 4711 --workload lease"
                 + " --faults kill,pause --clients 3 --rate 40 --failpoints --tls"
-                + " --bug reply-before-fsync");
+                + " --bug REPLY_BEFORE_FSYNC");
   }
 }

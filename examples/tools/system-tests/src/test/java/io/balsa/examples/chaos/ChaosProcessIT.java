@@ -75,7 +75,7 @@ final class ChaosProcessIT {
               "--faults",
               "kill-all",
               "--bug",
-              "reply-before-fsync");
+              "REPLY_BEFORE_FSYNC");
     }
     assertThat(code).as(out.toString()).isEqualTo(1);
     assertThat(out.toString()).contains("VIOLATED");

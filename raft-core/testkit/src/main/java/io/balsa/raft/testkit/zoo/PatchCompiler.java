@@ -1,9 +1,13 @@
 package io.balsa.raft.testkit.zoo;
 
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.OutputStream;
 import java.io.StringWriter;
+import java.io.UncheckedIOException;
 import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -62,6 +66,20 @@ public final class PatchCompiler {
       throw new IllegalStateException(bug.name() + " doesn't compile:\n" + messages);
     }
     return classes;
+  }
+
+  /** Writes the class files into a directory for the class path of another JVM, and returns the directory. */
+  public static Path compileInto(Path dir, PlantedBug bug) {
+    try {
+      for (Map.Entry<String, byte[]> type : compile(bug).entrySet()) {
+        Path file = dir.resolve(type.getKey().replace('.', '/') + ".class");
+        Files.createDirectories(file.resolveSibling(""));
+        Files.write(file, type.getValue());
+      }
+      return dir;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private static final class Source extends SimpleJavaFileObject {

@@ -70,10 +70,21 @@ public record PlantedBug(String name, String explanation, String workload, List<
     return patched;
   }
 
+  /**
+   * Returns the bugs in the text of a file.
+   *
+   * @param workload the workload of bugs that name none
+   */
+  public static List<PlantedBug> parseAll(String text, String workload) {
+    return Arrays.stream(text.split("(?m)^=== "))
+        .skip(1)
+        .map(part -> parse(part, workload))
+        .toList();
+  }
+
   private static Stream<PlantedBug> read(String module, String workload) {
     return Sources.readAll(module + "/src/main/resources/zoo").stream()
-        .flatMap(text -> Arrays.stream(text.split("(?m)^=== ")).skip(1))
-        .map(part -> parse(part, workload));
+        .flatMap(text -> parseAll(text, workload).stream());
   }
 
   private static PlantedBug parse(String part, String workload) {

@@ -7,7 +7,6 @@ import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.kv.testkit.cluster.ServerProgram;
 import io.balsa.kv.testkit.process.FreePorts;
 import io.balsa.kv.testkit.process.Startup;
-import io.balsa.kv.testkit.process.Trees;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.server.LockHold;
@@ -23,7 +22,6 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
@@ -85,23 +83,16 @@ public final class LockServer {
     return member.peerUrl().replace("http://", "");
   }
 
-  /** @param bug one of the simulator's planted bugs, or empty */
-  public static ServerProgram program(String bug, Path runDir) {
-    Path patched = runDir.resolve("patched");
-    if (!bug.isEmpty()) {
-      for (var type : PatchCompiler.compile(PlantedBug.named(bug)).entrySet()) {
-        Path file = patched.resolve(type.getKey().replace('.', '/') + ".class");
-        Trees.create(file.resolveSibling(""));
-        var unused = Trees.unchecked(() -> Files.write(file, type.getValue()));
-      }
-    }
+  /** @param bug a planted bug, which is compiled into the directory */
+  public static ServerProgram program(Optional<PlantedBug> bug, Path dir) {
+    String patched = bug.map(edits -> PatchCompiler.compileInto(dir, edits) + ":").orElse("");
     String script =
         """
         exec "$0/bin/java" -Xmx64m -XX:+ExitOnOutOfMemoryError -XX:+UseSerialGC -XX:TieredStopAtLevel=1 \
           -Dlogback.configurationFile=io/balsa/kv/testkit/logback.xml $JAVA_OPTS -cp "$@"
         """;
     String home = System.getProperty("java.home");
-    String classPath = patched + ":" + System.getProperty("java.class.path");
+    String classPath = patched + System.getProperty("java.class.path");
     return new ServerProgram(
         List.of("sh", "-c", script, home, classPath, LockServer.class.getName()), Map.of());
   }
