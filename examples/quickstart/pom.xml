@@ -59,11 +59,6 @@
       <groupId>io.grpc</groupId>
       <artifactId>grpc-stub</artifactId>
     </dependency>
-    <!-- Creates the certificates of the Kubernetes control plane. -->
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-pkitesting</artifactId>
-    </dependency>
     <dependency>
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
@@ -115,6 +110,11 @@
         <dependency>
           <groupId>io.balsa</groupId>
           <artifactId>balsa-raft-testkit</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.netty</groupId>
+          <artifactId>netty-pkitesting</artifactId>
           <scope>test</scope>
         </dependency>
       </dependencies>

@@ -12,7 +12,7 @@
 
   <artifactId>examples-system-tests</artifactId>
   <name>Balsa: examples, system tests</name>
-  <description>Chaos, crash rounds, the simulator's and the checker's command lines, and all tests that run real processes.</description>
+  <description>Chaos, the Kubernetes control plane, the simulator's and the checker's command lines, and all tests that run real processes.</description>
 
   <dependencies>
     <dependency>
@@ -72,7 +72,7 @@
       <groupId>io.grpc</groupId>
       <artifactId>grpc-stub</artifactId>
     </dependency>
-    <!-- Creates the certificates of chaos runs with TLS. -->
+    <!-- Creates the certificates of chaos runs with TLS, and of the Kubernetes control plane. -->
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-pkitesting</artifactId>
