@@ -32,6 +32,7 @@ import io.balsa.kv.simulator.quota.SpaceWorkload;
 import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.simulator.run.Workload;
 import io.balsa.kv.simulator.standby.StandbyWorkload;
+import io.balsa.kv.simulator.upgrade.UpgradeWorkload;
 import io.balsa.kv.simulator.watch.WatchOracle;
 import io.balsa.kv.simulator.watch.WatchWorkload;
 import java.util.List;
@@ -130,6 +131,9 @@ final class Workloads {
         run.exclude(choice.excluded());
         run.add(choice.factory().apply(run));
       }
+    }
+    if (UpgradeWorkload.isPossible()) {
+      run.add(new UpgradeWorkload(run));
     }
   }
 }

@@ -267,7 +267,7 @@ public final class ChaosMain implements Callable<Integer> {
       return switch (workload) {
         case MEMBERSHIP -> withMoreMembershipChanges();
         case LIBRARY -> LibraryContext.FAULTS;
-        default -> Faults.all();
+        default -> Faults.usual();
       };
     }
     if (faults.equals(List.of("none"))) {
@@ -281,7 +281,7 @@ public final class ChaosMain implements Callable<Integer> {
   }
 
   private static List<Fault> withMoreMembershipChanges() {
-    List<Fault> more = new ArrayList<>(Faults.all());
+    List<Fault> more = new ArrayList<>(Faults.usual());
     for (int i = 0; i < Faults.all().size() / 3; i++) {
       more.addAll(Faults.named(List.of("members")));
     }

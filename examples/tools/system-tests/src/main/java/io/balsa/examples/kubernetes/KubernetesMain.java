@@ -31,11 +31,18 @@ import picocli.CommandLine.Spec;
       "       kubernetes faults",
       "       kubernetes migrate",
       "       kubernetes swap",
-      "       kubernetes undo"
+      "       kubernetes undo",
+      "       kubernetes upgrade"
     },
     mixinStandardHelpOptions = true,
     version = "Balsa 0.1.0-SNAPSHOT",
-    subcommands = {FaultsCommand.class, MigrateCommand.class, SwapCommand.class, UndoCommand.class},
+    subcommands = {
+      FaultsCommand.class,
+      MigrateCommand.class,
+      SwapCommand.class,
+      UndoCommand.class,
+      UpgradeCommand.class
+    },
     footer = {
       "",
       "Needs kube-apiserver, kube-controller-manager, kube-scheduler and kubectl, and kwok for"

@@ -130,7 +130,7 @@ final class SwapLoad implements AutoCloseable {
           pauses.add(pause);
           narrator.highlight(
               "pause",
-              "%,d ms %s; %,d ms after etcd's exit",
+              "%,d ms %s; %,d ms after the last start",
               pause.toMillis(),
               path,
               WriteLoad.longestGap(load.attempts(), launched, end).toMillis());

@@ -1,12 +1,15 @@
 package io.balsa.examples.simulate;
 
+import io.balsa.kv.simulator.upgrade.NextBuild;
 import io.balsa.kv.testkit.command.Commands;
 import io.balsa.kv.testkit.process.HarnessException;
 import io.balsa.raft.testkit.checker.HistoryFile;
 import io.balsa.raft.testkit.simulator.RegisterHistory;
 import io.balsa.raft.testkit.simulator.RunScope;
+import io.balsa.raft.testkit.simulator.SeedRunner;
 import io.balsa.raft.testkit.simulator.SeedRunner.Tracing;
 import io.balsa.raft.testkit.simulator.SimOptions;
+import io.balsa.raft.testkit.zoo.Patch;
 import io.balsa.raft.testkit.zoo.PlantedBug;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -79,6 +82,11 @@ public final class SimulateMain implements Callable<Integer> {
 
   @Option(names = "--store", description = "Run whole members of the store: --workload store.")
   private boolean store;
+
+  @Option(
+      names = "--next-build",
+      description = "With --store: move the members to the next build and back, and finalize it.")
+  private boolean nextBuild;
 
   @Option(names = "--cluster", description = "Run two clusters of servers: --workload cluster.")
   private boolean cluster;
@@ -174,11 +182,14 @@ public final class SimulateMain implements Callable<Integer> {
     if (!bugs.isEmpty()) {
       return hunt(selectedBugs(bugs), out);
     }
-    if (coverage == null) {
-      return simulate(out);
+    if (nextBuild) {
+      return new Patch(NextBuild.SIMULATED.edits())
+          .apply(Workload.STORE, runner -> simulate(runner, out));
+    } else if (coverage == null) {
+      return simulate(selectedWorkload().get(), out);
     }
     LineCoverage lines = LineCoverage.start();
-    int exitCode = simulate(out);
+    int exitCode = simulate(selectedWorkload().get(), out);
     lines.report(selectedWorkload() == Workload.STORE, coverage, out);
     return exitCode;
   }
@@ -193,6 +204,8 @@ public final class SimulateMain implements Callable<Integer> {
         "--seed can't be combined with --seeds or --first");
     rejectTogether("--store", "--workload", "--cluster");
     rejectTogether("--cluster", "--workload");
+    rejectIf(nextBuild && !store, "--next-build requires --store");
+    rejectTogether("--next-build", "--bug", "--coverage");
     rejectIf(trace && seed == null, "--trace requires --seed");
     rejectIf(
         history != null && (seed == null || selectedWorkload() != Workload.REGISTER),
@@ -264,18 +277,17 @@ public final class SimulateMain implements Callable<Integer> {
     return shrink == null ? seed == null && bugs.isEmpty() : shrink;
   }
 
-  private int simulate(PrintWriter out) {
+  private int simulate(SeedRunner runner, PrintWriter out) {
     Workload selected = selectedWorkload();
+    Replay replay = new Replay(selected.replay().options() + (nextBuild ? "--next-build " : ""));
     Seeds range =
         selectedSeeds(hashes ? 1 : System.currentTimeMillis() % 1_000_000_000L * 1_000, SEEDS);
     RunScope scope = scope(List.of(selected), range.first());
     if (seed == null || hashes) {
-      SeedBatch batch = new SeedBatch(selected.get(), scope, selected.replay(), out);
+      SeedBatch batch = new SeedBatch(runner, scope, replay, out);
       return hashes ? batch.printHashes(range) : batch.run(range, shrinks());
     }
-    int exitCode =
-        new SingleSeed(selected.get(), scope, selected.replay(), out)
-            .run(seed, shrinks(), tracing(out));
+    int exitCode = new SingleSeed(runner, scope, replay, out).run(seed, shrinks(), tracing(out));
     if (history != null) {
       writeHistory(seed, scope, history, out);
     }

@@ -48,6 +48,7 @@ public final class MemberProcess {
   MemberProcess(SimMember member, Flags flags) {
     this.member = member;
     this.runtime = member.machines.world.newProcess(member.name());
+    runtime.release = member.release;
     this.environment = new SimEnvironment(member, runtime);
     this.config = ServerConfig.of(flags, member.disk().files(), environment.tuning());
     this.clientLane = runtime.lane("kv-client");

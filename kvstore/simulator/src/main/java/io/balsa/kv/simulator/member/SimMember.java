@@ -30,6 +30,9 @@ public final class SimMember {
 
   public static final Path STATE_DIR = FILES_DIR.resolve("state");
 
+  /** The store version that later starts support; see {@code NextBuild}. */
+  public int release;
+
   final SimMembers machines;
   private final String name;
   private final SimDisk disk;
@@ -41,6 +44,7 @@ public final class SimMember {
   SimMember(SimMembers machines, String name) {
     this.machines = machines;
     this.name = name;
+    this.release = machines.release;
     this.logDir = machines.limits.logDir();
     this.disk = new SimDisk(machines.world, name);
   }

@@ -26,6 +26,8 @@ public final class SimMembers {
   private final List<MemberListener> listeners = new CopyOnWriteArrayList<>();
 
   /** Creates a calm network of a random quality. */
+  int release;
+
   public SimMembers(World world) {
     this(world, new SimNetwork(world, SimNetwork.Quality.random(world, World.MILLI)));
   }
@@ -60,6 +62,12 @@ public final class SimMembers {
     SimMember member = new SimMember(this, name);
     all.add(member);
     return member;
+  }
+
+  /** Installs a release on all machines, including future ones. */
+  public void setRelease(int storeVersion) {
+    release = storeVersion;
+    all().forEach(member -> member.release = storeVersion);
   }
 
   public List<SimMember> all() {

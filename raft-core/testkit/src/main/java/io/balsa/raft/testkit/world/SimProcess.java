@@ -28,6 +28,9 @@ import java.util.random.RandomGenerator;
 public final class SimProcess implements RaftRuntime {
   public static final long EPOCH_MILLIS = Instant.parse("2030-01-01T00:00:00Z").toEpochMilli();
 
+  /** The release of the software that this process runs, for simulations of upgrades; 0 if it doesn't matter. */
+  public int release;
+
   final SimClock clock = new SimClock();
 
   private final World world;

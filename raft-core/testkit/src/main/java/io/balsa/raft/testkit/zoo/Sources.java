@@ -17,6 +17,7 @@ final class Sources {
           "raft-core/server/src/main/java/io/balsa/raft",
           "raft-core/objects/src/main/java/io/balsa/raft",
           "raft-core/testkit/src/main/java/io/balsa/raft",
+          "raft-transport-netty/src/main/java/io/balsa/raft",
           "kvstore/api/src/main/java/io/balsa/kv",
           "kvstore/engine/src/main/java/io/balsa/kv",
           "kvstore/server/src/main/java/io/balsa/kv");

@@ -17,6 +17,7 @@ import io.balsa.raft.testkit.runtime.ManualRuntime;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -101,7 +102,12 @@ final class CommandVersionTest {
 
   @Test
   void closeFailsAHeldCommand() {
-    var held = a.open(1, all).propose(Bytes.ofLong(1));
+    Membership withAbsentLearner =
+        new Membership(new TreeSet<>(List.of(a.id)), new TreeSet<>(), new TreeSet<>(List.of(b.id)));
+    RaftNode<Long> node =
+        a.host.openGroup(GROUP, new TestHost.Counter(1), withAbsentLearner).bootstrap();
+    node.awaitLeader(PAUSE);
+    var held = node.propose(Bytes.ofLong(1));
     runtime.runDueTasks();
     a.host.close();
     assertThat(held).isCompletedExceptionally();

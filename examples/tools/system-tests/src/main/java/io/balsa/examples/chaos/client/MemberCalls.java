@@ -6,6 +6,7 @@ import io.balsa.kv.proto.KVGrpc;
 import io.balsa.kv.proto.LeaseGrpc;
 import io.balsa.kv.proto.MaintenanceGrpc;
 import io.balsa.kv.proto.WatchGrpc;
+import io.balsa.kv.proto.admin.AdminGrpc;
 import io.balsa.kv.proto.lock.LockGrpc;
 import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.kv.testkit.process.FreePorts;
@@ -83,6 +84,10 @@ public final class MemberCalls implements AutoCloseable {
 
   public MaintenanceGrpc.MaintenanceBlockingStub maintenance() {
     return timed(MaintenanceGrpc.newBlockingStub(channel), timeout);
+  }
+
+  public AdminGrpc.AdminBlockingStub admin() {
+    return timed(AdminGrpc.newBlockingStub(channel), timeout);
   }
 
   public ClusterGrpc.ClusterBlockingStub cluster() {

@@ -1,5 +1,6 @@
 package io.balsa.examples.chaos.cluster;
 
+import io.balsa.kv.simulator.upgrade.NextBuild;
 import io.balsa.kv.testkit.cluster.CertificateAuthority;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Starts the members of a chaos run, renews their certificates, and records exits that no fault explains. Thread-safe. */
 public final class Supervisor implements AutoCloseable {
@@ -38,8 +40,11 @@ public final class Supervisor implements AutoCloseable {
   /** The exit codes after an orderly stop, SIGKILL and SIGTERM. */
   private static final Set<Integer> STOPPED = Set.of(0, 137, 143);
 
+  private static final Map<String, String> SMALL_HEAP = Map.of("BALSA_HEAP", "32m");
+
   private final Cluster cluster;
   private final Repeater renewals;
+  private final ServerProgram server;
 
   /** The initial members keep this flag when the membership changes. */
   private final String initialCluster;
@@ -49,6 +54,8 @@ public final class Supervisor implements AutoCloseable {
   private final Set<ClusterMember> modified = new HashSet<>();
   private final Set<ClusterMember> mayExit = new HashSet<>();
   private final List<String> unexpectedExits = new ArrayList<>();
+  private int upgrades;
+  private @Nullable ServerProgram nextBuild;
   private Supplier<Start> startOptions = () -> Start.PLAIN;
 
   /** Additional JVM options (such as failpoints) and environment variables (such as a clock offset) for one start. */
@@ -63,7 +70,7 @@ public final class Supervisor implements AutoCloseable {
         Trees.replace(dir.resolve("token.key"), "the key that signs the tokens of all members");
     String tokens = "--auth-token=jwt,sign-method=HS256,ttl=1000h,priv-key=" + key;
     Cluster.Builder builder =
-        Cluster.of(server.withEnvironment(Map.of("BALSA_HEAP", "32m")))
+        Cluster.of(server.withEnvironment(SMALL_HEAP))
             .dir(dir)
             .size(size + SPARE_MEMBERS)
             .routing(Routing.BY_HOST_NAME)
@@ -74,6 +81,7 @@ public final class Supervisor implements AutoCloseable {
       CertificateAuthority authority = new CertificateAuthority(dir, "chaos CA");
       builder.tls(new MutualTls(authority, authority.issue("client")));
     }
+    this.server = server;
     cluster = builder.build();
     cluster.members().stream().skip(size).forEach(cluster::exclude);
     initialCluster = "--initial-cluster=" + cluster.initialCluster();
@@ -95,6 +103,25 @@ public final class Supervisor implements AutoCloseable {
   /** Returns the members that aren't part of the cluster and may be added. */
   public List<ClusterMember> spares() {
     return cluster.allMembers().stream().filter(each -> !cluster.members().contains(each)).toList();
+  }
+
+  /** Returns whether the members run the regular store, on which the next build is based. */
+  public boolean canUpgrade() {
+    return server.equals(ServerProgram.balsa());
+  }
+
+  /** Chooses the program of all later starts. */
+  public synchronized void useNextBuild(boolean isNext) {
+    if (nextBuild == null) {
+      nextBuild = PatchedServer.build(NextBuild.REAL.edits(), cluster.dir().resolve("next-build"));
+    }
+    upgrades++;
+    cluster.replaceProgram((isNext ? nextBuild : server).withEnvironment(SMALL_HEAP));
+  }
+
+  /** Returns the number of calls of {@link #useNextBuild}. */
+  public synchronized int upgrades() {
+    return upgrades;
   }
 
   /** Sets the additional options for all later starts of members. */

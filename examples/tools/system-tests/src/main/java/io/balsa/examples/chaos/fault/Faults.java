@@ -16,7 +16,8 @@ public final class Faults {
               ClockFaults.all(),
               FailpointFaults.all(),
               MemberFaults.all(),
-              AuthFaults.all())
+              AuthFaults.all(),
+              List.of(UpgradeFaults.UPGRADE))
           .flatMap(List::stream)
           .toList();
 
@@ -24,6 +25,11 @@ public final class Faults {
 
   public static List<Fault> all() {
     return ALL;
+  }
+
+  /** Returns the faults of a run that names none. An upgrade would leave the rest of the run to the next build. */
+  public static List<Fault> usual() {
+    return ALL.stream().filter(fault -> !fault.equals(UpgradeFaults.UPGRADE)).toList();
   }
 
   /** @throws HarnessException for an unknown name */

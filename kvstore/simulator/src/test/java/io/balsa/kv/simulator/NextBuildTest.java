@@ -1,0 +1,50 @@
+package io.balsa.kv.simulator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.balsa.kv.simulator.upgrade.NextBuild;
+import io.balsa.raft.testkit.simulator.RunScope;
+import io.balsa.raft.testkit.simulator.SeedRunner;
+import io.balsa.raft.testkit.zoo.Patch;
+import io.balsa.raft.testkit.zoo.PatchCompiler;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Test;
+
+final class NextBuildTest {
+  private static final List<String> WANTED =
+      List.of("member upgraded", "member rolled back", "finalization refused", "upgrade finalized");
+
+  /** Public, because the patched copy is in another class loader. */
+  public enum Store implements Supplier<SeedRunner> {
+    SEEDS;
+
+    @Override
+    public SeedRunner get() {
+      return new StoreSeeds();
+    }
+  }
+
+  @Test
+  void membersGoForwardAndBackAndFinalize() {
+    assertThat(new Patch(NextBuild.SIMULATED.edits()).apply(Store.SEEDS, NextBuildTest::reached))
+        .containsAll(WANTED);
+  }
+
+  private static Set<String> reached(SeedRunner runner) {
+    Set<String> reached = new TreeSet<>();
+    for (long seed = 1; seed <= 30 && !reached.containsAll(WANTED); seed++) {
+      SeedRunner.Result result = runner.run(seed, RunScope.FULL, SeedRunner.Tracing.NONE);
+      assertThat(result.failure().map(SeedRunner.Finding::report)).isEmpty();
+      reached.addAll(result.reached().keySet());
+    }
+    return reached;
+  }
+
+  @Test
+  void editsForRealProcessesCompile() {
+    assertThat(PatchCompiler.compile(NextBuild.REAL.edits())).isNotEmpty();
+  }
+}
