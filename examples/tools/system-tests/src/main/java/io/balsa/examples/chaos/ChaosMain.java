@@ -63,7 +63,7 @@ public final class ChaosMain implements Callable<Integer> {
       names = "--faults",
       paramLabel = "LIST",
       split = ",",
-      description = "Comma-separated kinds of faults, or all, or none (default: all).")
+      description = "Comma-separated kinds of faults, or none (default: all but upgrade).")
   private List<String> faults = List.of("all");
 
   @Option(

@@ -76,12 +76,15 @@ public final class UpgradeWorkload implements Workload {
       run.machines().setRelease(NextBuild.VERSION);
       mayBeFinalized = true;
       finalizeUpgrade();
-    } else if (random.nextInt(5) == 0
-        && old.stream().anyMatch(member -> run.cluster().listedAt(member).isPresent())) {
+    } else if (random.nextInt(5) == 0 && old.stream().anyMatch(this::blocksFinalization)) {
       finalizeUpgrade();
     } else {
       restart(old.get(random.nextInt(old.size())), NextBuild.VERSION);
     }
+  }
+
+  private boolean blocksFinalization(SimMember old) {
+    return old.release == StoreVersion.FIRST && run.cluster().listedAt(old).isPresent();
   }
 
   private static boolean runsNextBuild(SimMember member) {
