@@ -77,6 +77,14 @@ final class DataDirectoryTest {
   }
 
   @Test
+  void directoryOfAFinalizedUpgradeIsRefused() throws IOException {
+    try (DataDirectory directory = open(parent, SELF)) {
+      directory.versionFile().raise(2);
+    }
+    refused(SELF, "has store version 2");
+  }
+
+  @Test
   void olderLayoutIsNotTakenForAnEmptyDirectory() throws IOException {
     Files.writeString(parent.resolve("identity"), "balsa-data-format=3\n");
     refused(SELF, "has the data format 3");
@@ -133,7 +141,7 @@ final class DataDirectoryTest {
     refused(SELF, "is damaged");
     Files.writeString(file, "");
     refused(SELF, "isn't a Balsa identity file");
-    Files.writeString(file, text.replace("balsa-data-format=5", "balsa-data-format=9"));
+    Files.writeString(file, text.replace("balsa-data-format=6", "balsa-data-format=9"));
     refused(SELF, "has the data format 9");
   }
 
