@@ -13,6 +13,8 @@ import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.transport.netty.wire.proto.WireAppendAccepted;
 import io.balsa.raft.transport.netty.wire.proto.WireAppendRejected;
+import io.balsa.raft.transport.netty.wire.proto.WireAppendRequest;
+import io.balsa.raft.transport.netty.wire.proto.WireEntry;
 import io.balsa.raft.transport.netty.wire.proto.WireEntryId;
 import io.balsa.raft.transport.netty.wire.proto.WireGroupMessage;
 import io.balsa.raft.transport.netty.wire.proto.WireHeartbeatRequest;
@@ -53,7 +55,7 @@ final class MessageDecoder {
       case PRE_VOTE_RESPONSE -> preVoteResponse(wire.getPreVoteResponse());
       case VOTE_REQUEST -> voteRequest(wire.getVoteRequest());
       case VOTE_RESPONSE -> voteResponse(wire.getVoteResponse());
-      case APPEND_REQUEST -> AppendDecoder.decode(wire.getAppendRequest());
+      case APPEND_REQUEST -> appendRequest(wire.getAppendRequest());
       case APPEND_ACCEPTED -> appendAccepted(wire.getAppendAccepted());
       case APPEND_REJECTED -> appendRejected(wire.getAppendRejected());
       case HEARTBEAT_REQUEST -> heartbeatRequest(wire.getHeartbeatRequest());
@@ -93,6 +95,34 @@ final class MessageDecoder {
 
   private static Message voteResponse(WireVoteResponse w) throws WireFormatException {
     return new Message.VoteResponse(term(w.getTerm()), w.getGranted());
+  }
+
+  private static Message appendRequest(WireAppendRequest w) throws WireFormatException {
+    long term = term(w.getTerm());
+    EntryId prev = id(w.hasPrev(), w.getPrev(), "prev");
+    List<Entry> entries = new ArrayList<>(w.getEntriesCount());
+    for (WireEntry entry : w.getEntriesList()) {
+      entries.add(entry(entry));
+    }
+    checkOrder(term, prev, entries);
+    return new Message.AppendRequest(
+        term, prev, entries, atLeast0(w.getLeaderCommit(), "leader commit"));
+  }
+
+  /** Checks that indexes are consecutive and terms don't decrease (paper §5.3). */
+  private static void checkOrder(long term, EntryId prev, List<Entry> entries)
+      throws WireFormatException {
+    EntryId last = prev;
+    for (Entry entry : entries) {
+      if (entry.index() - 1 != last.index() || entry.term() < last.term()) {
+        throw new WireFormatException("the entry " + entry.id() + " can't follow " + last);
+      }
+      last = entry.id();
+    }
+    if (last.term() > term) {
+      throw new WireFormatException(
+          "an append request of term " + term + " contains an id of a later term: " + last);
+    }
   }
 
   private static Message appendAccepted(WireAppendAccepted w) throws WireFormatException {
@@ -190,14 +220,16 @@ final class MessageDecoder {
     return new Message.HostHeartbeat(w.getStartId(), w.getWanted());
   }
 
-  static Entry entry(EntryId id, int code, Bytes payload, long time) throws WireFormatException {
-    Entry.Kind kind = kind(code);
+  private static Entry entry(WireEntry w) throws WireFormatException {
+    EntryId id = new EntryId(term(w.getTerm()), atLeast0(w.getIndex(), "index"));
+    Entry.Kind kind = kind(w.getKind());
+    Bytes payload = PayloadBytes.fromWire(w.getPayload());
     if (kind == Entry.Kind.MEMBERSHIP) {
       membership(payload); // validates the payload: an invalid entry in the log would stop the node
     } else if (kind != Entry.Kind.COMMAND && !payload.isEmpty()) {
       throw new WireFormatException("the entry " + id + " of kind " + kind + " has a payload");
     }
-    return new Entry(id, kind, payload, atLeast0(time, "time"));
+    return new Entry(id, kind, payload, atLeast0(w.getTimeMillis(), "time"));
   }
 
   private static Entry.Kind kind(int code) throws WireFormatException {
@@ -274,14 +306,14 @@ final class MessageDecoder {
     return (int) atLeast0(count, "count");
   }
 
-  static long atLeast0(long value, String name) throws WireFormatException {
+  private static long atLeast0(long value, String name) throws WireFormatException {
     if (value < 0) {
       throw new WireFormatException(name + " is negative: " + value);
     }
     return value;
   }
 
-  static WireFormatException missing(String name) {
+  private static WireFormatException missing(String name) {
     return new WireFormatException("a message has no " + name);
   }
 }

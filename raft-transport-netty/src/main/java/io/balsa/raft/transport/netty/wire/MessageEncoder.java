@@ -2,11 +2,14 @@ package io.balsa.raft.transport.netty.wire;
 
 import io.balsa.raft.message.Message;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.transport.netty.wire.proto.WireAppendAccepted;
 import io.balsa.raft.transport.netty.wire.proto.WireAppendRejected;
+import io.balsa.raft.transport.netty.wire.proto.WireAppendRequest;
+import io.balsa.raft.transport.netty.wire.proto.WireEntry;
 import io.balsa.raft.transport.netty.wire.proto.WireEntryId;
 import io.balsa.raft.transport.netty.wire.proto.WireGroupMessage;
 import io.balsa.raft.transport.netty.wire.proto.WireHeartbeatRequest;
@@ -69,7 +72,7 @@ final class MessageEncoder implements Message.Visitor<WireGroupMessage.Builder> 
 
   @Override
   public WireGroupMessage.Builder onAppendRequest(Message.AppendRequest m) {
-    return wire.setAppendRequest(AppendEncoder.encode(m));
+    return wire.setAppendRequest(append(m));
   }
 
   @Override
@@ -196,6 +199,24 @@ final class MessageEncoder implements Message.Visitor<WireGroupMessage.Builder> 
   public WireGroupMessage.Builder onHostHeartbeat(Message.HostHeartbeat m) {
     return wire.setHostHeartbeat(
         WireHostHeartbeat.newBuilder().setStartId(m.startId()).setWanted(m.expectsHeartbeats()));
+  }
+
+  private static WireAppendRequest.Builder append(Message.AppendRequest m) {
+    WireAppendRequest.Builder append =
+        WireAppendRequest.newBuilder()
+            .setTerm(m.term())
+            .setPrev(id(m.prev()))
+            .setLeaderCommit(m.leaderCommit());
+    for (Entry entry : m.entries()) {
+      append.addEntries(
+          WireEntry.newBuilder()
+              .setTerm(entry.term())
+              .setIndex(entry.index())
+              .setKind(entry.kind().code())
+              .setPayload(PayloadBytes.toWire(entry.payload()))
+              .setTimeMillis(entry.timeMillis()));
+    }
+    return append;
   }
 
   private static WireEntryId id(EntryId id) {

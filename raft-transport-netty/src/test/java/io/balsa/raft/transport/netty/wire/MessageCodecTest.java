@@ -7,7 +7,6 @@ import com.google.protobuf.ByteString;
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.message.Message;
 import io.balsa.raft.model.Bytes;
-import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HostIdentity;
@@ -110,31 +109,6 @@ final class MessageCodecTest {
 
     Message.ProposeRequest received = (Message.ProposeRequest) decoded.message();
     assertThat(received.commands().get(0).toUtf8()).isEqualTo("!".repeat(command.size()));
-  }
-
-  /** Includes large payloads, which aren't copied, between small ones. */
-  @Test
-  void appendEncodingMatchesGeneratedCode() throws Exception {
-    Random random = new Random(7);
-    for (int i = 0; i < 500; i++) {
-      List<Entry> entries = new ArrayList<>();
-      WireAppendRequest.Builder expected = WireAppendRequest.newBuilder();
-      long index = random.nextLong(1L << random.nextInt(1, 50));
-      long term = 1 + random.nextInt(1 << 20);
-      expected.setTerm(term).setPrev(WireEntryId.newBuilder().setTerm(1).setIndex(index));
-      for (int n = random.nextInt(5); n > 0; n--) {
-        byte[] payload = new byte[random.nextInt(3) == 0 ? random.nextInt(20_000) : n];
-        random.nextBytes(payload);
-        EntryId id = new EntryId(term, index + entries.size() + 1);
-        entries.add(Entry.command(id, Bytes.wrap(payload)));
-        expected.addEntries(entry(id.term(), id.index()).setPayload(ByteString.copyFrom(payload)));
-      }
-      Message.AppendRequest append =
-          new Message.AppendRequest(term, new EntryId(1, index), entries, i);
-      expected.setLeaderCommit(i);
-      assertThat(AppendEncoder.encode(append)).isEqualTo(expected.build().toByteString());
-      assertThat(AppendDecoder.decode(expected.build().toByteString())).isEqualTo(append);
-    }
   }
 
   @Test
@@ -254,7 +228,7 @@ final class MessageCodecTest {
     for (WireEntry.Builder entry : entries) {
       append.addEntries(entry);
     }
-    return WireGroupMessage.newBuilder().setAppendRequest(append.build().toByteString());
+    return WireGroupMessage.newBuilder().setAppendRequest(append);
   }
 
   private static void assertRefused(WireGroupMessage.Builder message, String why) {
