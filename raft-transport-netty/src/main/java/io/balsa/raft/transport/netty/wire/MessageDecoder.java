@@ -135,7 +135,7 @@ final class MessageDecoder {
         term(w.getTerm()),
         atLeast0(w.getPrevIndex(), "prev index"),
         id(w.hasHint(), w.getHint(), "hint"),
-        atLeast0(w.getArrivingThrough(), "arriving through"));
+        atLeast0(w.getIncomingSnapshotIndex(), "incoming snapshot index"));
   }
 
   private static Message heartbeatRequest(WireHeartbeatRequest w) throws WireFormatException {
@@ -148,13 +148,13 @@ final class MessageDecoder {
         w.hasLearnerSince()
             ? Optional.of(id(true, w.getLearnerSince(), "learner since"))
             : Optional.empty(),
-        w.getRest(),
-        w.getKeepLog());
+        w.getQuiesce(),
+        w.getRetainLog());
   }
 
   private static Message heartbeatResponse(WireHeartbeatResponse w) throws WireFormatException {
     return new Message.HeartbeatResponse(
-        term(w.getTerm()), w.getReadSequence(), w.getRests(), w.getLagging(), w.getVersion());
+        term(w.getTerm()), w.getReadSequence(), w.getQuiescent(), w.getLagging(), w.getVersion());
   }
 
   private static Message timeoutNow(WireTimeoutNow w) throws WireFormatException {
@@ -217,7 +217,7 @@ final class MessageDecoder {
   }
 
   private static Message hostHeartbeat(WireHostHeartbeat w) {
-    return new Message.HostHeartbeat(w.getStartId(), w.getWanted());
+    return new Message.HostHeartbeat(w.getStartId(), w.getExpectsHeartbeats());
   }
 
   private static Entry entry(WireEntry w) throws WireFormatException {
@@ -264,26 +264,11 @@ final class MessageDecoder {
   }
 
   private static RejectReason reason(WireRejectReason wire) throws WireFormatException {
-    return switch (wire) {
-      case WIRE_REJECT_REASON_NO_LEADER -> RejectReason.NO_LEADER;
-      case WIRE_REJECT_REASON_NOT_LEADER -> RejectReason.NOT_LEADER;
-      case WIRE_REJECT_REASON_LEADER_CHANGED -> RejectReason.LEADER_CHANGED;
-      case WIRE_REJECT_REASON_LEADERSHIP_TRANSFER -> RejectReason.LEADERSHIP_TRANSFER;
-      case WIRE_REJECT_REASON_OVERLOADED -> RejectReason.OVERLOADED;
-      case WIRE_REJECT_REASON_TOO_LARGE -> RejectReason.TOO_LARGE;
-      case WIRE_REJECT_REASON_SUPERSEDED -> RejectReason.SUPERSEDED;
-      case WIRE_REJECT_REASON_TIMED_OUT -> RejectReason.TIMED_OUT;
-      case WIRE_REJECT_REASON_NOT_A_MEMBER -> RejectReason.NOT_A_MEMBER;
-      case WIRE_REJECT_REASON_CHANGE_IN_PROGRESS -> RejectReason.CHANGE_IN_PROGRESS;
-      case WIRE_REJECT_REASON_OTHER_MEMBERSHIP -> RejectReason.MEMBERSHIP_MISMATCH;
-      case WIRE_REJECT_REASON_NOT_CAUGHT_UP -> RejectReason.NOT_CAUGHT_UP;
-      case WIRE_REJECT_REASON_NOTHING_TO_CHANGE -> RejectReason.NOTHING_TO_CHANGE;
-      case WIRE_REJECT_REASON_NOT_A_WITNESS -> RejectReason.NOT_A_WITNESS;
-      case WIRE_REJECT_REASON_TOO_MANY_WITNESSES -> RejectReason.TOO_MANY_WITNESSES;
-      case WIRE_REJECT_REASON_MEMBER_TOO_OLD -> RejectReason.MEMBER_TOO_OLD;
-      case WIRE_REJECT_REASON_UNSPECIFIED, UNRECOGNIZED ->
-          throw new WireFormatException("a rejection has an unknown reason");
-    };
+    if (wire == WireRejectReason.WIRE_REJECT_REASON_UNSPECIFIED
+        || wire == WireRejectReason.UNRECOGNIZED) {
+      throw new WireFormatException("a rejection has an unknown reason");
+    }
+    return RejectReason.valueOf(wire.name().substring(MessageEncoder.REASON_PREFIX.length()));
   }
 
   private static EntryId id(boolean present, WireEntryId wire, String name)

@@ -32,6 +32,8 @@ import io.balsa.raft.transport.netty.wire.proto.WireVoteResponse;
 
 /** Encodes a message as protobuf. Not thread-safe. */
 final class MessageEncoder implements Message.Visitor<WireGroupMessage.Builder> {
+  static final String REASON_PREFIX = "WIRE_REJECT_REASON_";
+
   private final WireGroupMessage.Builder wire;
 
   MessageEncoder(WireGroupMessage.Builder wire) {
@@ -88,7 +90,7 @@ final class MessageEncoder implements Message.Visitor<WireGroupMessage.Builder> 
             .setTerm(m.term())
             .setPrevIndex(m.prevIndex())
             .setHint(id(m.hint()))
-            .setArrivingThrough(m.incomingSnapshotIndex()));
+            .setIncomingSnapshotIndex(m.incomingSnapshotIndex()));
   }
 
   @Override
@@ -99,8 +101,8 @@ final class MessageEncoder implements Message.Visitor<WireGroupMessage.Builder> 
             .setLeaderCommit(m.leaderCommit().index())
             .setLeaderCommitTerm(m.leaderCommit().term())
             .setReadSequence(m.readSequence())
-            .setRest(m.quiesce())
-            .setKeepLog(m.retainLog());
+            .setQuiesce(m.quiesce())
+            .setRetainLog(m.retainLog());
     m.learnerSince().ifPresent(since -> heartbeat.setLearnerSince(id(since)));
     return wire.setHeartbeatRequest(heartbeat);
   }
@@ -111,7 +113,7 @@ final class MessageEncoder implements Message.Visitor<WireGroupMessage.Builder> 
         WireHeartbeatResponse.newBuilder()
             .setTerm(m.term())
             .setReadSequence(m.readSequence())
-            .setRests(m.quiescent())
+            .setQuiescent(m.quiescent())
             .setLagging(m.lagging())
             .setVersion(m.version()));
   }
@@ -198,7 +200,9 @@ final class MessageEncoder implements Message.Visitor<WireGroupMessage.Builder> 
   @Override
   public WireGroupMessage.Builder onHostHeartbeat(Message.HostHeartbeat m) {
     return wire.setHostHeartbeat(
-        WireHostHeartbeat.newBuilder().setStartId(m.startId()).setWanted(m.expectsHeartbeats()));
+        WireHostHeartbeat.newBuilder()
+            .setStartId(m.startId())
+            .setExpectsHeartbeats(m.expectsHeartbeats()));
   }
 
   private static WireAppendRequest.Builder append(Message.AppendRequest m) {
@@ -233,23 +237,6 @@ final class MessageEncoder implements Message.Visitor<WireGroupMessage.Builder> 
   }
 
   private static WireRejectReason reason(RejectReason reason) {
-    return switch (reason) {
-      case NO_LEADER -> WireRejectReason.WIRE_REJECT_REASON_NO_LEADER;
-      case NOT_LEADER -> WireRejectReason.WIRE_REJECT_REASON_NOT_LEADER;
-      case LEADER_CHANGED -> WireRejectReason.WIRE_REJECT_REASON_LEADER_CHANGED;
-      case LEADERSHIP_TRANSFER -> WireRejectReason.WIRE_REJECT_REASON_LEADERSHIP_TRANSFER;
-      case OVERLOADED -> WireRejectReason.WIRE_REJECT_REASON_OVERLOADED;
-      case TOO_LARGE -> WireRejectReason.WIRE_REJECT_REASON_TOO_LARGE;
-      case SUPERSEDED -> WireRejectReason.WIRE_REJECT_REASON_SUPERSEDED;
-      case TIMED_OUT -> WireRejectReason.WIRE_REJECT_REASON_TIMED_OUT;
-      case NOT_A_MEMBER -> WireRejectReason.WIRE_REJECT_REASON_NOT_A_MEMBER;
-      case CHANGE_IN_PROGRESS -> WireRejectReason.WIRE_REJECT_REASON_CHANGE_IN_PROGRESS;
-      case MEMBERSHIP_MISMATCH -> WireRejectReason.WIRE_REJECT_REASON_OTHER_MEMBERSHIP;
-      case NOT_CAUGHT_UP -> WireRejectReason.WIRE_REJECT_REASON_NOT_CAUGHT_UP;
-      case NOTHING_TO_CHANGE -> WireRejectReason.WIRE_REJECT_REASON_NOTHING_TO_CHANGE;
-      case NOT_A_WITNESS -> WireRejectReason.WIRE_REJECT_REASON_NOT_A_WITNESS;
-      case TOO_MANY_WITNESSES -> WireRejectReason.WIRE_REJECT_REASON_TOO_MANY_WITNESSES;
-      case MEMBER_TOO_OLD -> WireRejectReason.WIRE_REJECT_REASON_MEMBER_TOO_OLD;
-    };
+    return WireRejectReason.valueOf(REASON_PREFIX + reason.name());
   }
 }
