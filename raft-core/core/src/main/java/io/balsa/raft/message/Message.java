@@ -16,8 +16,6 @@ public sealed interface Message {
   /** Returns the sender's current term, unless the message type documents otherwise. */
   long term();
 
-  <T> T accept(Visitor<T> visitor);
-
   /** Estimates the size of the message in a queue or on the wire. The payload is counted exactly. */
   default long sizeBytes() {
     return MessageSize.of(this);
@@ -28,12 +26,7 @@ public sealed interface Message {
    *
    * @param term the sender's term plus one
    */
-  record PreVoteRequest(long term, EntryId last) implements Message {
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onPreVoteRequest(this);
-    }
-  }
+  record PreVoteRequest(long term, EntryId last) implements Message {}
 
   /**
    * The response to the {@link PreVoteRequest} for {@code proposedTerm}. This term identifies late responses. With a
@@ -52,11 +45,6 @@ public sealed interface Message {
     public static PreVoteResponse excluded(long term, EntryId by) {
       return new PreVoteResponse(term, 0, false, Optional.of(by));
     }
-
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onPreVoteResponse(this);
-    }
   }
 
   /**
@@ -65,19 +53,9 @@ public sealed interface Message {
    * @param leadershipTransfer whether the leader requested this election. If so, voters may grant their vote even
    *     though they have an active leader (thesis §4.2.3)
    */
-  record VoteRequest(long term, EntryId last, boolean leadershipTransfer) implements Message {
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onVoteRequest(this);
-    }
-  }
+  record VoteRequest(long term, EntryId last, boolean leadershipTransfer) implements Message {}
 
-  record VoteResponse(long term, boolean granted) implements Message {
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onVoteResponse(this);
-    }
-  }
+  record VoteResponse(long term, boolean granted) implements Message {}
 
   /**
    * The AppendEntries RPC (Figure 2). A request without entries only checks whether the follower's log contains
@@ -88,20 +66,10 @@ public sealed interface Message {
     public AppendRequest {
       entries = List.copyOf(entries);
     }
-
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onAppendRequest(this);
-    }
   }
 
   /** Confirms that the follower's log is durable and identical to the leader's through {@code matchIndex}. */
-  record AppendAccepted(long term, long matchIndex) implements Message {
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onAppendAccepted(this);
-    }
-  }
+  record AppendAccepted(long term, long matchIndex) implements Message {}
 
   /**
    * Reports that the follower's log doesn't contain the entry {@code prev} of an {@link AppendRequest}.
@@ -111,12 +79,7 @@ public sealed interface Message {
    * @param incomingSnapshotIndex the last index of the snapshot that the follower is receiving from any node; 0 if none
    */
   record AppendRejected(long term, long prevIndex, EntryId hint, long incomingSnapshotIndex)
-      implements Message {
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onAppendRejected(this);
-    }
-  }
+      implements Message {}
 
   /**
    * Confirms that the leader is active.
@@ -137,12 +100,7 @@ public sealed interface Message {
       Optional<EntryId> learnerSince,
       boolean quiesce,
       boolean retainLog)
-      implements Message {
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onHeartbeatRequest(this);
-    }
-  }
+      implements Message {}
 
   /**
    * The response to a {@link HeartbeatRequest}.
@@ -160,20 +118,10 @@ public sealed interface Message {
     public HeartbeatResponse(long term, long readSequence, boolean quiescent) {
       this(term, readSequence, quiescent, false, NO_VERSION);
     }
-
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onHeartbeatResponse(this);
-    }
   }
 
   /** Asks the receiver to start an election immediately (thesis §3.10). */
-  record TimeoutNow(long term) implements Message {
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onTimeoutNow(this);
-    }
-  }
+  record TimeoutNow(long term) implements Message {}
 
   /**
    * Proposals that a follower forwards to the leader of {@code term}. Their ids are consecutive. The follower never
@@ -186,30 +134,15 @@ public sealed interface Message {
     public ProposeRequest {
       commands = List.copyOf(commands);
     }
-
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onProposeRequest(this);
-    }
   }
 
   /** Reports that the leader has appended the commands as consecutive entries, starting with {@code first}. */
   record ProposeAccepted(long term, long firstProposalId, EntryId first, int count)
-      implements Message {
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onProposeAccepted(this);
-    }
-  }
+      implements Message {}
 
   /** Reports that the commands are in no log. The term is that of the request, not the sender's current term. */
   record ProposeRejected(long term, long firstProposalId, int count, RejectReason reason)
-      implements Message {
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onProposeRejected(this);
-    }
-  }
+      implements Message {}
 
   /**
    * Asks the leader for a read index (thesis §6.4). The sender never reuses a {@code readId}, even after a restart. A
@@ -219,19 +152,9 @@ public sealed interface Message {
     public boolean isFromBlankNode() {
       return readId < 0;
     }
-
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onReadIndexRequest(this);
-    }
   }
 
-  record ReadIndexResponse(long term, long readId, long readIndex) implements Message {
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onReadIndexResponse(this);
-    }
-  }
+  record ReadIndexResponse(long term, long readId, long readIndex) implements Message {}
 
   /**
    * A chunk of a snapshot. The drivers of the two nodes handle the transfer; the protocol core never receives this
@@ -259,11 +182,6 @@ public sealed interface Message {
     public long endOffset() {
       return offset + (reusedBytes == 0 ? chunk.size() : reusedBytes);
     }
-
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onInstallSnapshotRequest(this);
-    }
   }
 
   /**
@@ -273,12 +191,7 @@ public sealed interface Message {
    *     except in the acknowledgement of the first chunk
    */
   record InstallSnapshotResponse(long term, long transferId, long nextOffset, Bytes fingerprints)
-      implements Message {
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onInstallSnapshotResponse(this);
-    }
-  }
+      implements Message {}
 
   /**
    * Confirms that a host is alive. This message replaces the heartbeats of all quiescent groups that two hosts share.
@@ -291,11 +204,6 @@ public sealed interface Message {
     @Override
     public long term() {
       return 0;
-    }
-
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onHostHeartbeat(this);
     }
   }
 
@@ -311,51 +219,5 @@ public sealed interface Message {
     public long term() {
       return 0;
     }
-
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onIntroduction(this);
-    }
-  }
-
-  /** Declares one method per message type, so that the compiler finds visitors that don't handle a new type. */
-  interface Visitor<T> {
-    T onPreVoteRequest(PreVoteRequest request);
-
-    T onPreVoteResponse(PreVoteResponse response);
-
-    T onVoteRequest(VoteRequest request);
-
-    T onVoteResponse(VoteResponse response);
-
-    T onAppendRequest(AppendRequest request);
-
-    T onAppendAccepted(AppendAccepted response);
-
-    T onAppendRejected(AppendRejected response);
-
-    T onHeartbeatRequest(HeartbeatRequest request);
-
-    T onHeartbeatResponse(HeartbeatResponse response);
-
-    T onTimeoutNow(TimeoutNow request);
-
-    T onProposeRequest(ProposeRequest request);
-
-    T onProposeAccepted(ProposeAccepted response);
-
-    T onProposeRejected(ProposeRejected response);
-
-    T onReadIndexRequest(ReadIndexRequest request);
-
-    T onReadIndexResponse(ReadIndexResponse response);
-
-    T onInstallSnapshotRequest(InstallSnapshotRequest request);
-
-    T onInstallSnapshotResponse(InstallSnapshotResponse response);
-
-    T onHostHeartbeat(HostHeartbeat heartbeat);
-
-    T onIntroduction(Introduction introduction);
   }
 }

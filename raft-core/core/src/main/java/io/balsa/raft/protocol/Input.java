@@ -12,23 +12,11 @@ import java.util.SortedSet;
 /** An event that the driver passes to the core, together with the current time. The core has no other inputs. */
 public sealed interface Input {
 
-  <T> T accept(Visitor<T> visitor);
-
   /** Reports that {@link RaftCore#nextDeadline} has passed. */
-  record TimePassed() implements Input {
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onTimePassed(this);
-    }
-  }
+  record TimePassed() implements Input {}
 
   /** @param directory the id of the sender's data directory */
-  record Received(NodeId from, long directory, Message message) implements Input {
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onReceived(this);
-    }
-  }
+  record Received(NodeId from, long directory, Message message) implements Input {}
 
   /**
    * Proposes commands with consecutive ids, which are higher than those of earlier inputs (see {@code ProposalIds}).
@@ -38,11 +26,6 @@ public sealed interface Input {
     public Propose {
       commands = List.copyOf(commands);
     }
-
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onPropose(this);
-    }
   }
 
   /**
@@ -50,12 +33,7 @@ public sealed interface Input {
    * {@link ProposalDecision}. An accepted change is complete once this node has applied the first entry of the change,
    * and the latest applied membership isn't joint.
    */
-  record ChangeMembership(long proposalId, MembershipChange change) implements Input {
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onChangeMembership(this);
-    }
-  }
+  record ChangeMembership(long proposalId, MembershipChange change) implements Input {}
 
   /**
    * Requests a read index for a linearizable read. Each request receives exactly one {@link ReadDecision}.
@@ -64,37 +42,16 @@ public sealed interface Input {
    * @param byLease whether a leader with a valid lease may grant the read without contacting other members (thesis
    *     §6.4.1)
    */
-  record ReadBarrier(long readId, boolean byLease) implements Input {
-
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onReadBarrier(this);
-    }
-  }
+  record ReadBarrier(long readId, boolean byLease) implements Input {}
 
   /** Transfers leadership to {@code target}, if this node is the leader; see {@code LeadershipTransfer}. */
-  record TransferLeadership(NodeId target) implements Input {
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onTransferLeadership(this);
-    }
-  }
+  record TransferLeadership(NodeId target) implements Input {}
 
   /** Reports that all batches through {@code persistId} are durable. */
-  record Persisted(long persistId) implements Input {
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onPersisted(this);
-    }
-  }
+  record Persisted(long persistId) implements Input {}
 
   /** Reports that the state machine has applied all entries through {@code index}. */
-  record Applied(long index) implements Input {
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onApplied(this);
-    }
-  }
+  record Applied(long index) implements Input {}
 
   /**
    * Reports that a snapshot, or the state machine's own storage, durably contains the effects of all entries up to
@@ -107,63 +64,28 @@ public sealed interface Input {
     public SnapshotTaken(long appliedThrough, long compactThrough) {
       this(appliedThrough, compactThrough, 0);
     }
-
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onSnapshotTaken(this);
-    }
   }
 
   /** Reports that this node is receiving a snapshot up to {@code throughIndex}; 0 if the transfer has ended. */
-  record SnapshotIncoming(long throughIndex) implements Input {
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onSnapshotIncoming(this);
-    }
-  }
+  record SnapshotIncoming(long throughIndex) implements Input {}
 
   /** Reports a durable snapshot from another node. All its entries were committed in the current term or earlier. */
-  record SnapshotReceived(NodeId from, SnapshotMeta meta) implements Input {
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onSnapshotReceived(this);
-    }
-  }
+  record SnapshotReceived(NodeId from, SnapshotMeta meta) implements Input {}
 
   /** Reports that the peer has stored the complete snapshot. */
-  record SnapshotSent(NodeId peer, SnapshotMeta meta) implements Input {
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onSnapshotSent(this);
-    }
-  }
+  record SnapshotSent(NodeId peer, SnapshotMeta meta) implements Input {}
 
   /** Reports that the snapshot transfer to the peer has failed. The core decides when to retry. */
-  record SnapshotFailed(NodeId peer) implements Input {
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onSnapshotFailed(this);
-    }
-  }
+  record SnapshotFailed(NodeId peer) implements Input {}
 
   /** Reports that the peer's process has apparently ended. The report may be wrong. */
-  record PeerUnreachable(NodeId peer) implements Input {
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onPeerUnreachable(this);
-    }
-  }
+  record PeerUnreachable(NodeId peer) implements Input {}
 
   /**
    * Reports that the peer's host has been silent for an election timeout or has restarted. The report may be wrong.
    * Only quiescent nodes need this report; see {@link RaftCore#monitoredPeers}.
    */
-  record PeerSilent(NodeId peer) implements Input {
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onPeerSilent(this);
-    }
-  }
+  record PeerSilent(NodeId peer) implements Input {}
 
   /**
    * Reports the progress of the cluster's bootstrap. The driver passes it before any other input, and after each change.
@@ -173,45 +95,5 @@ public sealed interface Input {
    * @param missing the hosts for which the bootstrap waits
    */
   record Identified(long directory, SortedMap<NodeId, Long> founders, SortedSet<NodeId> missing)
-      implements Input {
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onIdentified(this);
-    }
-  }
-
-  /** Declares one method per input type, so that the compiler finds visitors that don't handle a new type. */
-  interface Visitor<T> {
-    T onTimePassed(TimePassed input);
-
-    T onReceived(Received input);
-
-    T onPropose(Propose input);
-
-    T onChangeMembership(ChangeMembership input);
-
-    T onReadBarrier(ReadBarrier input);
-
-    T onTransferLeadership(TransferLeadership input);
-
-    T onPersisted(Persisted input);
-
-    T onApplied(Applied input);
-
-    T onSnapshotTaken(SnapshotTaken input);
-
-    T onSnapshotIncoming(SnapshotIncoming input);
-
-    T onSnapshotReceived(SnapshotReceived input);
-
-    T onSnapshotSent(SnapshotSent input);
-
-    T onSnapshotFailed(SnapshotFailed input);
-
-    T onPeerUnreachable(PeerUnreachable input);
-
-    T onPeerSilent(PeerSilent input);
-
-    T onIdentified(Identified input);
-  }
+      implements Input {}
 }

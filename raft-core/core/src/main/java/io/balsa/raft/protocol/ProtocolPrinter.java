@@ -30,11 +30,186 @@ public final class ProtocolPrinter {
 
   /** Formats an input, for example {@code n2 VoteResponse t1 granted}, {@code persisted #4} or {@code time}. */
   public static String input(Input input) {
-    return input.accept(InputText.INSTANCE);
+    if (input instanceof Input.TimePassed) {
+      return "time";
+    } else if (input instanceof Input.Received received) {
+      return received.from() + " " + message(received.message());
+    } else if (input instanceof Input.Propose propose) {
+      return "propose "
+          + range(propose.firstProposalId(), propose.commands().size())
+          + " "
+          + commands(propose.commands());
+    } else if (input instanceof Input.ChangeMembership request) {
+      MembershipChange change = request.change();
+      return "change "
+          + request.proposalId()
+          + " to voters="
+          + change.voters()
+          + " learners="
+          + change.learners()
+          + (change.promotable().isEmpty() ? "" : " promotable=" + change.promotable())
+          + change.expected().map(id -> " expected=" + id).orElse("")
+          + (change.requiresCaughtUpVoters() ? "" : " allow-lagging-voters");
+    } else if (input instanceof Input.ReadBarrier read) {
+      return "read " + read.readId() + (read.byLease() ? " by lease" : "");
+    } else if (input instanceof Input.TransferLeadership transfer) {
+      return "transfer to " + transfer.target();
+    } else if (input instanceof Input.Persisted persisted) {
+      return "persisted #" + persisted.persistId();
+    } else if (input instanceof Input.Applied applied) {
+      return "applied " + applied.index();
+    } else if (input instanceof Input.SnapshotTaken taken) {
+      return "snapshot taken through "
+          + taken.appliedThrough()
+          + " compact through "
+          + taken.compactThrough();
+    } else if (input instanceof Input.SnapshotIncoming incoming) {
+      return incoming.throughIndex() > 0
+          ? "incoming snapshot through " + incoming.throughIndex()
+          : "no incoming snapshot";
+    } else if (input instanceof Input.SnapshotReceived received) {
+      return "snapshot received from " + received.from() + ": " + snapshot(received.meta());
+    } else if (input instanceof Input.SnapshotSent sent) {
+      return "snapshot sent to " + sent.peer() + ": " + snapshot(sent.meta());
+    } else if (input instanceof Input.SnapshotFailed failed) {
+      return "snapshot failed to " + failed.peer();
+    } else if (input instanceof Input.PeerUnreachable unreachable) {
+      return "unreachable " + unreachable.peer();
+    } else if (input instanceof Input.PeerSilent silent) {
+      return "silent " + silent.peer();
+    } else if (input instanceof Input.Identified identified) {
+      return "identified founders="
+          + identified.founders().keySet()
+          + " missing="
+          + identified.missing();
+    }
+    return input.toString();
   }
 
   public static String message(Message message) {
-    return message.accept(MessageText.INSTANCE);
+    if (message instanceof Message.PreVoteRequest request) {
+      return "PreVoteRequest t" + request.term() + " last=" + request.last();
+    } else if (message instanceof Message.PreVoteResponse response) {
+      return "PreVoteResponse t"
+          + response.term()
+          + " for=t"
+          + response.proposedTerm()
+          + verdict(response.granted())
+          + response.excludedBy().map(id -> " excluded=" + id).orElse("");
+    } else if (message instanceof Message.VoteRequest request) {
+      return "VoteRequest t"
+          + request.term()
+          + " last="
+          + request.last()
+          + (request.leadershipTransfer() ? " transfer" : "");
+    } else if (message instanceof Message.VoteResponse response) {
+      return "VoteResponse t" + response.term() + verdict(response.granted());
+    }
+    return replicationMessage(message);
+  }
+
+  private static String replicationMessage(Message message) {
+    if (message instanceof Message.AppendRequest request) {
+      return "Append t"
+          + request.term()
+          + " prev="
+          + request.prev()
+          + (request.entries().isEmpty() ? "" : " " + entries(request.entries()))
+          + " commit="
+          + request.leaderCommit();
+    } else if (message instanceof Message.AppendAccepted response) {
+      return "AppendAccepted t" + response.term() + " match=" + response.matchIndex();
+    } else if (message instanceof Message.AppendRejected response) {
+      return "AppendRejected t"
+          + response.term()
+          + " prev="
+          + response.prevIndex()
+          + " hint="
+          + response.hint()
+          + (response.incomingSnapshotIndex() > 0
+              ? " incoming=" + response.incomingSnapshotIndex()
+              : "");
+    } else if (message instanceof Message.HeartbeatRequest request) {
+      return "Heartbeat t"
+          + request.term()
+          + " commit="
+          + commit(request)
+          + " read="
+          + request.readSequence()
+          + (request.learnerSince().map(since -> " learner-since=" + since).orElse(""))
+          + (request.quiesce() ? " quiesce" : "")
+          + (request.retainLog() ? " retain-log" : "");
+    } else if (message instanceof Message.HeartbeatResponse response) {
+      return "HeartbeatResponse t"
+          + response.term()
+          + " read="
+          + response.readSequence()
+          + (response.quiescent() ? " quiescent" : "")
+          + (response.lagging() ? " lagging" : "");
+    } else if (message instanceof Message.TimeoutNow request) {
+      return "TimeoutNow t" + request.term();
+    }
+    return otherMessage(message);
+  }
+
+  private static String otherMessage(Message message) {
+    if (message instanceof Message.ProposeRequest request) {
+      return "ProposeRequest t"
+          + request.term()
+          + " "
+          + range(request.firstProposalId(), request.commands().size())
+          + " "
+          + commands(request.commands());
+    } else if (message instanceof Message.ProposeAccepted response) {
+      return "ProposeAccepted t"
+          + response.term()
+          + " "
+          + range(response.firstProposalId(), response.count())
+          + " at "
+          + response.first();
+    } else if (message instanceof Message.ProposeRejected response) {
+      return "ProposeRejected t"
+          + response.term()
+          + " "
+          + range(response.firstProposalId(), response.count())
+          + " "
+          + response.reason();
+    } else if (message instanceof Message.ReadIndexRequest request) {
+      return "ReadIndexRequest t" + request.term() + " read=" + request.readId();
+    } else if (message instanceof Message.ReadIndexResponse response) {
+      return "ReadIndexResponse t"
+          + response.term()
+          + " read="
+          + response.readId()
+          + " index="
+          + response.readIndex();
+    } else if (message instanceof Message.InstallSnapshotRequest request) {
+      return "InstallSnapshot t"
+          + request.term()
+          + " "
+          + snapshot(request.meta())
+          + " transfer="
+          + request.transferId()
+          + " offset="
+          + request.offset()
+          + " bytes="
+          + request.chunk().size()
+          + (request.last() ? " last" : "");
+    } else if (message instanceof Message.InstallSnapshotResponse response) {
+      return "InstallSnapshotResponse t"
+          + response.term()
+          + " transfer="
+          + response.transferId()
+          + " next="
+          + response.nextOffset();
+    } else if (message instanceof Message.HostHeartbeat heartbeat) {
+      return "HostHeartbeat start="
+          + heartbeat.startId()
+          + (heartbeat.expectsHeartbeats() ? " expects-heartbeats" : "");
+    } else if (message instanceof Message.Introduction) {
+      return "Introduction";
+    }
+    return message.toString();
   }
 
   /** Formats a message and its receiver, for example {@code n2 Append t2 prev=11@t2 last=12@t2 commit=11}. */
@@ -233,287 +408,14 @@ public final class ProtocolPrinter {
         + " commands)";
   }
 
-  private static final class InputText implements Input.Visitor<String> {
-    static final InputText INSTANCE = new InputText();
-
-    @Override
-    public String onTimePassed(Input.TimePassed input) {
-      return "time";
-    }
-
-    @Override
-    public String onReceived(Input.Received input) {
-      return input.from() + " " + message(input.message());
-    }
-
-    @Override
-    public String onPropose(Input.Propose input) {
-      return "propose "
-          + range(input.firstProposalId(), input.commands().size())
-          + " "
-          + commands(input.commands());
-    }
-
-    @Override
-    public String onChangeMembership(Input.ChangeMembership input) {
-      MembershipChange change = input.change();
-      return "change "
-          + input.proposalId()
-          + " to voters="
-          + change.voters()
-          + " learners="
-          + change.learners()
-          + (change.promotable().isEmpty() ? "" : " promotable=" + change.promotable())
-          + change.expected().map(id -> " expected=" + id).orElse("")
-          + (change.requiresCaughtUpVoters() ? "" : " allow-lagging-voters");
-    }
-
-    @Override
-    public String onReadBarrier(Input.ReadBarrier input) {
-      return "read " + input.readId() + (input.byLease() ? " by lease" : "");
-    }
-
-    @Override
-    public String onTransferLeadership(Input.TransferLeadership input) {
-      return "transfer to " + input.target();
-    }
-
-    @Override
-    public String onPersisted(Input.Persisted input) {
-      return "persisted #" + input.persistId();
-    }
-
-    @Override
-    public String onApplied(Input.Applied input) {
-      return "applied " + input.index();
-    }
-
-    @Override
-    public String onSnapshotTaken(Input.SnapshotTaken input) {
-      return "snapshot taken through "
-          + input.appliedThrough()
-          + " compact through "
-          + input.compactThrough();
-    }
-
-    @Override
-    public String onSnapshotIncoming(Input.SnapshotIncoming input) {
-      return input.throughIndex() > 0
-          ? "incoming snapshot through " + input.throughIndex()
-          : "no incoming snapshot";
-    }
-
-    @Override
-    public String onSnapshotReceived(Input.SnapshotReceived input) {
-      return "snapshot received from " + input.from() + ": " + snapshot(input.meta());
-    }
-
-    @Override
-    public String onSnapshotSent(Input.SnapshotSent input) {
-      return "snapshot sent to " + input.peer() + ": " + snapshot(input.meta());
-    }
-
-    @Override
-    public String onSnapshotFailed(Input.SnapshotFailed input) {
-      return "snapshot failed to " + input.peer();
-    }
-
-    @Override
-    public String onPeerUnreachable(Input.PeerUnreachable input) {
-      return "unreachable " + input.peer();
-    }
-
-    @Override
-    public String onPeerSilent(Input.PeerSilent input) {
-      return "silent " + input.peer();
-    }
-
-    @Override
-    public String onIdentified(Input.Identified input) {
-      return "identified founders=" + input.founders().keySet() + " missing=" + input.missing();
-    }
+  /** Returns the commit index, with the entry's term only if it differs from the leader's term. */
+  private static String commit(Message.HeartbeatRequest request) {
+    EntryId commit = request.leaderCommit();
+    boolean isPlain = commit.index() == 0 || commit.term() == request.term();
+    return isPlain ? Long.toString(commit.index()) : commit.toString();
   }
 
-  private static final class MessageText implements Message.Visitor<String> {
-    static final MessageText INSTANCE = new MessageText();
-
-    @Override
-    public String onPreVoteRequest(Message.PreVoteRequest request) {
-      return "PreVoteRequest t" + request.term() + " last=" + request.last();
-    }
-
-    @Override
-    public String onPreVoteResponse(Message.PreVoteResponse response) {
-      return "PreVoteResponse t"
-          + response.term()
-          + " for=t"
-          + response.proposedTerm()
-          + verdict(response.granted())
-          + response.excludedBy().map(id -> " excluded=" + id).orElse("");
-    }
-
-    @Override
-    public String onVoteRequest(Message.VoteRequest request) {
-      return "VoteRequest t"
-          + request.term()
-          + " last="
-          + request.last()
-          + (request.leadershipTransfer() ? " transfer" : "");
-    }
-
-    @Override
-    public String onVoteResponse(Message.VoteResponse response) {
-      return "VoteResponse t" + response.term() + verdict(response.granted());
-    }
-
-    @Override
-    public String onAppendRequest(Message.AppendRequest request) {
-      return "Append t"
-          + request.term()
-          + " prev="
-          + request.prev()
-          + (request.entries().isEmpty() ? "" : " " + entries(request.entries()))
-          + " commit="
-          + request.leaderCommit();
-    }
-
-    @Override
-    public String onAppendAccepted(Message.AppendAccepted response) {
-      return "AppendAccepted t" + response.term() + " match=" + response.matchIndex();
-    }
-
-    @Override
-    public String onAppendRejected(Message.AppendRejected response) {
-      return "AppendRejected t"
-          + response.term()
-          + " prev="
-          + response.prevIndex()
-          + " hint="
-          + response.hint()
-          + (response.incomingSnapshotIndex() > 0
-              ? " incoming=" + response.incomingSnapshotIndex()
-              : "");
-    }
-
-    @Override
-    public String onHeartbeatRequest(Message.HeartbeatRequest request) {
-      return "Heartbeat t"
-          + request.term()
-          + " commit="
-          + commit(request)
-          + " read="
-          + request.readSequence()
-          + (request.learnerSince().map(since -> " learner-since=" + since).orElse(""))
-          + (request.quiesce() ? " quiesce" : "")
-          + (request.retainLog() ? " retain-log" : "");
-    }
-
-    /** Returns the commit index, with the entry's term only if it differs from the leader's term. */
-    private static String commit(Message.HeartbeatRequest request) {
-      EntryId commit = request.leaderCommit();
-      boolean isPlain = commit.index() == 0 || commit.term() == request.term();
-      return isPlain ? Long.toString(commit.index()) : commit.toString();
-    }
-
-    @Override
-    public String onHeartbeatResponse(Message.HeartbeatResponse response) {
-      return "HeartbeatResponse t"
-          + response.term()
-          + " read="
-          + response.readSequence()
-          + (response.quiescent() ? " quiescent" : "")
-          + (response.lagging() ? " lagging" : "");
-    }
-
-    @Override
-    public String onTimeoutNow(Message.TimeoutNow request) {
-      return "TimeoutNow t" + request.term();
-    }
-
-    @Override
-    public String onProposeRequest(Message.ProposeRequest request) {
-      return "ProposeRequest t"
-          + request.term()
-          + " "
-          + range(request.firstProposalId(), request.commands().size())
-          + " "
-          + commands(request.commands());
-    }
-
-    @Override
-    public String onProposeAccepted(Message.ProposeAccepted response) {
-      return "ProposeAccepted t"
-          + response.term()
-          + " "
-          + range(response.firstProposalId(), response.count())
-          + " at "
-          + response.first();
-    }
-
-    @Override
-    public String onProposeRejected(Message.ProposeRejected response) {
-      return "ProposeRejected t"
-          + response.term()
-          + " "
-          + range(response.firstProposalId(), response.count())
-          + " "
-          + response.reason();
-    }
-
-    @Override
-    public String onReadIndexRequest(Message.ReadIndexRequest request) {
-      return "ReadIndexRequest t" + request.term() + " read=" + request.readId();
-    }
-
-    @Override
-    public String onReadIndexResponse(Message.ReadIndexResponse response) {
-      return "ReadIndexResponse t"
-          + response.term()
-          + " read="
-          + response.readId()
-          + " index="
-          + response.readIndex();
-    }
-
-    @Override
-    public String onInstallSnapshotRequest(Message.InstallSnapshotRequest request) {
-      return "InstallSnapshot t"
-          + request.term()
-          + " "
-          + snapshot(request.meta())
-          + " transfer="
-          + request.transferId()
-          + " offset="
-          + request.offset()
-          + " bytes="
-          + request.chunk().size()
-          + (request.last() ? " last" : "");
-    }
-
-    @Override
-    public String onInstallSnapshotResponse(Message.InstallSnapshotResponse response) {
-      return "InstallSnapshotResponse t"
-          + response.term()
-          + " transfer="
-          + response.transferId()
-          + " next="
-          + response.nextOffset();
-    }
-
-    @Override
-    public String onHostHeartbeat(Message.HostHeartbeat heartbeat) {
-      return "HostHeartbeat start="
-          + heartbeat.startId()
-          + (heartbeat.expectsHeartbeats() ? " expects-heartbeats" : "");
-    }
-
-    @Override
-    public String onIntroduction(Message.Introduction introduction) {
-      return "Introduction";
-    }
-
-    private static String verdict(boolean granted) {
-      return granted ? " granted" : " refused";
-    }
+  private static String verdict(boolean granted) {
+    return granted ? " granted" : " refused";
   }
 }

@@ -7,9 +7,6 @@ import io.balsa.raft.message.Message.AppendRejected;
 import io.balsa.raft.message.Message.AppendRequest;
 import io.balsa.raft.message.Message.HeartbeatRequest;
 import io.balsa.raft.message.Message.HeartbeatResponse;
-import io.balsa.raft.message.Message.HostHeartbeat;
-import io.balsa.raft.message.Message.InstallSnapshotRequest;
-import io.balsa.raft.message.Message.InstallSnapshotResponse;
 import io.balsa.raft.message.Message.PreVoteRequest;
 import io.balsa.raft.message.Message.PreVoteResponse;
 import io.balsa.raft.message.Message.ProposeAccepted;
@@ -57,7 +54,6 @@ public final class RaftCore {
   private final MembershipChanger membershipChanger;
   private final BlankDiskGuard blankDiskGuard;
   private final LeadershipTransfer leadershipTransfer;
-  private final Input.Visitor<Void> inputVisitor = new InputVisitor();
 
   private RaftCore(CoreState state, long seed) {
     this.state = state;
@@ -94,7 +90,7 @@ public final class RaftCore {
         nowNanos - state.now >= 0, "the clock went back from %d to %d", state.now, nowNanos);
     state.now = nowNanos;
     quiescence.beforeInput(input);
-    input.accept(inputVisitor);
+    handle(input);
     if (state.role instanceof LeaderState leader) {
       membershipChanger.advance(leader);
     }
@@ -281,6 +277,113 @@ public final class RaftCore {
     return blankDiskGuard.isPending() ? Participation.BLANK : Participation.MEMBER;
   }
 
+  /** Handles the inputs that matter in every role. {@link Quiescence} has already handled {@link Input.PeerSilent}. */
+  private void handle(Input input) {
+    if (input instanceof Input.Received received) {
+      receive(received.from(), received.directory(), received.message());
+    } else if (input instanceof Input.TimePassed) {
+      onTimePassed();
+    } else if (input instanceof Input.Persisted persisted) {
+      onPersisted(persisted.persistId());
+    } else if (input instanceof Input.Applied applied) {
+      state.positions.appliedThrough(applied.index());
+    } else if (input instanceof Input.SnapshotTaken taken) {
+      onSnapshotTaken(taken);
+    } else if (input instanceof Input.SnapshotIncoming incoming) {
+      state.incomingSnapshotIndex = incoming.throughIndex();
+    } else if (input instanceof Input.SnapshotReceived received) {
+      followerRules.onSnapshotReceived(received.from(), received.meta());
+    } else if (input instanceof Input.Identified identified) {
+      state.host = identified;
+      blankDiskGuard.onIdentified();
+    } else if (state.role instanceof LeaderState leader) {
+      handleAsLeader(leader, input);
+    } else {
+      handleAsNonLeader(input);
+    }
+  }
+
+  private void handleAsLeader(LeaderState leader, Input input) {
+    if (input instanceof Input.Propose propose) {
+      leaderRules.onPropose(leader, propose);
+    } else if (input instanceof Input.ReadBarrier read) {
+      leaderRules.onReadBarrier(leader, read);
+    } else if (input instanceof Input.ChangeMembership change) {
+      membershipChanger.onChangeMembership(leader, change);
+    } else if (input instanceof Input.TransferLeadership transfer) {
+      leadershipTransfer.onTransferLeadership(leader, transfer.target());
+    } else if (input instanceof Input.SnapshotSent sent) {
+      leaderRules.onSnapshotSent(leader, sent);
+    } else if (input instanceof Input.SnapshotFailed failed) {
+      leaderRules.onSnapshotFailed(leader, failed.peer());
+    } else if (input instanceof Input.PeerUnreachable unreachable) {
+      leaderRules.onPeerUnreachable(leader, unreachable.peer());
+      leadershipTransfer.onPeerUnreachable(leader, unreachable.peer());
+    }
+  }
+
+  /** Forwards or rejects requests. Ignores the inputs that concern only a leader, such as the end of a sent snapshot. */
+  private void handleAsNonLeader(Input input) {
+    if (input instanceof Input.Propose propose) {
+      followerRules.onPropose(propose);
+    } else if (input instanceof Input.ReadBarrier read) {
+      followerRules.onReadBarrier(read.readId());
+    } else if (input instanceof Input.ChangeMembership change) {
+      Optional<NodeId> leader = state.role.leader();
+      RejectReason reason = leader.isPresent() ? RejectReason.NOT_LEADER : state.leaderlessReason();
+      state.outbox.reject(change.proposalId(), 1, reason, leader);
+    } else if (input instanceof Input.PeerUnreachable unreachable) {
+      electionRules.onPeerUnreachable(unreachable.peer());
+    }
+  }
+
+  private void onTimePassed() {
+    if (quiescence.isQuiescent()) {
+      return;
+    }
+    followerRules.expireProposals();
+    if (state.role instanceof LeaderState leader) {
+      leaderRules.onTimePassed(leader);
+      leadershipTransfer.onTimePassed();
+      return;
+    }
+    if (state.role instanceof FollowerState follower) {
+      followerRules.onTimePassed(follower);
+    }
+    boolean hasLeader = state.role.leader().isPresent();
+    if (state.electionTimer.isDue(state.now)
+        && !(hasLeader && state.electionTimer.prolongAfterSuspension(state.now))) {
+      onElectionTimeout();
+    }
+  }
+
+  private void onElectionTimeout() {
+    if (blankDiskGuard.isPending()) {
+      state.electionTimer.restart(state.now); // only a leader can admit this node
+    } else {
+      electionRules.onTimeout();
+    }
+  }
+
+  private void onPersisted(long persistId) {
+    state.writes.onPersisted(persistId, state.now);
+    if (state.role instanceof LeaderState leader) {
+      leaderRules.onPersisted(leader);
+    } else if (state.role instanceof CandidateState candidate) {
+      electionRules.onPersisted(candidate, persistId);
+    }
+  }
+
+  private void onSnapshotTaken(Input.SnapshotTaken input) {
+    Invariant.check(
+        input.compactThrough() <= input.appliedThrough(),
+        "can't compact the log through %d: the snapshot ends at %d",
+        input.compactThrough(),
+        input.appliedThrough());
+    state.compactableThrough = Math.max(state.compactableThrough, input.compactThrough());
+    state.compactThrough(Math.min(input.requiredThrough(), input.compactThrough()));
+  }
+
   private void receive(NodeId from, long directory, Message message) {
     boolean isTermBinding = !(message instanceof PreVoteRequest);
     if (isTermBinding
@@ -307,7 +410,7 @@ public final class RaftCore {
       }
       return;
     }
-    message.accept(new MessageVisitor(from, directory));
+    handleMessage(from, directory, message);
   }
 
   private static boolean countsForQuorum(Message message) {
@@ -340,323 +443,55 @@ public final class RaftCore {
     return !(message instanceof PreVoteRequest) && !(message instanceof VoteRequest);
   }
 
-  private final class InputVisitor implements Input.Visitor<Void> {
-    @Override
-    public Void onTimePassed(Input.TimePassed input) {
-      if (quiescence.isQuiescent()) {
-        return null;
-      }
-      followerRules.expireProposals();
-      if (state.role instanceof LeaderState leader) {
-        leaderRules.onTimePassed(leader);
-        leadershipTransfer.onTimePassed();
-        return null;
-      }
-      if (state.role instanceof FollowerState follower) {
-        followerRules.onTimePassed(follower);
-      }
-      boolean hasLeader = state.role.leader().isPresent();
-      if (state.electionTimer.isDue(state.now)
-          && !(hasLeader && state.electionTimer.prolongAfterSuspension(state.now))) {
-        onElectionTimeout();
-      }
-      return null;
-    }
-
-    private void onElectionTimeout() {
-      if (blankDiskGuard.isPending()) {
-        state.electionTimer.restart(state.now); // only a leader can admit this node
-      } else {
-        electionRules.onTimeout();
-      }
-    }
-
-    @Override
-    public Void onReceived(Input.Received input) {
-      receive(input.from(), input.directory(), input.message());
-      return null;
-    }
-
-    @Override
-    public Void onPropose(Input.Propose input) {
-      if (state.role instanceof LeaderState leader) {
-        leaderRules.onPropose(leader, input);
-      } else {
-        followerRules.onPropose(input);
-      }
-      return null;
-    }
-
-    @Override
-    public Void onChangeMembership(Input.ChangeMembership input) {
-      if (state.role instanceof LeaderState leader) {
-        membershipChanger.onChangeMembership(leader, input);
-      } else {
-        Optional<NodeId> leader = state.role.leader();
-        RejectReason reason =
-            leader.isPresent() ? RejectReason.NOT_LEADER : state.leaderlessReason();
-        state.outbox.reject(input.proposalId(), 1, reason, leader);
-      }
-      return null;
-    }
-
-    @Override
-    public Void onReadBarrier(Input.ReadBarrier input) {
-      if (state.role instanceof LeaderState leader) {
-        leaderRules.onReadBarrier(leader, input);
-      } else {
-        followerRules.onReadBarrier(input.readId());
-      }
-      return null;
-    }
-
-    @Override
-    public Void onTransferLeadership(Input.TransferLeadership input) {
-      if (state.role instanceof LeaderState leader) {
-        leadershipTransfer.onTransferLeadership(leader, input.target());
-      }
-      return null;
-    }
-
-    @Override
-    public Void onPersisted(Input.Persisted input) {
-      state.writes.onPersisted(input.persistId(), state.now);
-      if (state.role instanceof LeaderState leader) {
-        leaderRules.onPersisted(leader);
-      } else if (state.role instanceof CandidateState candidate) {
-        electionRules.onPersisted(candidate, input.persistId());
-      }
-      return null;
-    }
-
-    @Override
-    public Void onApplied(Input.Applied input) {
-      state.positions.appliedThrough(input.index());
-      return null;
-    }
-
-    @Override
-    public Void onSnapshotTaken(Input.SnapshotTaken input) {
-      Invariant.check(
-          input.compactThrough() <= input.appliedThrough(),
-          "can't compact the log through %d: the snapshot ends at %d",
-          input.compactThrough(),
-          input.appliedThrough());
-      state.compactableThrough = Math.max(state.compactableThrough, input.compactThrough());
-      state.compactThrough(Math.min(input.requiredThrough(), input.compactThrough()));
-      return null;
-    }
-
-    @Override
-    public Void onSnapshotIncoming(Input.SnapshotIncoming input) {
-      state.incomingSnapshotIndex = input.throughIndex();
-      return null;
-    }
-
-    @Override
-    public Void onSnapshotReceived(Input.SnapshotReceived input) {
-      followerRules.onSnapshotReceived(input.from(), input.meta());
-      return null;
-    }
-
-    @Override
-    public Void onSnapshotSent(Input.SnapshotSent input) {
-      if (state.role instanceof LeaderState leader) {
-        leaderRules.onSnapshotSent(leader, input);
-      }
-      return null;
-    }
-
-    @Override
-    public Void onSnapshotFailed(Input.SnapshotFailed input) {
-      if (state.role instanceof LeaderState leader) {
-        leaderRules.onSnapshotFailed(leader, input.peer());
-      }
-      return null;
-    }
-
-    @Override
-    public Void onPeerUnreachable(Input.PeerUnreachable input) {
-      if (state.role instanceof LeaderState leader) {
-        leaderRules.onPeerUnreachable(leader, input.peer());
-        leadershipTransfer.onPeerUnreachable(leader, input.peer());
-      } else {
-        electionRules.onPeerUnreachable(input.peer());
-      }
-      return null;
-    }
-
-    @Override
-    public Void onPeerSilent(Input.PeerSilent input) {
-      return null; // Quiescence.beforeInput has already handled this input
-    }
-
-    @Override
-    public Void onIdentified(Input.Identified input) {
-      state.host = input;
-      blankDiskGuard.onIdentified();
-      return null;
+  /** Handles a message. This node has already adopted any higher term. Most messages with a lower term are ignored. */
+  private void handleMessage(NodeId from, long directory, Message message) {
+    boolean isCurrent = message.term() == state.term();
+    if (message instanceof PreVoteRequest request) {
+      electionRules.onPreVoteRequest(from, request);
+    } else if (message instanceof PreVoteResponse response) {
+      electionRules.onPreVoteResponse(from, response);
+    } else if (message instanceof VoteRequest request) {
+      electionRules.onVoteRequest(from, request);
+    } else if (message instanceof VoteResponse response && isCurrent) {
+      electionRules.onVoteResponse(from, response);
+    } else if (message instanceof TimeoutNow request && isCurrent) {
+      electionRules.onTimeoutNow(from, request);
+    } else if (message instanceof AppendRequest request && isCurrent) {
+      followerRules.onAppendRequest(from, request);
+    } else if (message instanceof HeartbeatRequest request && isCurrent) {
+      followerRules.onHeartbeatRequest(from, request);
+    } else if (message instanceof AppendRequest || message instanceof HeartbeatRequest) {
+      followerRules.notifyStaleLeader(from);
+    } else if (message instanceof ProposeAccepted response) {
+      followerRules.onProposeAccepted(response);
+    } else if (message instanceof ProposeRejected response) {
+      followerRules.onProposeRejected(response);
+    } else if (message instanceof ReadIndexResponse response && isCurrent) {
+      followerRules.onReadIndexResponse(response);
+    } else if (isCurrent && state.role instanceof LeaderState leader) {
+      handleMessageAsLeader(leader, from, directory, message);
+    } else if (message instanceof ProposeRequest request) {
+      leaderRules.onLateProposeRequest(from, request);
     }
   }
 
-  /** Handles messages. This node has already adopted any higher term. Most messages with a lower term are ignored. */
-  private final class MessageVisitor implements Message.Visitor<Void> {
-    private final NodeId from;
-
-    private final long directory;
-
-    MessageVisitor(NodeId from, long directory) {
-      this.from = from;
-      this.directory = directory;
-    }
-
-    private boolean isCurrent(Message message) {
-      return message.term() == state.term();
-    }
-
-    /** Returns the leader state if this node is the leader in the message's term. */
-    private Optional<LeaderState> leaderOf(Message message) {
-      return isCurrent(message) && state.role instanceof LeaderState leader
-          ? Optional.of(leader)
-          : Optional.empty();
-    }
-
-    @Override
-    public Void onPreVoteRequest(PreVoteRequest request) {
-      electionRules.onPreVoteRequest(from, request);
-      return null;
-    }
-
-    @Override
-    public Void onPreVoteResponse(PreVoteResponse response) {
-      electionRules.onPreVoteResponse(from, response);
-      return null;
-    }
-
-    @Override
-    public Void onVoteRequest(VoteRequest request) {
-      electionRules.onVoteRequest(from, request);
-      return null;
-    }
-
-    @Override
-    public Void onVoteResponse(VoteResponse response) {
-      if (isCurrent(response)) {
-        electionRules.onVoteResponse(from, response);
+  private void handleMessageAsLeader(
+      LeaderState leader, NodeId from, long directory, Message message) {
+    if (message instanceof AppendAccepted response) {
+      leaderRules.onAppendAccepted(leader, from, directory, response);
+    } else if (message instanceof AppendRejected response) {
+      leaderRules.onAppendRejected(leader, from, response);
+    } else if (message instanceof HeartbeatResponse response) {
+      leaderRules.onHeartbeatResponse(leader, from, directory, response);
+    } else if (message instanceof ProposeRequest request) {
+      leaderRules.onProposeRequest(leader, from, request);
+    } else if (message instanceof ReadIndexRequest request) {
+      if (request.isFromBlankNode()) {
+        membershipChanger.onBlankNode(leader, from, request.readId());
       }
-      return null;
-    }
-
-    @Override
-    public Void onAppendRequest(AppendRequest request) {
-      if (isCurrent(request)) {
-        followerRules.onAppendRequest(from, request);
-      } else {
-        followerRules.notifyStaleLeader(from);
-      }
-      return null;
-    }
-
-    @Override
-    public Void onAppendAccepted(AppendAccepted response) {
-      leaderOf(response)
-          .ifPresent(leader -> leaderRules.onAppendAccepted(leader, from, directory, response));
-      return null;
-    }
-
-    @Override
-    public Void onAppendRejected(AppendRejected response) {
-      leaderOf(response).ifPresent(leader -> leaderRules.onAppendRejected(leader, from, response));
-      return null;
-    }
-
-    @Override
-    public Void onHeartbeatRequest(HeartbeatRequest request) {
-      if (isCurrent(request)) {
-        followerRules.onHeartbeatRequest(from, request);
-      } else {
-        followerRules.notifyStaleLeader(from);
-      }
-      return null;
-    }
-
-    @Override
-    public Void onHeartbeatResponse(HeartbeatResponse response) {
-      leaderOf(response)
-          .ifPresent(leader -> leaderRules.onHeartbeatResponse(leader, from, directory, response));
-      return null;
-    }
-
-    @Override
-    public Void onTimeoutNow(TimeoutNow request) {
-      if (isCurrent(request)) {
-        electionRules.onTimeoutNow(from, request);
-      }
-      return null;
-    }
-
-    @Override
-    public Void onProposeRequest(ProposeRequest request) {
-      Optional<LeaderState> leader = leaderOf(request);
-      if (leader.isPresent()) {
-        leaderRules.onProposeRequest(leader.get(), from, request);
-      } else {
-        leaderRules.onLateProposeRequest(from, request);
-      }
-      return null;
-    }
-
-    @Override
-    public Void onProposeAccepted(ProposeAccepted response) {
-      followerRules.onProposeAccepted(response);
-      return null;
-    }
-
-    @Override
-    public Void onProposeRejected(ProposeRejected response) {
-      followerRules.onProposeRejected(response);
-      return null;
-    }
-
-    @Override
-    public Void onReadIndexRequest(ReadIndexRequest request) {
-      leaderOf(request)
-          .ifPresent(
-              leader -> {
-                if (request.isFromBlankNode()) {
-                  membershipChanger.onBlankNode(leader, from, request.readId());
-                }
-                leaderRules.onReadIndexRequest(leader, from, request);
-              });
-      return null;
-    }
-
-    @Override
-    public Void onReadIndexResponse(ReadIndexResponse response) {
-      if (isCurrent(response)) {
-        followerRules.onReadIndexResponse(response);
-      }
-      return null;
-    }
-
-    @Override
-    public Void onInstallSnapshotRequest(InstallSnapshotRequest request) {
-      throw new AssertionError("the driver handles snapshot chunks");
-    }
-
-    @Override
-    public Void onInstallSnapshotResponse(InstallSnapshotResponse response) {
-      throw new AssertionError("the driver handles snapshot chunks");
-    }
-
-    @Override
-    public Void onHostHeartbeat(HostHeartbeat heartbeat) {
-      throw new AssertionError("the driver handles host heartbeats");
-    }
-
-    @Override
-    public Void onIntroduction(Message.Introduction introduction) {
-      throw new AssertionError("the driver handles introductions");
+      leaderRules.onReadIndexRequest(leader, from, request);
+    } else {
+      throw new AssertionError("the driver must handle " + message);
     }
   }
 }

@@ -30,7 +30,7 @@ public final class MessageCodec {
             .setGroup(message.group().value())
             .setCluster(message.sender().cluster())
             .setDirectory(message.sender().directory());
-    return message.message().accept(new MessageEncoder(wire)).build();
+    return MessageEncoder.encode(message.message(), wire).build();
   }
 
   /** Converts as many of the messages as fit into {@code bytesMax}. */

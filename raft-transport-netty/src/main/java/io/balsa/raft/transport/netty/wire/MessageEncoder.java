@@ -30,71 +30,82 @@ import io.balsa.raft.transport.netty.wire.proto.WireTimeoutNow;
 import io.balsa.raft.transport.netty.wire.proto.WireVoteRequest;
 import io.balsa.raft.transport.netty.wire.proto.WireVoteResponse;
 
-/** Encodes a message as protobuf. Not thread-safe. */
-final class MessageEncoder implements Message.Visitor<WireGroupMessage.Builder> {
+/** Encodes a message as protobuf. Stateless and thread-safe. */
+final class MessageEncoder {
   static final String REASON_PREFIX = "WIRE_REJECT_REASON_";
 
-  private final WireGroupMessage.Builder wire;
+  private MessageEncoder() {}
 
-  MessageEncoder(WireGroupMessage.Builder wire) {
-    this.wire = wire;
+  /** Sets the message as the body of {@code wire}, and returns {@code wire}. */
+  static WireGroupMessage.Builder encode(Message message, WireGroupMessage.Builder wire) {
+    if (message instanceof Message.PreVoteRequest m) {
+      return wire.setPreVoteRequest(
+          WirePreVoteRequest.newBuilder().setTerm(m.term()).setLast(id(m.last())));
+    } else if (message instanceof Message.PreVoteResponse m) {
+      return wire.setPreVoteResponse(preVoteResponse(m));
+    } else if (message instanceof Message.VoteRequest m) {
+      return wire.setVoteRequest(
+          WireVoteRequest.newBuilder()
+              .setTerm(m.term())
+              .setLast(id(m.last()))
+              .setLeadershipTransfer(m.leadershipTransfer()));
+    } else if (message instanceof Message.VoteResponse m) {
+      return wire.setVoteResponse(
+          WireVoteResponse.newBuilder().setTerm(m.term()).setGranted(m.granted()));
+    } else if (message instanceof Message.AppendRequest m) {
+      return wire.setAppendRequest(append(m));
+    } else if (message instanceof Message.AppendAccepted m) {
+      return wire.setAppendAccepted(
+          WireAppendAccepted.newBuilder().setTerm(m.term()).setMatchIndex(m.matchIndex()));
+    } else if (message instanceof Message.AppendRejected m) {
+      return wire.setAppendRejected(appendRejected(m));
+    } else if (message instanceof Message.HeartbeatRequest m) {
+      return wire.setHeartbeatRequest(heartbeat(m));
+    } else if (message instanceof Message.HeartbeatResponse m) {
+      return wire.setHeartbeatResponse(heartbeatResponse(m));
+    } else if (message instanceof Message.Introduction m) {
+      return wire.setIntroduction(PayloadBytes.toWire(m.state()));
+    } else if (message instanceof Message.TimeoutNow m) {
+      return wire.setTimeoutNow(WireTimeoutNow.newBuilder().setTerm(m.term()));
+    } else if (message instanceof Message.ProposeRequest m) {
+      return wire.setProposeRequest(proposal(m));
+    } else if (message instanceof Message.ProposeAccepted m) {
+      return wire.setProposeAccepted(accepted(m));
+    } else if (message instanceof Message.ProposeRejected m) {
+      return wire.setProposeRejected(rejected(m));
+    } else if (message instanceof Message.ReadIndexRequest m) {
+      return wire.setReadIndexRequest(
+          WireReadIndexRequest.newBuilder().setTerm(m.term()).setReadId(m.readId()));
+    } else if (message instanceof Message.ReadIndexResponse m) {
+      return wire.setReadIndexResponse(
+          WireReadIndexResponse.newBuilder()
+              .setTerm(m.term())
+              .setReadId(m.readId())
+              .setReadIndex(m.readIndex()));
+    } else if (message instanceof Message.InstallSnapshotRequest m) {
+      return wire.setInstallSnapshotRequest(chunk(m));
+    } else if (message instanceof Message.InstallSnapshotResponse m) {
+      return wire.setInstallSnapshotResponse(chunkResponse(m));
+    } else if (message instanceof Message.HostHeartbeat m) {
+      return wire.setHostHeartbeat(
+          WireHostHeartbeat.newBuilder()
+              .setStartId(m.startId())
+              .setExpectsHeartbeats(m.expectsHeartbeats()));
+    }
+    throw new AssertionError("no encoding for " + message);
   }
 
-  @Override
-  public WireGroupMessage.Builder onPreVoteRequest(Message.PreVoteRequest m) {
-    return wire.setPreVoteRequest(
-        WirePreVoteRequest.newBuilder().setTerm(m.term()).setLast(id(m.last())));
-  }
-
-  @Override
-  public WireGroupMessage.Builder onPreVoteResponse(Message.PreVoteResponse m) {
+  private static WirePreVoteResponse.Builder preVoteResponse(Message.PreVoteResponse m) {
     WirePreVoteResponse.Builder response =
         WirePreVoteResponse.newBuilder()
             .setTerm(m.term())
             .setProposedTerm(m.proposedTerm())
             .setGranted(m.granted());
     m.excludedBy().ifPresent(by -> response.setExcludedBy(id(by)));
-    return wire.setPreVoteResponse(response);
+    return response;
   }
 
-  @Override
-  public WireGroupMessage.Builder onVoteRequest(Message.VoteRequest m) {
-    return wire.setVoteRequest(
-        WireVoteRequest.newBuilder()
-            .setTerm(m.term())
-            .setLast(id(m.last()))
-            .setLeadershipTransfer(m.leadershipTransfer()));
-  }
-
-  @Override
-  public WireGroupMessage.Builder onVoteResponse(Message.VoteResponse m) {
-    return wire.setVoteResponse(
-        WireVoteResponse.newBuilder().setTerm(m.term()).setGranted(m.granted()));
-  }
-
-  @Override
-  public WireGroupMessage.Builder onAppendRequest(Message.AppendRequest m) {
-    return wire.setAppendRequest(append(m));
-  }
-
-  @Override
-  public WireGroupMessage.Builder onAppendAccepted(Message.AppendAccepted m) {
-    return wire.setAppendAccepted(
-        WireAppendAccepted.newBuilder().setTerm(m.term()).setMatchIndex(m.matchIndex()));
-  }
-
-  @Override
-  public WireGroupMessage.Builder onAppendRejected(Message.AppendRejected m) {
-    return wire.setAppendRejected(
-        WireAppendRejected.newBuilder()
-            .setTerm(m.term())
-            .setPrevIndex(m.prevIndex())
-            .setHint(id(m.hint()))
-            .setIncomingSnapshotIndex(m.incomingSnapshotIndex()));
-  }
-
-  @Override
-  public WireGroupMessage.Builder onHeartbeatRequest(Message.HeartbeatRequest m) {
+  private static WireHeartbeatRequest.Builder heartbeat(Message.HeartbeatRequest m) {
     WireHeartbeatRequest.Builder heartbeat =
         WireHeartbeatRequest.newBuilder()
             .setTerm(m.term())
@@ -104,105 +115,16 @@ final class MessageEncoder implements Message.Visitor<WireGroupMessage.Builder> 
             .setQuiesce(m.quiesce())
             .setRetainLog(m.retainLog());
     m.learnerSince().ifPresent(since -> heartbeat.setLearnerSince(id(since)));
-    return wire.setHeartbeatRequest(heartbeat);
+    return heartbeat;
   }
 
-  @Override
-  public WireGroupMessage.Builder onHeartbeatResponse(Message.HeartbeatResponse m) {
-    return wire.setHeartbeatResponse(
-        WireHeartbeatResponse.newBuilder()
-            .setTerm(m.term())
-            .setReadSequence(m.readSequence())
-            .setQuiescent(m.quiescent())
-            .setLagging(m.lagging())
-            .setVersion(m.version()));
-  }
-
-  @Override
-  public WireGroupMessage.Builder onIntroduction(Message.Introduction m) {
-    return wire.setIntroduction(PayloadBytes.toWire(m.state()));
-  }
-
-  @Override
-  public WireGroupMessage.Builder onTimeoutNow(Message.TimeoutNow m) {
-    return wire.setTimeoutNow(WireTimeoutNow.newBuilder().setTerm(m.term()));
-  }
-
-  @Override
-  public WireGroupMessage.Builder onProposeRequest(Message.ProposeRequest m) {
+  private static WireProposeRequest.Builder proposal(Message.ProposeRequest m) {
     WireProposeRequest.Builder propose =
         WireProposeRequest.newBuilder().setTerm(m.term()).setFirstProposalId(m.firstProposalId());
     for (Bytes command : m.commands()) {
       propose.addCommands(PayloadBytes.toWire(command));
     }
-    return wire.setProposeRequest(propose);
-  }
-
-  @Override
-  public WireGroupMessage.Builder onProposeAccepted(Message.ProposeAccepted m) {
-    return wire.setProposeAccepted(
-        WireProposeAccepted.newBuilder()
-            .setTerm(m.term())
-            .setFirstProposalId(m.firstProposalId())
-            .setFirst(id(m.first()))
-            .setCount(m.count()));
-  }
-
-  @Override
-  public WireGroupMessage.Builder onProposeRejected(Message.ProposeRejected m) {
-    return wire.setProposeRejected(
-        WireProposeRejected.newBuilder()
-            .setTerm(m.term())
-            .setFirstProposalId(m.firstProposalId())
-            .setCount(m.count())
-            .setReason(reason(m.reason())));
-  }
-
-  @Override
-  public WireGroupMessage.Builder onReadIndexRequest(Message.ReadIndexRequest m) {
-    return wire.setReadIndexRequest(
-        WireReadIndexRequest.newBuilder().setTerm(m.term()).setReadId(m.readId()));
-  }
-
-  @Override
-  public WireGroupMessage.Builder onReadIndexResponse(Message.ReadIndexResponse m) {
-    return wire.setReadIndexResponse(
-        WireReadIndexResponse.newBuilder()
-            .setTerm(m.term())
-            .setReadId(m.readId())
-            .setReadIndex(m.readIndex()));
-  }
-
-  @Override
-  public WireGroupMessage.Builder onInstallSnapshotRequest(Message.InstallSnapshotRequest m) {
-    return wire.setInstallSnapshotRequest(
-        WireInstallSnapshotRequest.newBuilder()
-            .setTerm(m.term())
-            .setMeta(meta(m.meta()))
-            .setTransferId(m.transferId())
-            .setOffset(m.offset())
-            .setChunk(PayloadBytes.toWire(m.chunk()))
-            .setLast(m.last())
-            .setReusedBytes(m.reusedBytes())
-            .setTotalBytes(m.totalBytes()));
-  }
-
-  @Override
-  public WireGroupMessage.Builder onInstallSnapshotResponse(Message.InstallSnapshotResponse m) {
-    return wire.setInstallSnapshotResponse(
-        WireInstallSnapshotResponse.newBuilder()
-            .setTerm(m.term())
-            .setTransferId(m.transferId())
-            .setNextOffset(m.nextOffset())
-            .setFingerprints(PayloadBytes.toWire(m.fingerprints())));
-  }
-
-  @Override
-  public WireGroupMessage.Builder onHostHeartbeat(Message.HostHeartbeat m) {
-    return wire.setHostHeartbeat(
-        WireHostHeartbeat.newBuilder()
-            .setStartId(m.startId())
-            .setExpectsHeartbeats(m.expectsHeartbeats()));
+    return propose;
   }
 
   private static WireAppendRequest.Builder append(Message.AppendRequest m) {
@@ -221,6 +143,60 @@ final class MessageEncoder implements Message.Visitor<WireGroupMessage.Builder> 
               .setTimeMillis(entry.timeMillis()));
     }
     return append;
+  }
+
+  private static WireHeartbeatResponse.Builder heartbeatResponse(Message.HeartbeatResponse m) {
+    return WireHeartbeatResponse.newBuilder()
+        .setTerm(m.term())
+        .setReadSequence(m.readSequence())
+        .setQuiescent(m.quiescent())
+        .setLagging(m.lagging())
+        .setVersion(m.version());
+  }
+
+  private static WireInstallSnapshotRequest.Builder chunk(Message.InstallSnapshotRequest m) {
+    return WireInstallSnapshotRequest.newBuilder()
+        .setTerm(m.term())
+        .setMeta(meta(m.meta()))
+        .setTransferId(m.transferId())
+        .setOffset(m.offset())
+        .setChunk(PayloadBytes.toWire(m.chunk()))
+        .setLast(m.last())
+        .setReusedBytes(m.reusedBytes())
+        .setTotalBytes(m.totalBytes());
+  }
+
+  private static WireInstallSnapshotResponse.Builder chunkResponse(
+      Message.InstallSnapshotResponse m) {
+    return WireInstallSnapshotResponse.newBuilder()
+        .setTerm(m.term())
+        .setTransferId(m.transferId())
+        .setNextOffset(m.nextOffset())
+        .setFingerprints(PayloadBytes.toWire(m.fingerprints()));
+  }
+
+  private static WireProposeAccepted.Builder accepted(Message.ProposeAccepted m) {
+    return WireProposeAccepted.newBuilder()
+        .setTerm(m.term())
+        .setFirstProposalId(m.firstProposalId())
+        .setFirst(id(m.first()))
+        .setCount(m.count());
+  }
+
+  private static WireProposeRejected.Builder rejected(Message.ProposeRejected m) {
+    return WireProposeRejected.newBuilder()
+        .setTerm(m.term())
+        .setFirstProposalId(m.firstProposalId())
+        .setCount(m.count())
+        .setReason(reason(m.reason()));
+  }
+
+  private static WireAppendRejected.Builder appendRejected(Message.AppendRejected m) {
+    return WireAppendRejected.newBuilder()
+        .setTerm(m.term())
+        .setPrevIndex(m.prevIndex())
+        .setHint(id(m.hint()))
+        .setIncomingSnapshotIndex(m.incomingSnapshotIndex());
   }
 
   private static WireEntryId id(EntryId id) {
