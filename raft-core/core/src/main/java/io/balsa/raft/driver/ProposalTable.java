@@ -9,9 +9,12 @@ import io.balsa.raft.protocol.ProposalDecision;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,10 +43,10 @@ final class ProposalTable<R> {
   /** All proposals, by deadline. Completed proposals are removed when they reach the head of the queue. */
   private final Deque<Pending<R>> byDeadline = new ArrayDeque<>(1);
 
-  private final LongMap<Pending<R>> undecided = new LongMap<>();
+  private final Map<Long, Pending<R>> undecided = new HashMap<>();
 
   /** The accepted proposals by entry index. Proposals with the same index form a linked list. */
-  private final LongMap<Pending<R>> waiting = new LongMap<>();
+  private final Map<Long, Pending<R>> waiting = new HashMap<>();
 
   private final RecentResults<R> recent = new RecentResults<>();
 
@@ -196,7 +199,7 @@ final class ProposalTable<R> {
           applied.id());
       String refusal = applied.refusal();
       if (refusal == null) {
-        callbacks.addCommitted(pending.takeListener(), applied.id(), resultOf(applied));
+        callbacks.add(pending.takeListener(), l -> l.onCommitted(applied.id(), resultOf(applied)));
       } else {
         callbacks.add(pending.takeListener(), l -> l.onRefused(refusal));
       }
@@ -358,37 +361,16 @@ final class ProposalTable<R> {
 
   /** Notifications to deliver outside the lock, because listeners run user code. */
   private static final class Callbacks<R> {
-    // Most proposals are committed. Parallel lists avoid an allocation for each committed proposal.
-    private final List<ProposalListener<R>> listeners = new ArrayList<>();
-    private final List<EntryId> ids = new ArrayList<>();
-    private final List<R> results = new ArrayList<>();
+    private final List<Runnable> calls = new ArrayList<>();
 
-    private final List<Runnable> others = new ArrayList<>();
-
-    void addCommitted(@Nullable ProposalListener<R> listener, EntryId id, R result) {
+    void add(@Nullable ProposalListener<R> listener, Consumer<ProposalListener<R>> callback) {
       if (listener != null) {
-        listeners.add(listener);
-        ids.add(id);
-        results.add(result);
-      }
-    }
-
-    void add(@Nullable ProposalListener<R> listener, Callback<R> callback) {
-      if (listener != null) {
-        others.add(() -> callback.run(listener));
+        calls.add(() -> callback.accept(listener));
       }
     }
 
     void run() {
-      for (int i = 0; i < listeners.size(); i++) {
-        listeners.get(i).onCommitted(ids.get(i), results.get(i));
-      }
-      others.forEach(Runnable::run);
+      calls.forEach(Runnable::run);
     }
-  }
-
-  @FunctionalInterface
-  private interface Callback<R> {
-    void run(ProposalListener<R> listener);
   }
 }
