@@ -42,6 +42,9 @@ import org.slf4j.LoggerFactory;
 public final class GroupDriver<R> {
   private static final Logger log = LoggerFactory.getLogger(GroupDriver.class);
 
+  /** The estimated memory of a request in the inbox, without its payload. */
+  private static final long REQUEST_BYTES = 128;
+
   private final HostDriver driver;
   private final GroupContext<R> context;
   private final GroupApplier<R> applier;
@@ -90,7 +93,10 @@ public final class GroupDriver<R> {
       listener.onRejected(RejectReason.TOO_LARGE, Optional.empty());
     } else if (eventHandler.awaitsStart()) {
       listener.onRejected(RejectReason.NO_LEADER, Optional.empty());
-    } else if (!offer(new InboxItems.Proposal<>(eventHandler, command, listener))) {
+    } else if (!offer(
+        command.size(),
+        loop -> eventHandler.propose(command, listener, loop.now()),
+        listener::onStopped)) {
       listener.onRejected(RejectReason.OVERLOADED, Optional.empty());
     }
   }
@@ -104,7 +110,10 @@ public final class GroupDriver<R> {
     change.endpoints().values().forEach(host().peerSender()::checkEndpoint);
     if (eventHandler.awaitsStart()) {
       listener.onRejected(RejectReason.NO_LEADER, Optional.empty());
-    } else if (!offer(new InboxItems.Change(eventHandler, change, listener))) {
+    } else if (!offer(
+        0,
+        loop -> eventHandler.changeMembership(change, listener, loop.now()),
+        listener::onStopped)) {
       listener.onRejected(RejectReason.OVERLOADED, Optional.empty());
     }
   }
@@ -140,7 +149,7 @@ public final class GroupDriver<R> {
   }
 
   private <T> CompletableFuture<T> read(PendingRead<T> read, boolean byLease) {
-    if (!read.isFinished() && !offer(new InboxItems.Read(eventHandler, read, byLease))) {
+    if (!read.isFinished() && !offer(0, loop -> eventHandler.read(read, byLease), read::fail)) {
       read.fail(new ReadFailedException(RejectReason.OVERLOADED));
     }
     return read.future();
@@ -186,14 +195,24 @@ public final class GroupDriver<R> {
    */
   public CompletableFuture<Void> transferLeadership(NodeId target) {
     CompletableFuture<Void> future = new NodeFuture<>(this);
-    host().inbox().put(new InboxItems.Transfer(eventHandler, target, future));
+    put(
+        loop -> eventHandler.transferLeadership(target, future, loop.now()),
+        future::completeExceptionally);
     return future;
   }
 
   /** Transfers leadership to the most suitable voter, if this node leads and another voter can replace it. */
   public CompletableFuture<Void> transferLeadership() {
     CompletableFuture<Void> future = new NodeFuture<>(this);
-    host().inbox().put(new InboxItems.TransferToAny(eventHandler, future));
+    put(
+        loop -> {
+          if (loop.owns(eventHandler)) {
+            eventHandler.transferLeadership(future, loop.now());
+          } else {
+            future.complete(null);
+          }
+        },
+        reason -> future.complete(null));
     return future;
   }
 
@@ -438,13 +457,23 @@ public final class GroupDriver<R> {
   }
 
   /** Passes a request to the event loop, or fails it if the group has stopped. Returns false if too many requests or outcomes are waiting. */
-  private boolean offer(InboxItem request) {
+  private boolean offer(
+      long payloadBytes,
+      Consumer<HostEventHandler> action,
+      Consumer<NodeStoppedException> discard) {
     NodeStoppedException reason = stopReason.get();
     if (reason != null) {
-      request.onDiscard(reason);
+      discard.accept(reason);
       return true;
     }
+    var request =
+        new InboxItems.Request(eventHandler, REQUEST_BYTES + payloadBytes, action, discard);
     return !completions.isFull() && host().inbox().offer(request);
+  }
+
+  /** Queues a request even if the inbox is full. */
+  private void put(Consumer<HostEventHandler> action, Consumer<NodeStoppedException> discard) {
+    host().inbox().put(new InboxItems.Request(eventHandler, 0, action, discard));
   }
 
   private HostContext host() {

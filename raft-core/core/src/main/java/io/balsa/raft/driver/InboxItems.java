@@ -2,10 +2,7 @@ package io.balsa.raft.driver;
 
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.message.Message.HostHeartbeat;
-import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.GroupId;
-import io.balsa.raft.model.Membership;
-import io.balsa.raft.model.MembershipChange;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.protocol.Input;
@@ -15,107 +12,31 @@ import java.util.function.Consumer;
 
 /** The kinds of {@link InboxItem}. */
 final class InboxItems {
-  /** The estimated memory of an item without its payload. */
-  private static final long ITEM_BYTES = 128;
 
   private InboxItems() {}
 
-  record Proposal<R>(GroupEventHandler<R> group, Bytes command, ProposalListener<R> listener)
-      implements InboxItem {
-    @Override
-    public long bytes() {
-      return command.size() + ITEM_BYTES;
-    }
-
-    @Override
-    public void onLoop(HostEventHandler loop) {
-      if (loop.owns(group)) {
-        loop.touch(group);
-      }
-      group.propose(command, listener, loop.now());
-    }
-
-    @Override
-    public void onDiscard(NodeStoppedException reason) {
-      listener.onStopped(reason);
-    }
-  }
-
-  record Change(
-      GroupEventHandler<?> group, MembershipChange change, ProposalListener<Membership> listener)
-      implements InboxItem {
-    @Override
-    public long bytes() {
-      return ITEM_BYTES;
-    }
-
-    @Override
-    public void onLoop(HostEventHandler loop) {
-      if (loop.owns(group)) {
-        loop.touch(group);
-      }
-      group.changeMembership(change, listener, loop.now());
-    }
-
-    @Override
-    public void onDiscard(NodeStoppedException reason) {
-      listener.onStopped(reason);
-    }
-  }
-
-  record Read(GroupEventHandler<?> group, PendingRead<?> read, boolean byLease)
-      implements InboxItem {
-    @Override
-    public long bytes() {
-      return ITEM_BYTES;
-    }
-
-    @Override
-    public void onLoop(HostEventHandler loop) {
-      if (loop.owns(group)) {
-        loop.touch(group);
-        group.read(read, byLease);
-      }
-    }
-
-    @Override
-    public void onDiscard(NodeStoppedException reason) {
-      read.fail(reason);
-    }
-  }
-
-  record Transfer(GroupEventHandler<?> group, NodeId target, CompletableFuture<Void> future)
+  /**
+   * A request of the application to one group. The action also runs if the group has left the event loop.
+   *
+   * @param discard reports that the host has stopped
+   */
+  record Request(
+      GroupEventHandler<?> group,
+      long bytes,
+      Consumer<HostEventHandler> action,
+      Consumer<NodeStoppedException> discard)
       implements InboxItem {
     @Override
     public void onLoop(HostEventHandler loop) {
       if (loop.owns(group)) {
         loop.touch(group);
       }
-      group.transferLeadership(target, future, loop.now());
+      action.accept(loop);
     }
 
     @Override
     public void onDiscard(NodeStoppedException reason) {
-      future.completeExceptionally(reason);
-    }
-  }
-
-  /** A leadership transfer to the most suitable voter. The future completes at once if the group has already stopped. */
-  record TransferToAny(GroupEventHandler<?> group, CompletableFuture<Void> future)
-      implements InboxItem {
-    @Override
-    public void onLoop(HostEventHandler loop) {
-      if (loop.owns(group)) {
-        loop.touch(group);
-        group.transferLeadership(future, loop.now());
-      } else {
-        future.complete(null);
-      }
-    }
-
-    @Override
-    public void onDiscard(NodeStoppedException reason) {
-      future.complete(null);
+      discard.accept(reason);
     }
   }
 
