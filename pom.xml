@@ -54,7 +54,7 @@
     <!-- Modules that are published override this property; see docs/internals/releasing.md. -->
     <publishing.skip>true</publishing.skip>
     <!-- Packages that Java can't hide, because their modules have no descriptor. They are left out of the Javadoc. -->
-    <internal.packages>io.balsa.raft.driver:io.balsa.raft.failpoint.library:io.balsa.raft.file.format:io.balsa.raft.file.log:io.balsa.raft.protocol:io.balsa.raft.protocol.*:io.balsa.raft.objects.wire:io.balsa.raft.server.wire:io.balsa.raft.testkit.disk:io.balsa.raft.testkit.invariant:io.balsa.raft.testkit.scenario:io.balsa.raft.testkit.world:io.balsa.raft.testkit.zoo:io.balsa.raft.transport.netty.wire:io.balsa.raft.transport.netty.wire.*</internal.packages>
+    <internal.packages>io.balsa.raft.driver:io.balsa.raft.failpoint.library:io.balsa.raft.file.format:io.balsa.raft.protocol:io.balsa.raft.protocol.*:io.balsa.raft.objects.wire:io.balsa.raft.server.wire:io.balsa.raft.testkit.disk:io.balsa.raft.testkit.invariant:io.balsa.raft.testkit.scenario:io.balsa.raft.testkit.world:io.balsa.raft.testkit.zoo:io.balsa.raft.transport.netty.wire:io.balsa.raft.transport.netty.wire.*</internal.packages>
     <!-- The Javadoc of balsa-raft, to which the other modules' Javadoc links. -->
     <raft.javadoc>${maven.multiModuleProjectDirectory}/raft-core/core/target/reports/apidocs</raft.javadoc>
     <!-- The last release, with which japicmp compares the public API. Skipped before the first release. -->
@@ -847,7 +847,6 @@
                   <exclude>io.balsa.raft.objects.wire</exclude>
                   <exclude>io.balsa.raft.driver</exclude>
                   <exclude>io.balsa.raft.file.format</exclude>
-                  <exclude>io.balsa.raft.file.log</exclude>
                   <exclude>io.balsa.raft.protocol</exclude>
                   <exclude>io.balsa.raft.transport.netty.wire</exclude>
                 </excludes>

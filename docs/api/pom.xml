@@ -85,7 +85,6 @@
                     <exclude>module-info.java</exclude>
                     <exclude>io/balsa/raft/driver/</exclude>
                     <exclude>io/balsa/raft/file/format/</exclude>
-                    <exclude>io/balsa/raft/file/log/</exclude>
                     <exclude>io/balsa/raft/protocol/</exclude>
                   </excludes>
                 </resource>

@@ -4,8 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.raft.driver.GroupDriver;
 import io.balsa.raft.driver.ProposalListener;
-import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.file.log.SegmentedLog;
+import io.balsa.raft.file.FileLogStore;
 import io.balsa.raft.memory.MemoryNetwork;
 import io.balsa.raft.memory.MemorySnapshotStore;
 import io.balsa.raft.message.GroupMessage;
@@ -20,12 +19,15 @@ import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.Role;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.spi.Transport;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.lang.ref.Reference;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -86,14 +88,14 @@ final class IdleGroupsTest {
     await(this::onlyHostHeartbeatsOccur, "hosts that send only host heartbeats");
 
     // One flush serves many groups.
-    List<Long> flushesBefore = hosts.stream().map(host -> host.store.flushes()).toList();
+    List<Long> flushesBefore = hosts.stream().map(host -> host.flushes.sum()).toList();
     List<CompletableFuture<Boolean>> commits = new ArrayList<>();
     for (GroupDriver<Long> group : hosts.get(0).groups) {
       commits.add(propose(group));
     }
     assertThat(commits.stream().map(CompletableFuture::join)).containsOnly(true);
     for (int i = 0; i < IDS.size(); i++) {
-      long flushes = hosts.get(i).store.flushes() - flushesBefore.get(i);
+      long flushes = hosts.get(i).flushes.sum() - flushesBefore.get(i);
       System.out.printf("%s: %d flushes for proposals in %d groups%n", IDS.get(i), flushes, MANY);
       assertThat(flushes).isLessThan(MANY / 4);
     }
@@ -206,7 +208,7 @@ final class IdleGroupsTest {
   /** Whether the hosts send, flush and wake up only for host heartbeats during the next {@link #TICKS} intervals. */
   private boolean onlyHostHeartbeatsOccur() {
     long ticks = hosts.get(0).transport.hostHeartbeats.sum();
-    List<Long> before = hosts.stream().map(host -> host.store.flushes()).toList();
+    List<Long> before = hosts.stream().map(host -> host.flushes.sum()).toList();
     long messages = total(host -> host.transport.messages.sum());
     long iterations = total(host -> host.raft.driver().loopIterations());
     int peers = IDS.size() - 1;
@@ -215,7 +217,7 @@ final class IdleGroupsTest {
         "heartbeats of the host");
     long iterationsMax = (long) IDS.size() * (1 + peers) * (TICKS + 2);
     return total(host -> host.transport.messages.sum()) == messages
-        && hosts.stream().map(host -> host.store.flushes()).toList().equals(before)
+        && hosts.stream().map(host -> host.flushes.sum()).toList().equals(before)
         && total(host -> host.raft.driver().loopIterations()) - iterations <= iterationsMax;
   }
 
@@ -268,14 +270,23 @@ final class IdleGroupsTest {
 
   private final class Host {
     final NodeId id;
-    final SegmentedLog store;
+    final LongAdder flushes = new LongAdder();
     final CountingTransport transport;
     final RaftHost raft;
     final List<GroupDriver<Long>> groups = new ArrayList<>();
 
     Host(NodeId id, Duration quiesceAfter) {
       this.id = id;
-      this.store = SegmentedLog.on(Disk.ofSystem(), directory.resolve(id.value()), 64 << 20);
+      LogStore files = FileLogStore.at(directory.resolve(id.value()));
+      InvocationHandler counter =
+          (proxy, method, arguments) -> {
+            flushes.add(method.getName().equals("persist") ? 1 : 0);
+            return method.invoke(files, arguments);
+          };
+      var store =
+          (LogStore)
+              Proxy.newProxyInstance(
+                  LogStore.class.getClassLoader(), new Class<?>[] {LogStore.class}, counter);
       this.transport = new CountingTransport(network.transport(id));
       this.raft =
           RaftHost.builder(id)

@@ -1,8 +1,9 @@
 package io.balsa.raft.file;
 
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.file.format.IdentityFile;
 import io.balsa.raft.file.format.StoreFormatFile;
-import io.balsa.raft.file.log.ReadOnlyLog;
+import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
@@ -10,11 +11,13 @@ import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.StorageException;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 
 /**
  * A read-only view of the {@link FileLogStore} of a stopped node, for diagnostic tools. Verifies every record, and repairs
@@ -31,15 +34,37 @@ public final class FileLogAudit implements AutoCloseable {
 
   private static final long CHUNK_BYTES = 1 << 20;
 
-  private final ReadOnlyLog log;
+  private final LogDirectory directory;
+  private final ConcurrentNavigableMap<Long, Segment> segments;
+  private final List<Finding> findings = new ArrayList<>();
 
-  private FileLogAudit(ReadOnlyLog log) {
-    this.log = log;
+  /** The groups whose entries were all found. Other groups are omitted, because some of their terms are unknown. */
+  private final SortedMap<GroupId, GroupIndex> readable = new TreeMap<>();
+
+  private FileLogAudit(LogDirectory directory, ConcurrentNavigableMap<Long, Segment> segments) {
+    this.directory = directory;
+    this.segments = segments;
+    Disk disk = directory.disk();
+    TailMark.Point durable = TailMark.readIn(disk, directory.path(), directory.storeId());
+    LogRecovery recovery = LogRecovery.readOnly(disk, segments, durable);
+    try {
+      recovery.recover();
+      var unused = identity();
+    } catch (StorageException | Invariant.Violation e) {
+      findings.add(new Finding(true, String.valueOf(e.getMessage())));
+    }
+    recovery.notes().forEach(note -> findings.add(new Finding(false, note)));
+    readable.putAll(recovery.groups());
+    readable.values().removeIf(index -> index.firstMissing() != 0);
   }
 
   /** Returns whether the directory contains a log, or the remains of one. */
   public static boolean isLog(Disk disk, Path directory) {
-    return ReadOnlyLog.isLog(disk, directory);
+    try {
+      return disk.exists(directory.resolve("store")) || LogDirectory.hasSegments(disk, directory);
+    } catch (IOException e) {
+      throw new StorageException("can't read " + directory + ": " + e, e);
+    }
   }
 
   /**
@@ -52,23 +77,30 @@ public final class FileLogAudit implements AutoCloseable {
 
   /** Throws {@link StorageException} if the directory isn't a log, has another format, or is in use. */
   public static FileLogAudit open(Disk disk, Path directory) {
-    return new FileLogAudit(ReadOnlyLog.open(disk, directory));
+    if (!isLog(disk, directory)) {
+      throw new StorageException(directory + " isn't the directory of a file log");
+    }
+    try (ResourceStack opening = new ResourceStack()) {
+      LogDirectory opened = opening.with(LogDirectory.openExisting(disk, directory));
+      ConcurrentNavigableMap<Long, Segment> segments = opened.openSegments();
+      opening.with(() -> segments.values().forEach(Segment::release));
+      FileLogAudit audit = new FileLogAudit(opened, segments);
+      opening.detach();
+      return audit;
+    }
   }
 
   /** Returns the bytes of {@link FileLogStore#readIdentity}, and throws like it. */
   public Optional<Bytes> identity() {
-    return log.identity();
+    return IdentityFile.read(directory.disk(), directory.path());
   }
 
   public boolean isDamaged() {
-    return log.corruption().isPresent();
+    return findings.stream().anyMatch(Finding::isCorruption);
   }
 
   public List<Finding> findings() {
-    return Stream.concat(
-            log.corruption().stream().map(text -> new Finding(true, text)),
-            log.notes().stream().map(text -> new Finding(false, text)))
-        .toList();
+    return List.copyOf(findings);
   }
 
   /**
@@ -76,12 +108,26 @@ public final class FileLogAudit implements AutoCloseable {
    * state includes only the records before the corruption. Groups whose state can't be determined are omitted.
    */
   public SortedMap<GroupId, RestoredState> groups() {
-    return log.groups();
+    SortedMap<GroupId, RestoredState> groups = new TreeMap<>();
+    readable.forEach((group, index) -> groups.put(group, index.restored()));
+    return groups;
   }
 
   /** Returns entries like {@link FileLogStore#read}. */
   public List<Entry> read(GroupId group, long fromIndex, long toIndex, long bytesMax) {
-    return log.read(group, fromIndex, toIndex, bytesMax);
+    GroupIndex index = readable.get(group);
+    if (index == null || fromIndex < index.firstIndex() || fromIndex > index.lastIndex()) {
+      return List.of();
+    }
+    long countMax = Math.max(1, bytesMax / Entry.OVERHEAD_BYTES);
+    long endIndex = Math.min(Math.min(toIndex, index.lastIndex() + 1), fromIndex + countMax);
+    EntryReader reader = new EntryReader(group, fromIndex);
+    reader.locate(index, endIndex, segments);
+    try {
+      return reader.read(bytesMax);
+    } finally {
+      reader.releaseSegments();
+    }
   }
 
   /** Reads the readable entries from {@code fromIndex} to {@code toIndex} (exclusive), about a MiB at a time. */
@@ -99,6 +145,7 @@ public final class FileLogAudit implements AutoCloseable {
 
   @Override
   public void close() {
-    log.close();
+    segments.values().forEach(Segment::release);
+    directory.close();
   }
 }

@@ -1,4 +1,4 @@
-package io.balsa.raft.file.log;
+package io.balsa.raft.file;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -35,7 +35,7 @@ final class LogCleanerTest {
   @Test
   void logWithIdleGroupsStaysBelowThreeTimesItsLiveEntriesPlusTwoSegments() {
     long largest = 0;
-    try (SegmentedLog log = open()) {
+    try (FileLogStore log = open()) {
       for (int group = 0; group < GROUPS; group++) {
         log.open(GroupId.of(group));
         if (group >= BUSY) {
@@ -62,7 +62,7 @@ final class LogCleanerTest {
     System.out.printf(
         "log: at most %d KiB for %d KiB of live entries%n", largest >> 10, live >> 10);
     assertThat(largest).isLessThan(3 * live + 2 * SEGMENT_BYTES);
-    try (SegmentedLog log = open()) {
+    try (FileLogStore log = open()) {
       for (int group = BUSY; group < GROUPS; group++) {
         assertThat(log.open(GroupId.of(group)).termStarts()).containsExactly(new EntryId(1, 1));
         assertThat(log.read(GroupId.of(group), 1, Long.MAX_VALUE, Long.MAX_VALUE))
@@ -73,7 +73,7 @@ final class LogCleanerTest {
 
   @Test
   void deletionFreesTheSegmentsOfItsGroup() {
-    try (SegmentedLog log = open()) {
+    try (FileLogStore log = open()) {
       log.open(GroupId.of(0));
       for (int batch = 0; batch < 250; batch++) {
         append(log, 0, entries((long) batch * BATCH_ENTRIES, BATCH_ENTRIES));
@@ -89,7 +89,7 @@ final class LogCleanerTest {
 
   @Test
   void headsOfSegmentsDontCountAsGarbage() {
-    try (SegmentedLog log = SegmentedLog.on(Disk.ofSystemWithoutFlush(), directory, 16 << 10)) {
+    try (FileLogStore log = FileLogStore.on(Disk.ofSystemWithoutFlush(), directory, 16 << 10)) {
       for (int group = 0; group < 80; group++) {
         log.open(GroupId.of(group));
       }
@@ -100,8 +100,8 @@ final class LogCleanerTest {
     }
   }
 
-  private SegmentedLog open() {
-    return SegmentedLog.on(Disk.ofSystemWithoutFlush(), directory, SEGMENT_BYTES);
+  private FileLogStore open() {
+    return FileLogStore.on(Disk.ofSystemWithoutFlush(), directory, SEGMENT_BYTES);
   }
 
   private static List<Entry> entries(long after, int count) {
@@ -110,7 +110,7 @@ final class LogCleanerTest {
         .toList();
   }
 
-  private static void append(SegmentedLog log, int group, List<Entry> entries) {
+  private static void append(FileLogStore log, int group, List<Entry> entries) {
     HardState state = new HardState(1, Optional.empty());
     log.persist(
         List.of(

@@ -1,4 +1,4 @@
-package io.balsa.raft.file.log;
+package io.balsa.raft.file;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

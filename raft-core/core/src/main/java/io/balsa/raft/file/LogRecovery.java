@@ -1,4 +1,4 @@
-package io.balsa.raft.file.log;
+package io.balsa.raft.file;
 
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.file.format.StoreFormatFile;

@@ -1,4 +1,4 @@
-package io.balsa.raft.file.log;
+package io.balsa.raft.file;
 
 /** The location of an entry, encoded as one {@code long}: the number of the segment and the offset in that segment. */
 final class EntryLocation {

@@ -1,8 +1,7 @@
-package io.balsa.raft.file.log;
+package io.balsa.raft.file;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.balsa.raft.file.FileLogAudit;
 import io.balsa.raft.file.FileLogAudit.Finding;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.StorageException;

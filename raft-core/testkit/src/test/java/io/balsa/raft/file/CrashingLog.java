@@ -1,4 +1,4 @@
-package io.balsa.raft.file.log;
+package io.balsa.raft.file;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -78,7 +78,7 @@ final class CrashingLog {
 
   void run() {
     disk.beforeEachChange(this::maybeCrash);
-    SegmentedLog store = open(disk);
+    FileLogStore store = open(disk);
     openAll(store, acknowledged);
     for (int step = 0; step < STEPS; step++) {
       switch (steps.nextInt(25)) {
@@ -94,11 +94,11 @@ final class CrashingLog {
     failFlush(store);
   }
 
-  private SegmentedLog open(MemoryDisk on) {
-    return SegmentedLog.on(on, DIRECTORY, segmentBytes);
+  private FileLogStore open(MemoryDisk on) {
+    return FileLogStore.on(on, DIRECTORY, segmentBytes);
   }
 
-  private static void openAll(SegmentedLog store, List<LogModel> logs) {
+  private static void openAll(FileLogStore store, List<LogModel> logs) {
     for (int g = 0; g < GROUPS; g++) {
       LogModel log = logs.get(g);
       RestoredState found = store.open(GroupId.of(g));
@@ -107,7 +107,7 @@ final class CrashingLog {
     }
   }
 
-  private void persist(SegmentedLog store, RandomBatches drawn) {
+  private void persist(FileLogStore store, RandomBatches drawn) {
     pending = draw(drawn, acknowledged);
     store.persist(pending);
     pending.forEach(batch -> acknowledged.get((int) batch.group().value()).persist(batch));
@@ -131,7 +131,7 @@ final class CrashingLog {
     return batches;
   }
 
-  private void compact(SegmentedLog store, RandomBatches drawn, List<LogModel> logs) {
+  private void compact(FileLogStore store, RandomBatches drawn, List<LogModel> logs) {
     int g = drawGroup(drawn);
     LogModel log = logs.get(g);
     SnapshotMeta base = log.baseAt(drawn.between(log.base().index(), log.lastIndex()));
@@ -159,7 +159,7 @@ final class CrashingLog {
   }
 
   /** Makes a flush fail. The page cache then still shows writes that never reached the disk. */
-  private void failFlush(SegmentedLog store) {
+  private void failFlush(FileLogStore store) {
     int after = random.nextInt(4);
     int[] forces = {0};
     disk.failForces(() -> forces[0]++ >= after);
@@ -184,14 +184,14 @@ final class CrashingLog {
     }
     crashed.beforeEachChange(() -> {});
     List<LogModel> found = copies(logs);
-    try (SegmentedLog store = open(crashed)) {
+    try (FileLogStore store = open(crashed)) {
       openAll(store, found);
       compact(store, later, found);
       List<PersistBatch> more = draw(later, found);
       store.persist(more);
       more.forEach(batch -> found.get((int) batch.group().value()).persist(batch));
       MemoryDisk again = crashed.losePower(random);
-      try (SegmentedLog reopened = open(again)) {
+      try (FileLogStore reopened = open(again)) {
         openAll(reopened, found);
         for (int g = 0; g < GROUPS; g++) {
           assertThat(entries(reopened, g, found.get(g).base().index()))
@@ -216,7 +216,7 @@ final class CrashingLog {
         });
     List<RestoredState> found = new ArrayList<>();
     List<List<Entry>> entries = new ArrayList<>();
-    try (SegmentedLog store = open(crashed)) {
+    try (FileLogStore store = open(crashed)) {
       for (int g = 0; g < GROUPS; g++) {
         found.add(store.open(GroupId.of(g)));
         entries.add(entries(store, g, found.get(g).base().index()));
@@ -235,7 +235,7 @@ final class CrashingLog {
     return List.of();
   }
 
-  private static List<Entry> entries(SegmentedLog store, int group, long base) {
+  private static List<Entry> entries(FileLogStore store, int group, long base) {
     return store.read(GroupId.of(group), base + 1, Long.MAX_VALUE, Long.MAX_VALUE);
   }
 

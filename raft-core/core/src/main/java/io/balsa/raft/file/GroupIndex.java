@@ -1,4 +1,4 @@
-package io.balsa.raft.file.log;
+package io.balsa.raft.file;
 
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Bytes;
@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
 
-/** An in-memory index of one group's log: metadata and entry locations. {@link SegmentedLog} synchronizes access. */
+/** An in-memory index of one group's log: metadata and entry locations. {@link FileLogStore} synchronizes access. */
 final class GroupIndex {
   private final GroupId group;
   private long incarnation;

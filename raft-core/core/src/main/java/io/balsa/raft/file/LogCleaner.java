@@ -1,4 +1,4 @@
-package io.balsa.raft.file.log;
+package io.balsa.raft.file;
 
 import io.balsa.raft.model.Entry;
 import java.util.Collection;

@@ -1,4 +1,4 @@
-package io.balsa.raft.file.log;
+package io.balsa.raft.file;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -41,7 +41,7 @@ final class LogErrorPathsTest {
     /** Starts the log twice, and each time writes several segments, reads, and compacts. */
     void run() {
       for (int start = 0; start < 2; start++) {
-        SegmentedLog store = SegmentedLog.on(disk, DIRECTORY, SEGMENT_BYTES);
+        FileLogStore store = FileLogStore.on(disk, DIRECTORY, SEGMENT_BYTES);
         try {
           writing = true;
           adopt(repeatIfFull(() -> store.open(GROUP)));
@@ -67,7 +67,7 @@ final class LogErrorPathsTest {
       attempted = acknowledged.copy();
     }
 
-    private void write(SegmentedLog store, long index) {
+    private void write(FileLogStore store, long index) {
       Entry entry = Entry.command(new EntryId(1, index), Bytes.wrap(new byte[300]));
       HardState hardState = new HardState(index, Optional.of(NodeId.of("n1")));
       PersistBatch batch =
@@ -92,7 +92,7 @@ final class LogErrorPathsTest {
       }
     }
 
-    private void compact(SegmentedLog store) {
+    private void compact(FileLogStore store) {
       var base = acknowledged.baseAt(acknowledged.lastIndex() - 2);
       acknowledged.compact(base);
       attempted.compact(base);
@@ -104,7 +104,7 @@ final class LogErrorPathsTest {
     }
 
     /** After a failed write the store must reject all others: the next fsync does not cover the lost pages (trap D4). */
-    private void assertRejectsWrites(SegmentedLog store) {
+    private void assertRejectsWrites(FileLogStore store) {
       if (writing) {
         disk.heal();
         assertThatThrownBy(() -> write(store, acknowledged.lastIndex() + 1))
@@ -163,7 +163,7 @@ final class LogErrorPathsTest {
   }
 
   private static void check(LogRun run, MemoryDisk after, String which) {
-    try (SegmentedLog store = SegmentedLog.on(after, DIRECTORY, SEGMENT_BYTES)) {
+    try (FileLogStore store = FileLogStore.on(after, DIRECTORY, SEGMENT_BYTES)) {
       RestoredState found = store.open(GROUP);
       LogModel log =
           found.lastIndex() == run.acknowledged.lastIndex()

@@ -1,4 +1,4 @@
-package io.balsa.raft.file.log;
+package io.balsa.raft.file;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -59,7 +59,7 @@ final class LogRecoveryTableTest {
   @Test
   void rowBRecordsOfReusedSegmentFileAreIgnored() throws Exception {
     long severalPages = 4 * SEGMENT_BYTES;
-    SegmentedLog store = SegmentedLog.on(disk, DIRECTORY, severalPages);
+    FileLogStore store = FileLogStore.on(disk, DIRECTORY, severalPages);
     store.open(GROUP);
     for (long index = 1; index <= 140; index++) {
       appendOne(store, index);
@@ -74,7 +74,7 @@ final class LogRecoveryTableTest {
     disk = disk.killProcess();
     Bytes before = Bytes.wrap(disk.content(last));
     assertThat(AuditedLog.isIntact(disk, DIRECTORY)).isTrue();
-    try (SegmentedLog found = SegmentedLog.on(disk, DIRECTORY, severalPages)) {
+    try (FileLogStore found = FileLogStore.on(disk, DIRECTORY, severalPages)) {
       assertThat(Bytes.wrap(disk.content(last))).as("recovery does not truncate").isEqualTo(before);
       assertThat(found.open(GROUP).lastIndex()).isEqualTo(140);
     }
@@ -83,7 +83,7 @@ final class LogRecoveryTableTest {
   /** The head is durable before the file gets its name. Taken as torn, it would make a compacted log start empty. */
   @Test
   void rowDCorruptHeadOfOnlySegmentIsRejectedWithoutTailMark() throws Exception {
-    try (SegmentedLog store = write(1, 40)) {
+    try (FileLogStore store = write(1, 40)) {
       store.compact(GROUP, new SnapshotMeta(new EntryId(1, 40), SnapshotMeta.NONE.membership()));
       appendOne(store, 41);
       store.compact(GROUP, new SnapshotMeta(new EntryId(1, 41), SnapshotMeta.NONE.membership()));
@@ -137,7 +137,7 @@ final class LogRecoveryTableTest {
             left.add(begun.losePower(new SplittableRandom(left.size())));
           }
         });
-    SegmentedLog.on(begun, DIRECTORY, SEGMENT_BYTES).close();
+    FileLogStore.on(begun, DIRECTORY, SEGMENT_BYTES).close();
     for (MemoryDisk after : left) {
       disk = after;
       assertHolds(0);
@@ -209,17 +209,17 @@ final class LogRecoveryTableTest {
    */
   @Test
   void rowSPagesOfFailedFlushAreWrittenAgain() throws Exception {
-    try (SegmentedLog store = write(1, 3)) {
+    try (FileLogStore store = write(1, 3)) {
       disk.failForces(() -> true);
       assertThatThrownBy(() -> appendOne(store, 4)).isInstanceOf(StorageException.class);
     }
     disk = disk.killProcess();
-    try (SegmentedLog store = open()) {
+    try (FileLogStore store = open()) {
       assertThat(store.open(GROUP).lastIndex()).isEqualTo(4);
       appendOne(store, 5);
       for (int i = 0; i < 20; i++) {
         MemoryDisk after = disk.losePower(new SplittableRandom(i));
-        try (SegmentedLog found = SegmentedLog.on(after, DIRECTORY, SEGMENT_BYTES)) {
+        try (FileLogStore found = FileLogStore.on(after, DIRECTORY, SEGMENT_BYTES)) {
           assertThat(found.open(GROUP).lastIndex()).isEqualTo(5);
         }
       }
@@ -228,14 +228,14 @@ final class LogRecoveryTableTest {
 
   // ---- Helpers
 
-  private SegmentedLog open() {
-    return SegmentedLog.on(disk, DIRECTORY, SEGMENT_BYTES);
+  private FileLogStore open() {
+    return FileLogStore.on(disk, DIRECTORY, SEGMENT_BYTES);
   }
 
   /** Leaves the store open, as a killed process would. */
-  private SegmentedLog write(long fromIndex, long throughIndex) {
+  private FileLogStore write(long fromIndex, long throughIndex) {
     disk = disk.killProcess();
-    SegmentedLog store = open();
+    FileLogStore store = open();
     store.open(GROUP);
     for (long index = fromIndex; index <= throughIndex; index++) {
       appendOne(store, index);
@@ -243,7 +243,7 @@ final class LogRecoveryTableTest {
     return store;
   }
 
-  private static void appendOne(SegmentedLog store, long index) {
+  private static void appendOne(FileLogStore store, long index) {
     Entry entry = Entry.command(new EntryId(1, index), Bytes.wrap(PAYLOAD));
     store.persist(
         List.of(
@@ -255,7 +255,7 @@ final class LogRecoveryTableTest {
     if (disk.exists(STORE)) {
       assertThat(AuditedLog.isIntact(disk, DIRECTORY)).as("audit finds the log intact").isTrue();
     }
-    try (SegmentedLog store = open()) {
+    try (FileLogStore store = open()) {
       assertThat(store.open(GROUP).lastIndex()).isEqualTo(entries);
       assertThat(store.read(GROUP, 1, Long.MAX_VALUE, Long.MAX_VALUE)).hasSize((int) entries);
     }

@@ -1,4 +1,4 @@
-package io.balsa.raft.file.log;
+package io.balsa.raft.file;
 
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;

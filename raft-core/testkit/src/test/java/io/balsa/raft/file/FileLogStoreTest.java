@@ -1,10 +1,9 @@
-package io.balsa.raft.file.log;
+package io.balsa.raft.file;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.management.ThreadMXBean;
-import io.balsa.raft.file.FileLogStore;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
@@ -249,8 +248,8 @@ class FileLogStoreTest extends LogStoreContract {
   @Test
   void directoryInUseIsRejected() {
     Path log = root.resolve("locked");
-    try (SegmentedLog first = SegmentedLog.on(Disk.ofSystem(), log, TINY_SEGMENT)) {
-      assertThat(first.flushes()).isZero();
+    try (FileLogStore first = FileLogStore.on(Disk.ofSystem(), log, TINY_SEGMENT)) {
+      assertThat(first.groups()).isEmpty();
       assertThatThrownBy(() -> FileLogStore.at(log))
           .isInstanceOf(StorageException.class)
           .hasMessageContaining("in use");

@@ -1,8 +1,7 @@
-package io.balsa.raft.file.log;
+package io.balsa.raft.file;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.balsa.raft.file.FileLogAudit;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
@@ -74,7 +73,7 @@ final class LogCorruptionSweepTest {
     MemoryDisk disk = disk(files);
     boolean auditPassed = AuditedLog.isIntact(disk, DIRECTORY);
     List<LogModel> logs = new ArrayList<>(expected.stream().map(LogModel::copy).toList());
-    try (SegmentedLog store = open(disk)) {
+    try (FileLogStore store = open(disk)) {
       for (int g = 0; g < GROUPS; g++) {
         compare(store, g, logs.get(g));
       }
@@ -88,7 +87,7 @@ final class LogCorruptionSweepTest {
       return CorruptionOutcome.REFUSED;
     }
     assertThat(auditPassed).as("audit of a log that opens").isTrue();
-    try (SegmentedLog again = open(disk)) {
+    try (FileLogStore again = open(disk)) {
       for (int g = 0; g < GROUPS; g++) {
         compare(again, g, logs.get(g));
       }
@@ -103,7 +102,7 @@ final class LogCorruptionSweepTest {
     return disk.files().contains(file) ? disk.content(file) : new byte[0];
   }
 
-  private static void compare(SegmentedLog store, int group, LogModel log) {
+  private static void compare(FileLogStore store, int group, LogModel log) {
     RestoredState found = store.open(GroupId.of(group));
     log.adopt(found);
     assertThat(found).isEqualTo(log.expected());
@@ -112,7 +111,7 @@ final class LogCorruptionSweepTest {
         .isEqualTo(log.read(first, Long.MAX_VALUE, Long.MAX_VALUE));
   }
 
-  private static void append(SegmentedLog store, LogModel log) {
+  private static void append(FileLogStore store, LogModel log) {
     EntryId id = new EntryId(log.termAt(log.lastIndex()) + 1, log.lastIndex() + 1);
     PersistBatch batch =
         new PersistBatch(
@@ -133,7 +132,7 @@ final class LogCorruptionSweepTest {
     for (int g = 0; g < GROUPS; g++) {
       logs.add(new LogModel());
     }
-    SegmentedLog store = open(disk);
+    FileLogStore store = open(disk);
     for (int g = 0; g < GROUPS; g++) {
       compare(store, g, logs.get(g));
     }
@@ -144,7 +143,7 @@ final class LogCorruptionSweepTest {
   }
 
   private static void write(
-      SegmentedLog store, RandomBatches steps, List<LogModel> logs, int count) {
+      FileLogStore store, RandomBatches steps, List<LogModel> logs, int count) {
     for (int i = 0; i < count; i++) {
       int g = steps.nextInt(GROUPS);
       LogModel log = logs.get(g);
@@ -160,8 +159,8 @@ final class LogCorruptionSweepTest {
     }
   }
 
-  private static SegmentedLog open(MemoryDisk disk) {
-    return SegmentedLog.on(disk, DIRECTORY, SEGMENT_BYTES);
+  private static FileLogStore open(MemoryDisk disk) {
+    return FileLogStore.on(disk, DIRECTORY, SEGMENT_BYTES);
   }
 
   private static Damage.Directory files(MemoryDisk disk) throws IOException {

@@ -1,4 +1,4 @@
-package io.balsa.raft.file.log;
+package io.balsa.raft.file;
 
 import io.balsa.raft.failpoint.Failpoints;
 import io.balsa.raft.failpoint.library.RaftFailpoint;
@@ -44,8 +44,6 @@ final class LogAppender {
 
   private final List<Runnable> whenDurable = new ArrayList<>();
 
-  private long flushes;
-
   LogAppender(
       LogDirectory directory,
       ConcurrentNavigableMap<Long, Segment> segments,
@@ -70,10 +68,6 @@ final class LogAppender {
 
   long currentSegment() {
     return segment.number();
-  }
-
-  long flushes() {
-    return flushes;
   }
 
   /** Buffers a record. {@code body} receives the buffer to write to, and the file offset at which the buffer starts. */
@@ -135,7 +129,6 @@ final class LogAppender {
     Failpoints.at(RaftFailpoint.FILE_LOG_BEFORE_SYNC);
     segment.force();
     Failpoints.at(RaftFailpoint.FILE_LOG_AFTER_SYNC);
-    flushes++;
     durableThrough = bufferAt;
     tailMark.write(segment.number(), durableThrough);
     whenDurable.forEach(Runnable::run);
