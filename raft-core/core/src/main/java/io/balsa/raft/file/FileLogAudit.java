@@ -1,6 +1,7 @@
 package io.balsa.raft.file;
 
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.file.format.FileCalls;
 import io.balsa.raft.file.format.IdentityFile;
 import io.balsa.raft.file.format.StoreFormatFile;
 import io.balsa.raft.invariant.Invariant;
@@ -60,11 +61,10 @@ public final class FileLogAudit implements AutoCloseable {
 
   /** Returns whether the directory contains a log, or the remains of one. */
   public static boolean isLog(Disk disk, Path directory) {
-    try {
-      return disk.exists(directory.resolve("store")) || LogDirectory.hasSegments(disk, directory);
-    } catch (IOException e) {
-      throw new StorageException("can't read " + directory + ": " + e, e);
-    }
+    return FileCalls.call(
+        "read",
+        directory,
+        () -> disk.exists(directory.resolve("store")) || LogDirectory.hasSegments(disk, directory));
   }
 
   /**

@@ -5,6 +5,7 @@ import io.balsa.raft.failpoint.library.RaftFailpoint;
 import io.balsa.raft.file.SnapshotLayout.Header;
 import io.balsa.raft.file.SnapshotLayout.Trailer;
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.file.format.FileCalls;
 import io.balsa.raft.file.format.FileStreams;
 import io.balsa.raft.file.format.StoreFormatFile;
 import io.balsa.raft.invariant.Invariant;
@@ -262,11 +263,7 @@ public final class FileSnapshotStore implements SnapshotStore {
   @Override
   public void close() {
     openWriters.values().forEach(FileWriter::close);
-    try {
-      lock.close();
-    } catch (IOException e) {
-      throw new StorageException("can't unlock " + directory + ": " + e.getMessage(), e);
-    }
+    FileCalls.run("unlock", directory, lock::close);
   }
 
   private static void deleteTemporaryFiles(Disk disk, Path directory) throws IOException {

@@ -1,6 +1,7 @@
 package io.balsa.raft.file;
 
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.file.format.FileCalls;
 import io.balsa.raft.file.format.StoreFormatFile;
 import io.balsa.raft.model.StorageException;
 import java.io.Closeable;
@@ -82,11 +83,7 @@ final class LogDirectory implements AutoCloseable {
 
   /** Marks the log as created. The first segment must be durable. */
   void markCreated() {
-    try {
-      formatFile.markCreated();
-    } catch (IOException e) {
-      throw new StorageException("can't finish creating the log in " + path + ": " + e, e);
-    }
+    FileCalls.run("finish creating the log in", path, formatFile::markCreated);
   }
 
   Path path() {
@@ -138,19 +135,11 @@ final class LogDirectory implements AutoCloseable {
 
   /** Flushes the directory, which makes all previous creations, renames and deletions of files in it durable. */
   void sync() {
-    try {
-      disk.force(path);
-    } catch (IOException e) {
-      throw new StorageException("can't flush " + path + ": " + e, e);
-    }
+    FileCalls.run("flush", path, () -> disk.force(path));
   }
 
   @Override
   public void close() {
-    try {
-      lock.close();
-    } catch (IOException e) {
-      throw new StorageException("can't unlock " + path + ": " + e, e);
-    }
+    FileCalls.run("unlock", path, lock::close);
   }
 }

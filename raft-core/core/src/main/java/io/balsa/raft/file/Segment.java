@@ -1,6 +1,7 @@
 package io.balsa.raft.file;
 
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.file.format.FileCalls;
 import io.balsa.raft.model.StorageException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -75,12 +76,8 @@ final class Segment {
   }
 
   static Segment open(Disk disk, Path path, long storeId, long number) {
-    try {
-      Disk.File file = disk.open(path, Disk.Access.WRITE);
-      return new Segment(path, file, storeId, number);
-    } catch (IOException e) {
-      throw new StorageException("can't open " + path + ": " + e, e);
-    }
+    return FileCalls.call(
+        "open", path, () -> new Segment(path, disk.open(path, Disk.Access.WRITE), storeId, number));
   }
 
   private static int headerChecksum(ByteBuffer header) {
@@ -144,11 +141,7 @@ final class Segment {
   }
 
   long size() {
-    try {
-      return file.size();
-    } catch (IOException e) {
-      throw new StorageException("can't read the size of " + path + ": " + e, e);
-    }
+    return FileCalls.call("read the size of", path, file::size);
   }
 
   void write(ByteBuffer bytes, long offset) {
@@ -169,11 +162,7 @@ final class Segment {
 
   /** Makes all writes durable. After an exception the store is unusable: a retry can't recover lost data (trap D4). */
   void force() {
-    try {
-      file.force();
-    } catch (IOException e) {
-      throw new StorageException("can't flush " + path + ": " + e, e);
-    }
+    FileCalls.run("flush", path, file::force);
   }
 
   void retain() {
@@ -182,11 +171,7 @@ final class Segment {
 
   void release() {
     if (users.decrementAndGet() == 0) {
-      try {
-        file.close();
-      } catch (IOException e) {
-        throw new StorageException("can't close " + path + ": " + e, e);
-      }
+      FileCalls.run("close", path, file::close);
     }
   }
 
@@ -196,11 +181,7 @@ final class Segment {
   }
 
   void delete(Disk disk) {
-    try {
-      disk.delete(path);
-    } catch (IOException e) {
-      throw new StorageException("can't delete " + path + ": " + e, e);
-    }
+    FileCalls.run("delete", path, () -> disk.delete(path));
     release();
   }
 }

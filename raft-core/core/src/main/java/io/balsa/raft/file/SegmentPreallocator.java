@@ -1,6 +1,7 @@
 package io.balsa.raft.file;
 
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.file.format.FileCalls;
 import io.balsa.raft.model.StorageException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -78,12 +79,8 @@ final class SegmentPreallocator implements AutoCloseable {
     }
     Path name = segment.path().resolveSibling(segment.path().getFileName() + RECYCLED_SUFFIX);
     recycled.add(new PreparedFile(name, file.get()));
-    try {
-      disk.rename(segment.path(), name);
-      return true;
-    } catch (IOException e) {
-      throw new StorageException("can't rename " + segment.path() + ": " + e, e);
-    }
+    FileCalls.run("rename", segment.path(), () -> disk.rename(segment.path(), name));
+    return true;
   }
 
   /**

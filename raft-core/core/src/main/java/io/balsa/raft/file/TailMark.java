@@ -1,9 +1,8 @@
 package io.balsa.raft.file;
 
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.file.format.FileCalls;
 import io.balsa.raft.file.format.TwoSlotFile;
-import io.balsa.raft.model.StorageException;
-import java.io.IOException;
 import java.nio.file.Path;
 
 /**
@@ -36,12 +35,9 @@ final class TailMark implements AutoCloseable {
 
   /** Like {@link #read}, but doesn't create a missing file. */
   static Point readIn(Disk disk, Path directory, long storeId) {
-    try {
-      if (!disk.exists(directory.resolve(NAME))) {
-        return BEGINNING;
-      }
-    } catch (IOException e) {
-      throw new StorageException("can't read " + directory.resolve(NAME) + ": " + e, e);
+    Path path = directory.resolve(NAME);
+    if (!FileCalls.call("read", path, () -> disk.exists(path))) {
+      return BEGINNING;
     }
     try (TailMark mark = open(disk, directory, Disk.Access.READ, storeId)) {
       return mark.read();

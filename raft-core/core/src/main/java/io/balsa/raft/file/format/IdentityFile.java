@@ -42,11 +42,10 @@ public final class IdentityFile {
 
   /** Implements {@link io.balsa.raft.spi.LogStore#writeIdentity}. */
   public static void write(Disk disk, Path directory, Bytes identity) {
-    try {
-      disk.replace(directory, NAME, withChecksum(identity.toByteArray()));
-    } catch (IOException e) {
-      throw new StorageException("can't write " + directory.resolve(NAME) + ": " + e, e);
-    }
+    FileCalls.run(
+        "write",
+        directory.resolve(NAME),
+        () -> disk.replace(directory, NAME, withChecksum(identity.toByteArray())));
   }
 
   private static byte[] withChecksum(byte[] identity) {

@@ -1,8 +1,6 @@
 package io.balsa.raft.file.format;
 
 import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.model.StorageException;
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -41,11 +39,8 @@ public final class TwoSlotFile implements AutoCloseable {
 
   /** Opens the file with {@link Disk.Access#READ} or {@link Disk.Access#CREATE}. */
   public static TwoSlotFile open(Disk disk, Path path, Disk.Access access, Layout layout) {
-    try {
-      return new TwoSlotFile(path, disk.open(path, access), layout);
-    } catch (IOException e) {
-      throw new StorageException("can't open " + path + ": " + e, e);
-    }
+    return FileCalls.call(
+        "open", path, () -> new TwoSlotFile(path, disk.open(path, access), layout));
   }
 
   /** Returns the latest numbers from an intact slot, or zeros if no slot is intact. */
@@ -53,11 +48,8 @@ public final class TwoSlotFile implements AutoCloseable {
     long[] latest = new long[layout.numbers()];
     for (int i = 0; i < 2; i++) {
       ByteBuffer buffer = ByteBuffer.allocate(layout.slotBytes());
-      try {
-        file.readFully(buffer, (long) i * layout.slotBytes());
-      } catch (IOException e) {
-        throw new StorageException("can't read " + path + ": " + e, e);
-      }
+      long offset = (long) i * layout.slotBytes();
+      FileCalls.run("read", path, () -> file.readFully(buffer, offset));
       boolean isIntact =
           !buffer.hasRemaining()
               && buffer.getLong(0) == layout.magic()
@@ -79,11 +71,8 @@ public final class TwoSlotFile implements AutoCloseable {
     }
     slot.putInt(checksum(slot)).rewind().limit(layout.slotBytes());
     currentSlot = 1 - currentSlot;
-    try {
-      file.writeFully(slot, (long) currentSlot * layout.slotBytes());
-    } catch (IOException e) {
-      throw new StorageException("can't write " + path + ": " + e, e);
-    }
+    FileCalls.run(
+        "write", path, () -> file.writeFully(slot, (long) currentSlot * layout.slotBytes()));
   }
 
   private int checksum(ByteBuffer of) {
@@ -93,27 +82,15 @@ public final class TwoSlotFile implements AutoCloseable {
   }
 
   public long sizeBytes() {
-    try {
-      return file.size();
-    } catch (IOException e) {
-      throw new StorageException("can't read " + path + ": " + e, e);
-    }
+    return FileCalls.call("read", path, file::size);
   }
 
   public void force() {
-    try {
-      file.force();
-    } catch (IOException e) {
-      throw new StorageException("can't flush " + path + ": " + e, e);
-    }
+    FileCalls.run("flush", path, file::force);
   }
 
   @Override
   public void close() {
-    try {
-      file.close();
-    } catch (IOException e) {
-      throw new StorageException("can't close " + path + ": " + e, e);
-    }
+    FileCalls.run("close", path, file::close);
   }
 }

@@ -1,6 +1,7 @@
 package io.balsa.raft.storage.rocksdb.database;
 
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.file.format.FileCalls;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.PrivateFiles;
 import io.balsa.raft.storage.rocksdb.log.RocksFailures;
@@ -88,11 +89,8 @@ public class Database {
   }
 
   private static FileStore fileStoreOf(Path directory) {
-    try {
-      return Files.getFileStore(directory);
-    } catch (IOException e) {
-      throw new StorageException("can't determine the file system of " + directory + ": " + e, e);
-    }
+    return FileCalls.call(
+        "determine the file system of", directory, () -> Files.getFileStore(directory));
   }
 
   private static StorageException openFailed(Path path, RocksDBException e) {

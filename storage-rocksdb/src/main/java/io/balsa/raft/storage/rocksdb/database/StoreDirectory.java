@@ -1,6 +1,7 @@
 package io.balsa.raft.storage.rocksdb.database;
 
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.file.format.FileCalls;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.StorageException;
 import java.io.Closeable;
@@ -79,11 +80,8 @@ final class StoreDirectory implements AutoCloseable {
   }
 
   static boolean exists(Path dir) {
-    try {
-      return Disk.ofSystem().exists(dir.resolve(ACTIVE));
-    } catch (IOException e) {
-      throw new StorageException("can't check for a store in " + dir + ": " + e, e);
-    }
+    return FileCalls.call(
+        "check for a store in", dir, () -> Disk.ofSystem().exists(dir.resolve(ACTIVE)));
   }
 
   private static Closeable lock(Disk disk, Path file) throws IOException {
@@ -228,10 +226,6 @@ final class StoreDirectory implements AutoCloseable {
 
   @Override
   public void close() {
-    try {
-      lock.close();
-    } catch (IOException e) {
-      throw new StorageException("can't release the lock of " + dir, e);
-    }
+    FileCalls.run("release the lock of", dir, lock::close);
   }
 }

@@ -1,6 +1,7 @@
 package io.balsa.raft.storage.rocksdb.log;
 
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.file.format.FileCalls;
 import io.balsa.raft.file.format.StoreFormatFile;
 import io.balsa.raft.model.StorageException;
 import java.io.IOException;
@@ -43,10 +44,6 @@ final class LogDirectory {
 
   /** Records that the database is durable. From then on, a missing database is reported as damage. */
   void created() {
-    try {
-      formatFile.markCreated();
-    } catch (IOException e) {
-      throw new StorageException("can't finish creating the log in " + directory + ": " + e, e);
-    }
+    FileCalls.run("finish creating the log in", directory, formatFile::markCreated);
   }
 }
