@@ -1,12 +1,10 @@
 package io.balsa.raft.file;
 
+import io.balsa.raft.file.format.MetaLayout;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
-import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HardState;
-import io.balsa.raft.model.Membership;
-import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.SnapshotMeta;
@@ -86,21 +84,15 @@ final class RecordBody {
     Bytes votedFor = Bytes.utf8(hardState.votedFor().map(NodeId::value).orElse(""));
     out.put((byte) votedFor.size());
     votedFor.writeTo(out);
-    write(out, hardState.lostThrough());
-    write(out, hardState.commitHint());
+    MetaLayout.writeId(out, hardState.lostThrough());
+    MetaLayout.writeId(out, hardState.commitHint());
   }
 
   static void write(ByteBuffer out, SnapshotMeta meta) {
-    write(out, meta.last());
-    out.putLong(meta.timeMillis());
-    write(out, meta.membership().id());
+    MetaLayout.writeHead(out, meta);
     Bytes membership = meta.membership().membership().encode();
     out.putInt(membership.size());
     membership.writeTo(out);
-  }
-
-  static void write(ByteBuffer out, EntryId id) {
-    out.putLong(id.term()).putLong(id.index());
   }
 
   /** Writes all fields of a batch except the entries. The flags tell which optional fields are present. */
@@ -128,24 +120,12 @@ final class RecordBody {
     return new HardState(
         term,
         votedFor.isEmpty() ? Optional.empty() : Optional.of(NodeId.of(votedFor)),
-        readId(in),
-        readId(in));
+        MetaLayout.readId(in),
+        MetaLayout.readId(in));
   }
 
   static SnapshotMeta readMeta(ByteBuffer in) {
-    EntryId last = readId(in);
-    long timeMillis = in.getLong();
-    EntryId membershipId = readId(in);
-    byte[] membership = new byte[in.getInt()];
-    in.get(membership);
-    return new SnapshotMeta(
-        last,
-        new MembershipEntry(membershipId, Membership.decode(Bytes.wrap(membership))),
-        timeMillis);
-  }
-
-  private static EntryId readId(ByteBuffer in) {
-    return new EntryId(in.getLong(), in.getLong());
+    return MetaLayout.read(in, ByteBuffer::getInt);
   }
 
   private static String text(ByteBuffer in, int size) {

@@ -1,18 +1,11 @@
 package io.balsa.raft.file;
 
-import io.balsa.raft.model.Bytes;
+import io.balsa.raft.file.format.MetaLayout;
 import io.balsa.raft.model.DataCorruptionException;
-import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
-import io.balsa.raft.model.Membership;
-import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.SnapshotMeta;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
@@ -27,10 +20,7 @@ final class SnapshotLayout {
    *            | 8       | 4       | id 8    | 8       | 4       |           | CRC 4   |
    *            +---------+---------+---------+---------+---------+-----------+---------+
    *
-   *   meta     +-----------+------------+------+------------+-------------+--------------------+
-   *            | last term | last index | time | membership | membership  | membership, as in  |
-   *            | 8         | 8          | 8    | term 8     | index 8     | a log entry        |
-   *            +-----------+------------+------+------------+-------------+--------------------+
+   *   meta     see MetaLayout
    *
    *   chunk    +---------+---------------+---------+
    *            | size 4  | bytes         | CRC 4   |     1 ≤ size ≤ 65536
@@ -71,7 +61,7 @@ final class SnapshotLayout {
   }
 
   static byte[] encodeHeader(long storeId, GroupId group, SnapshotMeta meta) {
-    byte[] encodedMeta = encodeMeta(meta);
+    byte[] encodedMeta = MetaLayout.encode(meta).toByteArray();
     ByteBuffer header = ByteBuffer.allocate(FIXED_HEADER_BYTES + encodedMeta.length + 4);
     header.putLong(MAGIC).putInt(VERSION).putLong(storeId).putLong(group.value());
     header.putInt(encodedMeta.length).put(encodedMeta);
@@ -163,37 +153,12 @@ final class SnapshotLayout {
     return (int) crc.getValue();
   }
 
-  private static byte[] encodeMeta(SnapshotMeta meta) {
-    try {
-      ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-      DataOutputStream out = new DataOutputStream(bytes);
-      writeId(out, meta.last());
-      out.writeLong(meta.timeMillis());
-      writeId(out, meta.membership().id());
-      meta.membership().membership().encode().writeTo((OutputStream) out);
-      return bytes.toByteArray();
-    } catch (IOException e) {
-      throw new AssertionError("writing to memory can't fail", e);
-    }
-  }
-
   private static SnapshotMeta decodeMeta(byte[] encoded, int size) throws IOException {
-    DataInputStream in = new DataInputStream(new ByteArrayInputStream(encoded, 0, size));
     try {
-      EntryId last = new EntryId(in.readLong(), in.readLong());
-      long timeMillis = in.readLong();
-      EntryId membershipId = new EntryId(in.readLong(), in.readLong());
-      int membershipAt = size - in.available();
-      Membership membership = Membership.decode(Bytes.wrap(encoded, membershipAt, in.available()));
-      return new SnapshotMeta(last, new MembershipEntry(membershipId, membership), timeMillis);
+      return MetaLayout.read(ByteBuffer.wrap(encoded, 0, size), ByteBuffer::remaining);
     } catch (RuntimeException e) {
       throw damaged("has invalid metadata: " + e.getMessage());
     }
-  }
-
-  private static void writeId(DataOutputStream out, EntryId id) throws IOException {
-    out.writeLong(id.term());
-    out.writeLong(id.index());
   }
 
   static IOException damaged(String message) {

@@ -1,11 +1,10 @@
 package io.balsa.raft.storage.rocksdb.log;
 
+import io.balsa.raft.file.format.MetaLayout;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.HardState;
-import io.balsa.raft.model.Membership;
-import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
@@ -29,14 +28,9 @@ final class RowCodec {
    *               |     |        | term 8, index 8       |             |
    *               +-----+--------+-----------------------+-------------+
    *
-   *   base        +-----+--------+---------+--------+------------+------------+-----------------+
-   *               | CRC | last's | last's  | last's | member-    | member-    | membership,     |
-   *               |     | term 8 | index 8 | time 8 | ship's     | ship's     | as in a log     |
-   *               |     |        |         |        | term 8     | index 8    | entry           |
-   *               +-----+--------+---------+--------+------------+------------+-----------------+
+   *   base        the CRC, then a MetaLayout
    */
   private static final int HARD_STATE_IDS_BYTES = 40;
-  private static final int BASE_FIXED_BYTES = 40;
 
   private RowCodec() {}
 
@@ -59,8 +53,8 @@ final class RowCodec {
             .orElse(new byte[0]);
     byte[] row = new byte[RowChecksum.BYTES + HARD_STATE_IDS_BYTES + vote.length];
     ByteBuffer out = ByteBuffer.wrap(row).position(RowChecksum.BYTES).putLong(hardState.term());
-    putId(out, hardState.lostThrough());
-    putId(out, hardState.commitHint());
+    MetaLayout.writeId(out, hardState.lostThrough());
+    MetaLayout.writeId(out, hardState.commitHint());
     out.put(vote);
     return RowChecksum.seal(key, row);
   }
@@ -70,46 +64,26 @@ final class RowCodec {
   }
 
   static byte[] encodeBase(byte[] key, SnapshotMeta base) {
-    Bytes membership = base.membership().membership().encode();
-    byte[] row = new byte[RowChecksum.BYTES + BASE_FIXED_BYTES + membership.size()];
-    ByteBuffer out = ByteBuffer.wrap(row).position(RowChecksum.BYTES);
-    putId(out, base.last());
-    out.putLong(base.timeMillis());
-    putId(out, base.membership().id());
-    membership.writeTo(out);
+    Bytes encoded = MetaLayout.encode(base);
+    byte[] row = new byte[RowChecksum.BYTES + encoded.size()];
+    encoded.copyTo(row, RowChecksum.BYTES);
     return RowChecksum.seal(key, row);
   }
 
   static SnapshotMeta decodeBase(byte[] key, byte[] value) {
-    return decode(key, value, RowCodec::base);
+    return decode(key, value, in -> MetaLayout.read(in, ByteBuffer::remaining));
   }
 
   private static HardState hardState(ByteBuffer in) {
     long term = in.getLong();
-    EntryId forgotten = getId(in);
-    EntryId commitHint = getId(in);
+    EntryId lostThrough = MetaLayout.readId(in);
+    EntryId commitHint = MetaLayout.readId(in);
     String vote = StandardCharsets.US_ASCII.decode(in).toString();
     return new HardState(
         term,
         vote.isEmpty() ? Optional.empty() : Optional.of(NodeId.of(vote)),
-        forgotten,
+        lostThrough,
         commitHint);
-  }
-
-  private static SnapshotMeta base(ByteBuffer in) {
-    EntryId last = getId(in);
-    long timeMillis = in.getLong();
-    EntryId membershipId = getId(in);
-    Membership membership = Membership.decode(Bytes.copyOf(in));
-    return new SnapshotMeta(last, new MembershipEntry(membershipId, membership), timeMillis);
-  }
-
-  private static void putId(ByteBuffer out, EntryId id) {
-    out.putLong(id.term()).putLong(id.index());
-  }
-
-  private static EntryId getId(ByteBuffer in) {
-    return new EntryId(in.getLong(), in.getLong());
   }
 
   /** Verifies the checksum and decodes the body. A body with a valid checksum but invalid content is also refused. */
