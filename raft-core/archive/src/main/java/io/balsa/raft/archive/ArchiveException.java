@@ -27,10 +27,6 @@ public final class ArchiveException extends IOException {
     return new ArchiveException(message.formatted(timeline, oldest), object, null);
   }
 
-  ArchiveException withAdvice(String advice) {
-    return new ArchiveException(getMessage() + advice, object, restorable);
-  }
-
   ArchiveException withRestorable(@Nullable LogPoint point) {
     String advice =
         point == null

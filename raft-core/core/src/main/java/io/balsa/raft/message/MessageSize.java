@@ -2,7 +2,6 @@ package io.balsa.raft.message;
 
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
-import io.balsa.raft.model.Membership;
 
 /** Implements {@link Message#sizeBytes}. Stateless and thread-safe. */
 final class MessageSize {
@@ -10,7 +9,6 @@ final class MessageSize {
   private static final int OVERHEAD_BYTES = 64;
 
   private static final int COMMAND_OVERHEAD_BYTES = 16;
-  private static final int MEMBER_BYTES = 32;
 
   private MessageSize() {}
 
@@ -50,20 +48,7 @@ final class MessageSize {
   }
 
   private static long ofChunk(Message.InstallSnapshotRequest request) {
-    Membership membership = request.meta().membership().membership();
-    int members =
-        membership.voters().size()
-            + membership.outgoingVoters().size()
-            + membership.learners().size()
-            + membership.promotable().size()
-            + membership.endpoints().size()
-            + membership.priorities().size()
-            + membership.witnesses().size()
-            + membership.directories().size();
-    int endpointBytes = membership.endpoints().values().stream().mapToInt(String::length).sum();
-    return (long) OVERHEAD_BYTES
-        + request.chunk().size()
-        + (long) members * MEMBER_BYTES
-        + endpointBytes;
+    Bytes membership = request.meta().membership().membership().encode();
+    return (long) OVERHEAD_BYTES + request.chunk().size() + membership.size();
   }
 }

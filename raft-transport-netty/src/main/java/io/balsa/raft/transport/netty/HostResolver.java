@@ -5,7 +5,7 @@ import java.net.UnknownHostException;
 
 /** Resolves the host names of peers. Must be thread-safe. May block. */
 @FunctionalInterface
-public interface HostResolver {
+interface HostResolver {
 
   /** Returns the current address of a host. Called before each connection attempt; the transport retries failures. */
   InetAddress resolve(String host) throws UnknownHostException;

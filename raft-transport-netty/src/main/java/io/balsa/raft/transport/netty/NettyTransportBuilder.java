@@ -160,7 +160,7 @@ public final class NettyTransportBuilder {
 
   /**
    * Encrypts all connections, and authenticates the hosts by their certificates. All hosts need TLS. Use
-   * {@link io.balsa.raft.transport.netty.tls.ReloadingTls} for certificates in files, or {@link TlsContexts#of} for
+   * {@link io.balsa.raft.transport.netty.tls.ReloadingTls} for certificates in files, or implement {@link TlsContexts} for
    * contexts of your own. Default: no encryption.
    */
   public NettyTransportBuilder tls(TlsContexts contexts) {
@@ -198,7 +198,7 @@ public final class NettyTransportBuilder {
    * If the addresses change when containers are replaced, set a resolver without a cache, or set the security property
    * {@code networkaddress.cache.ttl} to 0 when your program starts.
    */
-  public NettyTransportBuilder hostResolver(HostResolver hostResolver) {
+  NettyTransportBuilder hostResolver(HostResolver hostResolver) {
     resolver = hostResolver;
     return this;
   }

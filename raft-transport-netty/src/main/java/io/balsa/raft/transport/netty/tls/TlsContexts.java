@@ -13,22 +13,4 @@ public interface TlsContexts {
 
   /** Returns the context for outbound connections. */
   SslContext client();
-
-  /** Returns a source that always supplies the same two contexts. */
-  static TlsContexts of(SslContext server, SslContext client) {
-    if (!server.isServer() || client.isServer()) {
-      throw new IllegalArgumentException("expected a server context, then a client context");
-    }
-    return new TlsContexts() {
-      @Override
-      public SslContext server() {
-        return server;
-      }
-
-      @Override
-      public SslContext client() {
-        return client;
-      }
-    };
-  }
 }
