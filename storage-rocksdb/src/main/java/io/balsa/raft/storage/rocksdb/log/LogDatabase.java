@@ -28,6 +28,9 @@ final class LogDatabase implements AutoCloseable {
   private static final long INFO_LOG_BYTES_MAX = 1024 * 1024;
   private static final int BLOCK_BYTES = 16 * 1024;
 
+  /** Small, because the host's entry cache contains the recent entries. */
+  private static final long BLOCK_CACHE_BYTES = 8 << 20;
+
   private final Cache cache;
   private final Options options;
   private final RocksDB db;
@@ -41,16 +44,17 @@ final class LogDatabase implements AutoCloseable {
   }
 
   /** @throws StorageException if the database is in use, missing or damaged */
-  static LogDatabase open(RocksLogConfig config, boolean create) {
+  static LogDatabase open(Path directory, long memtableBytes, boolean create) {
     RocksDB.loadLibrary();
-    UnreadableRecords.refuse(config.directory());
+    UnreadableRecords.refuse(directory);
     try {
-      return openWhole(config, create);
+      // Succeeds only if the write-ahead log is completely intact.
+      return open(directory, memtableBytes, create, WALRecoveryMode.AbsoluteConsistency);
     } catch (RocksDBException e) {
       if (e.getStatus() == null || e.getStatus().getCode() != Status.Code.Corruption) {
-        throw refused(config, e);
+        throw refused(directory, e);
       }
-      return openWithTornTail(config, create, e);
+      return openWithTornTail(directory, memtableBytes, create, e);
     }
   }
 
@@ -80,22 +84,16 @@ final class LogDatabase implements AutoCloseable {
     }
   }
 
-  /** Opens the database only if the write-ahead log is completely intact. */
-  private static LogDatabase openWhole(RocksLogConfig config, boolean create)
-      throws RocksDBException {
-    return open(config, create, WALRecoveryMode.AbsoluteConsistency);
-  }
-
   /**
    * Opens a database whose only damage is a torn write at the end of the log. Truncates the torn write and logs a
    * warning.
    */
   private static LogDatabase openWithTornTail(
-      RocksLogConfig config, boolean create, RocksDBException complaint) {
-    Path directory = config.directory();
+      Path directory, long memtableBytes, boolean create, RocksDBException complaint) {
     String cut = WalTail.check(directory);
     try {
-      LogDatabase database = open(config, create, WALRecoveryMode.TolerateCorruptedTailRecords);
+      LogDatabase database =
+          open(directory, memtableBytes, create, WALRecoveryMode.TolerateCorruptedTailRecords);
       log.warn(
           "The write-ahead log in {} ended with an incomplete write; truncated {}. This is normal"
               + " after a power failure. After a clean stop, it means that data was lost. ({})",
@@ -104,16 +102,18 @@ final class LogDatabase implements AutoCloseable {
           complaint.getMessage());
       return database;
     } catch (RocksDBException e) {
-      throw refused(config, e);
+      throw refused(directory, e);
     }
   }
 
-  private static LogDatabase open(RocksLogConfig config, boolean create, WALRecoveryMode mode)
+  private static LogDatabase open(
+      Path directory, long memtableBytes, boolean create, WALRecoveryMode mode)
       throws RocksDBException {
-    Cache cache = new LRUCache(config.blockCacheBytes());
-    Options options = options(config, cache).setCreateIfMissing(create).setWalRecoveryMode(mode);
+    Cache cache = new LRUCache(BLOCK_CACHE_BYTES);
+    Options options =
+        options(memtableBytes, cache).setCreateIfMissing(create).setWalRecoveryMode(mode);
     try {
-      return new LogDatabase(cache, options, RocksDB.open(options, config.directory().toString()));
+      return new LogDatabase(cache, options, RocksDB.open(options, directory.toString()));
     } catch (RocksDBException e) {
       options.close();
       cache.close();
@@ -132,15 +132,15 @@ final class LogDatabase implements AutoCloseable {
     }
   }
 
-  private static Options options(RocksLogConfig config, Cache cache) {
+  private static Options options(long memtableBytes, Cache cache) {
     return verifying()
         .setMaxBgErrorResumeCount(0) // never continue after an I/O error
         .setRecycleLogFileNum(0) // old records in a recycled file could be mistaken for new ones
         .setUseFsync(false) // fdatasync also persists the file size
-        .setWriteBufferSize(config.memtableBytes())
+        .setWriteBufferSize(memtableBytes)
         .setMaxWriteBufferNumber(3)
-        .setTargetFileSizeBase(config.memtableBytes())
-        .setMaxBytesForLevelBase(4 * config.memtableBytes())
+        .setTargetFileSizeBase(memtableBytes)
+        .setMaxBytesForLevelBase(4 * memtableBytes)
         .setCompressionType(CompressionType.NO_COMPRESSION) // entries are short-lived
         .setMaxBackgroundJobs(2)
         .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
@@ -150,8 +150,7 @@ final class LogDatabase implements AutoCloseable {
         .setTableFormatConfig(TableFormat.pinned().setBlockCache(cache).setBlockSize(BLOCK_BYTES));
   }
 
-  private static StorageException refused(RocksLogConfig config, RocksDBException e) {
-    Path directory = config.directory();
+  private static StorageException refused(Path directory, RocksDBException e) {
     String message = String.valueOf(e.getMessage());
     if (message.contains(directory.resolve("LOCK") + ":")) {
       return new StorageException("the log in " + directory + " is already in use", e);

@@ -42,6 +42,9 @@ import org.rocksdb.WriteBatch;
  * anything (trap D4).
  */
 public final class RocksLogStore implements LogStore {
+  /** Up to three memtables are in memory. Entries that are compacted before their memtable is flushed reach no table file. */
+  static final long MEMTABLE_BYTES = 16 << 20;
+
   private final LogDatabase database;
   private final RocksDB db;
   private final Map<GroupId, GroupIndex> logs = new ConcurrentHashMap<>();
@@ -58,29 +61,28 @@ public final class RocksLogStore implements LogStore {
     this.mark = mark;
   }
 
-  /** Opens a store with default settings; see {@link #with}. */
-  public static RocksLogStore at(Path directory) {
-    return with(RocksLogConfig.at(directory));
-  }
-
   /**
    * Opens a store, or creates it if the directory is empty.
    *
    * @throws StorageException if the directory is in use, damaged or incomplete, was written by another version, or
    *     contains files that don't belong to a log
    */
-  public static RocksLogStore with(RocksLogConfig config) {
+  public static RocksLogStore at(Path directory) {
+    return at(directory, MEMTABLE_BYTES);
+  }
+
+  static RocksLogStore at(Path path, long memtableBytes) {
     Disk disk = Disk.ofSystem(); // RocksDB always uses the real file system
-    LogDirectory directory = new LogDirectory(disk, config.directory());
+    LogDirectory directory = new LogDirectory(disk, path);
     try {
-      PrivateFiles.restrict(config.directory());
+      PrivateFiles.restrict(path);
     } catch (IOException e) {
       throw new StorageException("can't open the log: " + e.getMessage(), e);
     }
     boolean create = directory.isNew();
-    LogDatabase database = LogDatabase.open(config, create);
+    LogDatabase database = LogDatabase.open(path, memtableBytes, create);
     try {
-      WriteMark mark = WriteMark.in(disk, config.directory());
+      WriteMark mark = WriteMark.in(disk, path);
       try {
         mark.check(database.db().getLatestSequenceNumber());
         RocksLogStore store = new RocksLogStore(database, mark);

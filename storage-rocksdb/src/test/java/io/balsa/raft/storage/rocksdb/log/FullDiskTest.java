@@ -35,8 +35,7 @@ final class FullDiskTest {
   @ValueSource(strings = {".log", ".sst"})
   void fullDiskStopsStoreWithoutDataLoss(String suffix) throws IOException {
     assumeTrue(Files.isWritable(FULL), "needs Linux's /dev/full");
-    RocksLogConfig config = RocksLogConfig.at(directory).withMemtableBytes(64 << 10);
-    RocksLogStore full = RocksLogStore.with(config);
+    RocksLogStore full = RocksLogStore.at(directory, 64 << 10);
     full.open(GROUP);
     append(full, 10);
     fillDisk(suffix);
@@ -47,7 +46,7 @@ final class FullDiskTest {
     freeDisk();
     assertThatThrownBy(() -> append(full, 1)).hasMessageContaining("can't be used");
     closeUnsound(full);
-    try (RocksLogStore store = RocksLogStore.with(config)) {
+    try (RocksLogStore store = RocksLogStore.at(directory, 64 << 10)) {
       assertThat(store.open(GROUP).lastIndex()).isBetween(acknowledged, acknowledged + 1);
       assertThat(store.read(GROUP, 1, acknowledged + 1, Long.MAX_VALUE))
           .hasSize((int) acknowledged);

@@ -196,8 +196,7 @@ final class RocksLogStoreTest extends LogStoreContract {
   @Test
   void compactionReclaimsSpace() throws Exception {
     store.close();
-    RocksLogConfig small = RocksLogConfig.at(directory()).withMemtableBytes(256 * 1024);
-    store = RocksLogStore.with(small);
+    store = RocksLogStore.at(directory(), 256 * 1024);
     store.open(GROUP);
     for (long first = 1; first <= 20_000; first += 100) {
       store.persist(List.of(entries(hundred(first))));
@@ -224,7 +223,8 @@ final class RocksLogStoreTest extends LogStoreContract {
   }
 
   private void tamper(Tampering tampering) throws Exception {
-    try (LogDatabase database = LogDatabase.open(RocksLogConfig.at(directory()), false)) {
+    try (LogDatabase database =
+        LogDatabase.open(directory(), RocksLogStore.MEMTABLE_BYTES, false)) {
       tampering.on(database.db());
     }
   }
