@@ -314,17 +314,10 @@ public final class HostDriver implements AutoCloseable {
 
   /** Waits up to an election timeout for a step that a stopping host can do without. */
   private void awaitBriefly(CompletableFuture<?> step, String name) {
-    if (!awaitAtMost(step, Duration.ofNanos(context.config().electionTimeoutNanos()))) {
+    if (!context
+        .runtime()
+        .awaitQuietly(step, Duration.ofNanos(context.config().electionTimeoutNanos()))) {
       log.debug("{}: stopping without {}", context.self(), name);
-    }
-  }
-
-  private boolean awaitAtMost(CompletableFuture<?> step, Duration timeout) {
-    try {
-      return context.runtime().await(step, timeout);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return false;
     }
   }
 
@@ -457,12 +450,12 @@ public final class HostDriver implements AutoCloseable {
   }
 
   private void terminate(CompletableFuture<Void> idle) {
-    boolean isIdle = awaitAtMost(idle, Duration.ofNanos(Long.MAX_VALUE));
+    boolean isIdle = context.runtime().awaitQuietly(idle, Duration.ofNanos(Long.MAX_VALUE));
     CompletableFuture<?>[] tasks =
         groups.values().stream()
             .map(group -> group.executors().shutdown())
             .toArray(CompletableFuture<?>[]::new);
-    if (isIdle && !awaitAtMost(CompletableFuture.allOf(tasks), STOP_PATIENCE)) {
+    if (isIdle && !context.runtime().awaitQuietly(CompletableFuture.allOf(tasks), STOP_PATIENCE)) {
       log.warn(
           "{}: log reads or snapshots didn't finish in time; closing the stores anyway",
           context.self());

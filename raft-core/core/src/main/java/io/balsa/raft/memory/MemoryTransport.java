@@ -104,12 +104,8 @@ final class MemoryTransport implements Transport {
     network.leave(this);
     closed = true;
     CompletableFuture<Void> ended = lane.shutdown();
-    try {
-      if (!lane.isCurrent() && !runtime.await(ended, CLOSE_PATIENCE)) {
-        log.warn("{}: the transport is closed, but a message is still being handled", self);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+    if (!lane.isCurrent() && !runtime.awaitQuietly(ended, CLOSE_PATIENCE)) {
+      log.warn("{}: the transport is closed, but a message is still being handled", self);
     }
   }
 }

@@ -38,6 +38,17 @@ public interface RaftRuntime {
   /** Like {@link #join}, but with a timeout. Returns whether the future has completed, normally or not. */
   boolean await(CompletableFuture<?> future, Duration timeout) throws InterruptedException;
 
+  /** Like {@link #await}, but an interrupt only ends the wait. The thread then keeps its interrupt flag. */
+  @CanIgnoreReturnValue
+  default boolean awaitQuietly(CompletableFuture<?> future, Duration timeout) {
+    try {
+      return await(future, timeout);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
+  }
+
   /**
    * Starts tasks in the order of their submission, never within the submitting call. An idle pool occupies no thread,
    * and a task that blocks delays no other pool. If a task throws an exception, it is logged, and the pool continues.

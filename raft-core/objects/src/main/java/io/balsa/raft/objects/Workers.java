@@ -62,13 +62,8 @@ final class Workers {
   private boolean await(List<Worker<?>> running, long deadline) {
     RaftRuntime runtime = group.client().runtime();
     var ends = running.stream().map(Worker::ended).toArray(CompletableFuture<?>[]::new);
-    try {
-      return runtime.await(
-          CompletableFuture.allOf(ends),
-          Duration.ofNanos(Math.max(0, deadline - runtime.nanoTime())));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return false;
-    }
+    return runtime.awaitQuietly(
+        CompletableFuture.allOf(ends),
+        Duration.ofNanos(Math.max(0, deadline - runtime.nanoTime())));
   }
 }

@@ -83,13 +83,12 @@ final class ArchiveReads {
           }
         });
     try {
-      if (runtime.await(CompletableFuture.anyOf(result, closed), timeout) && result.isDone()) {
+      if (runtime.awaitQuietly(CompletableFuture.anyOf(result, closed), timeout)
+          && result.isDone()) {
         return result.join();
       }
     } catch (CompletionException e) {
       throw new UnavailableException("the object store has failed: " + e.getCause());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
     }
     overdueAt = runtime.nanoTime();
     overdue = result;

@@ -165,12 +165,7 @@ public final class RaftClient implements RaftService {
   }
 
   private void await(CompletableFuture<?> event, long deadline) {
-    try {
-      var unused =
-          runtime.await(event, Duration.ofNanos(Math.max(0, deadline - runtime.nanoTime())));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    runtime.awaitQuietly(event, Duration.ofNanos(Math.max(0, deadline - runtime.nanoTime())));
   }
 
   /** Configures a client. Not thread-safe. */

@@ -241,11 +241,7 @@ public final class RaftServer implements RaftService {
         archives.archivers().values().stream()
             .map(Archiver::flush)
             .toArray(CompletableFuture<?>[]::new);
-    try {
-      var unused = context.runtime().await(CompletableFuture.allOf(flushes), ARCHIVE_PATIENCE);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    context.runtime().awaitQuietly(CompletableFuture.allOf(flushes), ARCHIVE_PATIENCE);
   }
 
   private final class ReplicaListener implements Replicas.Listener {
