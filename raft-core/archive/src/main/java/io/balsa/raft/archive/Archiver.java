@@ -251,7 +251,7 @@ public final class Archiver implements AutoCloseable {
     }
     if (session == null && wanted.isPresent() && !hasDiverged && nanos >= reopenNanos) {
       session = new UploadSession(this, wanted.get());
-      lane.execute(new LogUploader(session)::start);
+      lane.execute(new SessionStart(session)::start);
     }
     if (wanted.isPresent() && restorable.index() >= sampledIndex) {
       sampledIndex = now.appliedIndex();

@@ -1,5 +1,6 @@
 package io.balsa.raft.archive;
 
+import io.balsa.raft.NodeStatus;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.SnapshotMeta;
 
@@ -15,6 +16,11 @@ record Position(long term, LogPoint point) {
 
   static Position of(SnapshotMeta meta) {
     return new Position(meta.last().term(), new LogPoint(meta.index(), meta.timeMillis()));
+  }
+
+  /** Returns the entry before the first one in the log. Its time is unknown. */
+  static Position baseOf(NodeStatus status) {
+    return new Position(status.baseTerm(), new LogPoint(status.firstIndex() - 1, 0));
   }
 
   /** Returns whether this and another position of the same index can't be the same entry. */

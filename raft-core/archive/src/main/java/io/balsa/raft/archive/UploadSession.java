@@ -1,7 +1,10 @@
 package io.balsa.raft.archive;
 
+import io.balsa.raft.LogBatch;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Entry;
+import io.balsa.raft.model.LogCompactedException;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.spi.RaftRuntime;
 import java.io.IOException;
@@ -16,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The work of an archiver during one leadership. Decisions run on its lane, and calls of the store on its pool. */
 final class UploadSession {
+  static final String READ = "read the log";
+  static final int READS_PER_UPLOAD = 25;
+
   final Archiver archiver;
   final RaftNode<?> node;
   final ArchiverConfig config;
@@ -238,5 +244,21 @@ final class UploadSession {
   static Throwable cause(Throwable failure) {
     Throwable cause = failure.getCause();
     return failure instanceof CompletionException && cause != null ? cause : failure;
+  }
+
+  /** Reads applied entries from this index on. Returns none if the first one was compacted. */
+  CompletableFuture<List<Entry>> read(long index) {
+    return node.readLog(index)
+        .thenApply(LogBatch::entries)
+        .exceptionallyCompose(
+            e ->
+                cause(e) instanceof LogCompactedException
+                    ? CompletableFuture.completedFuture(List.of())
+                    : CompletableFuture.failedFuture(e));
+  }
+
+  /** Runs the next step after the pause between two reads of the log. */
+  void pause(Runnable next) {
+    var unused = later(config.uploadInterval().dividedBy(READS_PER_UPLOAD), next);
   }
 }

@@ -1,0 +1,149 @@
+package io.balsa.raft.archive;
+
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.SnapshotMeta;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Optional;
+import java.util.Queue;
+
+/**
+ * Uploads the segments of a session one at a time and in order, and rewrites the timeline's head after each. A failed upload is
+ * repeated. Confined to the archiver's lane.
+ */
+final class UploadQueue {
+  private final UploadSession session;
+  private final RaftNode<?> node;
+  private final ProofLoop proofs;
+
+  /** The uploads in order. The first is in progress. */
+  private final Queue<Upload> queue = new ArrayDeque<>();
+
+  /** The last entry that is queued or uploaded. */
+  private Position end = Position.of(SnapshotMeta.NONE);
+
+  private long queuedBytes;
+  private long startMillis;
+
+  /** The proof in the latest head that this session has written. */
+  private long writtenProofMillis;
+
+  private boolean isHeartbeatDue;
+
+  /**
+   * A segment. Without a body, only the head moves to {@code last}.
+   *
+   * @param afterGap the first known entry, if the archive may lack earlier ones
+   */
+  private record Upload(long firstIndex, Position last, Bytes body, Optional<Position> afterGap) {}
+
+  UploadQueue(UploadSession session) {
+    this.session = session;
+    this.node = session.node;
+    this.proofs = new ProofLoop(session, this::writeHeartbeat);
+  }
+
+  /** Begins a new timeline at this time. */
+  void begin(long timeMillis) {
+    startMillis = timeMillis;
+  }
+
+  /** Continues a timeline after its stored head. */
+  void resume(TimelineHead head) {
+    startMillis = head.startMillis();
+    end = new Position(head.endTerm(), head.end());
+    writtenProofMillis = head.provenMillis();
+    session.provenMillis = writtenProofMillis;
+    proofs.onUploaded(end.point(), Optional.of(end));
+  }
+
+  Position end() {
+    return end;
+  }
+
+  boolean isEmpty() {
+    return queue.isEmpty();
+  }
+
+  boolean isFull() {
+    return queuedBytes >= session.config.bufferBytes();
+  }
+
+  /** Moves the head to {@code last}, and leaves a gap before it. */
+  void skipTo(Position last) {
+    end = last;
+    enqueue(new Upload(last.index() + 1, last, Bytes.EMPTY, Optional.of(last)));
+  }
+
+  /** Queues a segment. If the time of its previous entry is unknown, the archive may lack that entry. */
+  void add(ObjectCodec.SegmentBody segment) {
+    Position previous = segment.previous();
+    Optional<Position> afterGap =
+        Optional.of(previous).filter(base -> base.point().timeMillis() == 0);
+    end = segment.last();
+    enqueue(new Upload(previous.index() + 1, end, ObjectCodec.encode(segment), afterGap));
+  }
+
+  /** Every upload writes the head, so only an idle group needs one for this purpose. */
+  private void writeHeartbeat() {
+    isHeartbeatDue = !queue.isEmpty();
+    if (queue.isEmpty() && end.term() != 0) {
+      enqueue(new Upload(end.index() + 1, end, Bytes.EMPTY, Optional.empty()));
+    }
+  }
+
+  private void enqueue(Upload upload) {
+    queue.add(upload);
+    queuedBytes += upload.body().size();
+    if (queue.size() == 1) {
+      uploadFirst();
+    }
+  }
+
+  private void uploadFirst() {
+    Upload upload = queue.element();
+    long provenMillis = session.provenMillis;
+    isHeartbeatDue = false;
+    session.then(
+        "upload the log",
+        session.blocking(() -> put(upload, provenMillis)),
+        last -> {
+          queuedBytes -= queue.remove().body().size();
+          if (provenMillis != writtenProofMillis) {
+            writtenProofMillis = provenMillis;
+            session.archiver.onProven(provenMillis);
+          }
+          if (!queue.isEmpty()) {
+            uploadFirst();
+          } else if (isHeartbeatDue) {
+            writeHeartbeat();
+          }
+          proofs.onUploaded(last, upload.afterGap());
+        },
+        this::uploadFirst);
+  }
+
+  /** Runs on the pool. */
+  private LogPoint put(Upload upload, long provenMillis) throws IOException {
+    LogPoint last = upload.last().point();
+    Bytes body = upload.body();
+    if (!body.isEmpty()) {
+      session.putVerified(
+          session.nameOf(ObjectNames.LOG, upload.firstIndex(), last, body.size()), body);
+    }
+    long beat = node.runtime().secureRandom().nextLong();
+    TimelineHead head =
+        new TimelineHead(
+            session.timeline,
+            node.identity().cluster(),
+            startMillis,
+            last,
+            upload.last().term(),
+            session.writer,
+            beat,
+            provenMillis);
+    var unused = session.put(session.reader.names.head(), ObjectCodec.encode(head));
+    return last;
+  }
+}
