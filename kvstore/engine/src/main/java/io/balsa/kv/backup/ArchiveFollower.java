@@ -131,7 +131,7 @@ public final class ArchiveFollower {
     entryLeases.clear();
     batch.setCompacted(Math.max(0, source.events().compactedRevision()));
     position.setIndex(entry.index()).setCompleteMillis(entry.timeMillis());
-    position.setStateHash(source.applied().hash());
+    position.setStateHash(source.applied().hash()).setStoreVersion(source.applied().version());
   }
 
   private void send(FollowedChanges.Builder command) {

@@ -32,14 +32,16 @@ public final class CommandCodec {
   }
 
   /** Returns the store version that has introduced the newest part of a command. */
-  @SuppressWarnings("UnusedVariable") // All commands are of the first version so far.
   private static int introducedIn(KvCommandOrBuilder command) {
-    return StoreVersion.FIRST;
+    return Math.max(
+        StoreVersion.FIRST, command.getFollowedChanges().getPosition().getStoreVersion());
   }
 
-  /** Returns the version of an encoded command, which must be below 128, without decoding the rest. */
+  /** Returns the version of an encoded command, without decoding the rest. All versions above 127 count as 128. */
   public static int version(Bytes encoded) {
-    return encoded.size() > 1 && encoded.byteAt(0) == VERSION_TAG ? encoded.byteAt(1) : 0;
+    return encoded.size() > 1 && encoded.byteAt(0) == VERSION_TAG
+        ? Math.min(Byte.toUnsignedInt(encoded.byteAt(1)), 128)
+        : 0;
   }
 
   /**

@@ -137,6 +137,10 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
   }
 
   private void publishStored(Consumer<OrderedReader> check) {
+    try (StoreSnapshot rows = store.snapshot()) {
+      // Refuses a later version first, whose other rows could look damaged.
+      var unused = AppliedStateRow.decode(rows.get(Tables.STATE));
+    }
     undoLog = UndoLog.open(store, config.limits().stepBytes());
     StoreSnapshot snapshot = store.snapshot();
     try {

@@ -1,8 +1,11 @@
 package io.balsa.kv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.kv.ctl.Ctl;
+import io.balsa.kv.proto.command.FollowedChanges;
+import io.balsa.kv.proto.standby.StandbyGrpc;
 import io.balsa.kv.testkit.cluster.Cluster;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -28,6 +31,21 @@ final class UpgradeCommandTest {
           .containsPattern("m2 +down")
           .contains("The cluster has store version 1.");
       Ctl.expectFailure("nothing was finalized: the member m2", "upgrade", "finalize", endpoint);
+    }
+  }
+
+  @Test
+  void changesOfASourceWithALaterVersionAreRefusedAndStopNoMember() {
+    try (Cluster cluster = TestClusters.start(dir, 1)) {
+      var standby = StandbyGrpc.newBlockingStub(cluster.member(0).client().channel());
+      for (int version : new int[] {2, 257}) {
+        FollowedChanges.Builder changes = FollowedChanges.newBuilder();
+        changes.getPositionBuilder().setStoreVersion(version);
+
+        assertThatThrownBy(() -> standby.follow(changes.build()))
+            .hasMessageContainingAll("FAILED_PRECONDITION", "finalize the upgrade");
+      }
+      assertThat(cluster.member(0).isHealthy()).isTrue();
     }
   }
 }

@@ -35,7 +35,8 @@ public final class ReplicatedMap<K, V> {
    * Returns the state machines of a map; see {@link ReplicatedObject#hosting(Class, java.util.function.Supplier, Codec, int)}.
    *
    * @param version raise it when the keys or values gain fields. Only JSON's types can mark these with {@link Since}; with
-   *     another codec, all changes are refused until all replicas run the version
+   *     another codec, upgraded hosts refuse all changes until the upgrade is finalized. To avoid this pause, replicate an object with a
+   *     new method for the new values
    */
   public static Function<Path, StateMachine<Bytes>> hosting(
       Class<?> key, Class<?> value, Codec codec, int version) {

@@ -96,7 +96,7 @@ public final class ReplicatedObject<T> {
    *
    * @param initial creates a new object in its initial state at each call. The object must implement {@link Savable}
    * @param version raise it with each release that adds commands or fields, and mark these with {@link Since}. They are refused
-   *     until all replicas run the version; from then on, a replica with a lower one stops
+   *     until the upgrade is finalized; from then on, a replica with a lower one stops
    * @throws InvalidConfigException if the codec doesn't support a type of the interface or the state, or if a declared
    *     exception has no constructor with a message as its only parameter
    */

@@ -9,7 +9,7 @@ import java.lang.annotation.Target;
 /**
  * Marks what a {@linkplain ReplicatedObject#hosting(Class, java.util.function.Supplier, Codec, int) version of an object} has added: a method of a replicated
  * interface, or a field, record component, enum constant or subtype in its parameters. A command that uses it is refused
- * until all replicas run that version. A field counts as used unless it is null, 0, false, or an empty {@code Optional},
+ * until the group has finalized that version. A field counts as used unless it is null, 0, false, or an empty {@code Optional},
  * collection or map.
  *
  * <p>Without this annotation, the command reaches the older replicas, which stop until they are upgraded.

@@ -160,16 +160,20 @@ final class AdminService {
     return result;
   }
 
-  private CompletableFuture<Bytes> finalizeUpgrade(long group) {
-    return Optional.ofNullable(replicas.open.get(group))
-        .flatMap(Replica::node)
-        .map(node -> node.finalizeUpgrade().thenApply(AdminService::obstacleIn))
-        .orElseGet(() -> CompletableFuture.completedFuture("it has no replica with data"))
-        .thenApply(Bytes::utf8);
-  }
-
-  private static String obstacleIn(Outcome<?> outcome) {
-    return outcome instanceof Outcome.Rejected<?> rejected ? rejected.reason().explanation() : "";
+  private CompletableFuture<Bytes> finalizeUpgrade(AdminRequest.Finalize request) {
+    RaftNode<?> node =
+        Optional.ofNullable(replicas.open.get(request.getGroup()))
+            .flatMap(Replica::node)
+            .orElse(null);
+    if (node == null) {
+      return CompletableFuture.completedFuture(Bytes.utf8("it has no replica with data"));
+    }
+    return node.finalizeUpgrade()
+        .thenApply(
+            outcome ->
+                node.status().committedMembership().version() >= request.getVersion()
+                    ? Bytes.EMPTY
+                    : Bytes.utf8("the finalization isn't confirmed: " + outcome));
   }
 
   /** Adds records to a change, or returns the reason to try again later. */

@@ -90,7 +90,7 @@ record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader) {
         .withData(GroupTags.data(tag().toBuilder().setGeneration(group.getGeneration()).build()));
   }
 
-  /** Returns the record with what the metadata doesn't know yet: a recovery, a lost change of places, an upgrade, or the end of a move. */
+  /** Returns the record with what the metadata doesn't know yet: a recovery, a lost change of places, a version, or the end of a move. */
   GroupRecord report() {
     if (!isCommitted()) {
       return group;
@@ -105,23 +105,21 @@ record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader) {
       return adopt(group, leader.membership());
     }
     Versions versions = leader.membership().versions();
-    if (versions.isUpgrading() != group.hasUpgradingFrom()
-        || (versions.isUpgrading() && versions.finalized() != group.getUpgradingFrom())) {
-      return versions.isUpgrading()
-          ? group.toBuilder().setUpgradingFrom(versions.finalized()).build()
-          : group.toBuilder().clearUpgradingFrom().build();
+    GroupRecord.Builder report = group.toBuilder();
+    if (versions.initialMax().isEmpty()) {
+      report.setVersion(versions.finalized());
     }
     boolean hasArrived =
         isPrepared()
             && leader.membership().voters().equals(ids(group.getPlacesList()))
             && nextChange().isEmpty();
-    return hasArrived
-        ? group.toBuilder()
-            .setSettled(group.getGeneration())
-            .clearHolders()
-            .addAllHolders(new TreeSet<>(group.getPlacesList()))
-            .build()
-        : group;
+    if (hasArrived) {
+      report
+          .setSettled(group.getGeneration())
+          .clearHolders()
+          .addAllHolders(new TreeSet<>(group.getPlacesList()));
+    }
+    return report.build();
   }
 
   /** Returns the record of a group whose members are newer than the metadata, because a recovery has lost changes. */

@@ -11,7 +11,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /** Creates the records of new groups. A name never has two groups that can serve. */
 final class NewGroups {
@@ -68,7 +70,8 @@ final class NewGroups {
                       .setId(id)
                       .setName(name)
                       .setTimeline(tag.getTimeline())
-                      .setFirstMembership(Protobuf.wrap(firstMembership(voters, tag).encode()));
+                      .setFirstMembership(
+                          Protobuf.wrap(firstMembership(name, voters, tag).encode()));
               restoreMillis.ifPresent(group::setRestoreMillis);
               return Placement.withPlaces(group.build(), places);
             });
@@ -78,7 +81,7 @@ final class NewGroups {
     return "g" + group;
   }
 
-  private Membership firstMembership(List<String> voters, GroupTag tag) {
+  private Membership firstMembership(String name, List<String> voters, GroupTag tag) {
     Map<NodeId, Long> directories = new TreeMap<>();
     Map<NodeId, String> endpoints = new TreeMap<>();
     List<NodeId> witnesses = new ArrayList<>();
@@ -94,16 +97,27 @@ final class NewGroups {
         .withDirectories(directories)
         .withEndpoints(endpoints)
         .withWitnesses(witnesses)
-        .withVersions(firstVersions())
+        .withVersions(firstVersions(name))
         .withData(GroupTags.data(tag));
   }
 
-  /** During an upgrade, a new group must not keep its hosts from going back, even if all of them have the new code. */
-  private Versions firstVersions() {
-    return metadata.live().stream()
-        .filter(GroupRecord::hasUpgradingFrom)
-        .map(GroupRecord::getUpgradingFrom)
-        .min(Integer::compare)
+  /**
+   * Limits a new group to the version that earlier groups of the same state machine have finalized. Otherwise, a group that is
+   * created on upgraded hosts would keep them from going back.
+   */
+  private Versions firstVersions(String name) {
+    Set<String> named = new TreeSet<>(List.of(Metadata.NAME, ReplicatedLocks.GROUP));
+    metadata.hosts().values().forEach(host -> named.addAll(host.getDeclaredGroupsList()));
+    // All other groups come from the one factory of RaftServer.Builder.groups.
+    return metadata.groups().values().stream()
+        .filter(
+            group ->
+                named.contains(name)
+                    ? group.getName().equals(name)
+                    : !named.contains(group.getName()))
+        .filter(GroupRecord::hasVersion)
+        .map(GroupRecord::getVersion)
+        .max(Integer::compare)
         .map(Versions::ofNewGroup)
         .orElse(Versions.NONE);
   }

@@ -4,7 +4,6 @@ import io.balsa.raft.Outcome;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.Membership;
-import io.balsa.raft.model.NodeId;
 import io.balsa.raft.server.wire.ClientWire.Kind;
 import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
@@ -149,35 +148,41 @@ public final class RaftAdmin {
   }
 
   /**
-   * Raises the version of each group to that of its state machines. <b>Afterwards, no host can return to older code.</b> Begins only
-   * when the cluster is ready, and the replicas of each group have the same version.
+   * Raises the version of each group to that of its state machines. <b>Afterwards, no host can return to older code</b>, and a host
+   * that wasn't upgraded can't take further replicas. Begins only when the cluster is ready, and the replicas of each group have
+   * the same version.
    */
   public void finalizeUpgrade() {
-    repeat(client.timeout(), () -> finalizeOnce(observe(true)));
+    long start = runtime.nanoTime();
+    repeat(client.timeout(), () -> finalizeOnce(observe(true), start));
   }
 
-  /** Succeeds only when no report shows an upgrade any more. */
-  private String finalizeOnce(ClusterView view) {
+  private String finalizeOnce(ClusterView view, long start) {
     List<String> obstacles = new ArrayList<>(view.toStatus().pending());
-    List<GroupRecord> upgrading =
-        view.metadata().live().stream()
-            .filter(group -> view.membership(group.getId()).versions().isUpgrading())
-            .toList();
-    for (GroupRecord group : upgrading) {
+    List<AdminRequest.Finalize> requests = new ArrayList<>();
+    for (GroupRecord group : view.metadata().live()) {
       Membership members = view.membership(group.getId());
-      Set<NodeId> older = members.olderThan(Collections.max(members.versions().members().values()));
-      if (!older.isEmpty()) {
-        obstacles.add(older + " have an older version of " + group.getName() + ". Upgrade them");
+      if (members.versions().isUpgrading()) {
+        int version = Collections.max(members.versions().members().values());
+        requests.add(
+            AdminRequest.Finalize.newBuilder().setGroup(group.getId()).setVersion(version).build());
+        if (!members.olderThan(version).isEmpty()) {
+          obstacles.add(
+              "%s have an older version of %s. Upgrade them"
+                  .formatted(members.olderThan(version), group.getName()));
+        }
       }
     }
-    if (obstacles.isEmpty()) {
-      for (GroupRecord group : upgrading) {
-        var request = AdminRequest.newBuilder().setFinalizeUpgrade(group.getId());
-        String obstacle = sendToAny(view.readyEndpoints(group.getId()), request);
-        obstacles.add(group.getName() + " isn't finalized yet " + obstacle);
-      }
+    String obstacle = String.join("; ", obstacles);
+    for (int i = 0; i < requests.size() && obstacle.isEmpty(); i++) {
+      obstacle =
+          runtime.nanoTime() - start >= client.timeout().toNanos()
+              ? requests.size() - i + " groups remain"
+              : sendToAny(
+                  view.readyEndpoints(requests.get(i).getGroup()),
+                  AdminRequest.newBuilder().setFinalizeUpgrade(requests.get(i)));
     }
-    return String.join("; ", obstacles);
+    return obstacle;
   }
 
   /** Stops a group. Its data is kept for the {@linkplain RaftServer.Builder#retention retention}, and then deleted. */

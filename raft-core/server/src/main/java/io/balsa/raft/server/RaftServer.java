@@ -324,7 +324,10 @@ public final class RaftServer implements RaftService {
       return this;
     }
 
-    /** Sets the state machines of the groups that {@link RaftAdmin#createGroup} creates at run time, by their names. */
+    /**
+     * Sets the state machines of the groups that {@link RaftAdmin#createGroup} creates at run time, by their names. They should
+     * all have the same {@link StateMachine#version}, because a new group begins with the highest one that another has finalized.
+     */
     public Builder groups(BiFunction<String, Path, StateMachine<Bytes>> machine) {
       otherMachines = machine;
       return this;

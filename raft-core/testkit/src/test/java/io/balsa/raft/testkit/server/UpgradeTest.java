@@ -173,6 +173,7 @@ final class UpgradeTest {
     cluster.install(release.apply(1), "a");
     cluster.server("a").admin().createGroup("before");
     runtime.advance(SETTLE);
+    cluster.server("a").admin().deleteGroup("before"); // No running group shows the upgrade.
     cluster.start("a", release.apply(2));
     runtime.advance(SETTLE);
 
