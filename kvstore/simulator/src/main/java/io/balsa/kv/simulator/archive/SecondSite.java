@@ -1,5 +1,6 @@
 package io.balsa.kv.simulator.archive;
 
+import io.balsa.kv.proto.admin.FinalizeUpgradeRequest;
 import static io.balsa.raft.testkit.world.World.MILLI;
 import static io.balsa.raft.testkit.world.World.SECOND;
 
@@ -176,6 +177,10 @@ final class SecondSite {
         break;
       }
       run.check(attempt < 100, FOLLOWS, "%s", reply);
+      if (reply.toString().contains("Finalize the upgrade")) {
+        run.reach("standby finalized after its source");
+        run.await(client.call(Rpc.FINALIZE_UPGRADE, FinalizeUpgradeRequest.getDefaultInstance()));
+      }
       run.sleep(100 * MILLI);
     }
     run.after(
