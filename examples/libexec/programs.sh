@@ -1,0 +1,127 @@
+#!/bin/sh
+# Provides the outside programs that tests need, and prints the directories to put in front of the PATH:
+#
+#   programs=$(examples/libexec/programs.sh etcd kubernetes) && PATH=$programs:$PATH
+#
+# A program of the right version on the PATH is used as it is. Others are installed once in $XDG_CACHE_HOME/balsa/programs
+# (~/.cache by default), from Go's modules, conda-forge or Debian's packages. Nothing else changes, and root isn't needed.
+set -eu
+cache=${XDG_CACHE_HOME:-$HOME/.cache}/balsa/programs
+names='etcd etcd-3.4 kubernetes prometheus go spin chromium xfsprogs'
+
+# For each name: what it stands for, how to recognize it, and how to install it. Debian's packages have the system's version.
+describe() {
+  case $1 in
+    etcd)
+      version=3.7.5 what='etcd, etcdctl and etcdutl 3.7'
+      works() { prints ' 3\.7\.' etcd --version && prints ' 3\.7\.' etcdctl version && prints ' 3\.7\.' etcdutl version; }
+      install() { from_go go.etcd.io/etcd/server/v3 go.etcd.io/etcd/etcdctl/v3 go.etcd.io/etcd/etcdutl/v3 && mv bin/server bin/etcd; } ;;
+    etcd-3.4)
+      version=3.4.16 what='etcd and etcdctl 3.4'
+      works() { prints ' 3\.4\.' etcd --version && prints ' 3\.4\.' etcdctl version; }
+      install() { from_conda etcd && expose etcd etcdctl; } ;;
+    kubernetes)
+      version=1.34.3 what='kube-apiserver, kube-controller-manager, kube-scheduler, kubeadm and kubectl 1.34'
+      works() {
+        prints 'v1\.34\.' kube-apiserver --version && prints 'v1\.34\.' kubeadm version &&
+          has kube-controller-manager kube-scheduler kubectl
+      }
+      install() {
+        from_conda kubernetes-server kubernetes-client && expose kube-apiserver kube-controller-manager kube-scheduler kubeadm kubectl
+      } ;;
+    prometheus)
+      version=2.34.0 what='prometheus and promtool 2.34 or newer'
+      works() { prints 'version (2\.(3[4-9]|[4-9][0-9])|[3-9])\.' prometheus --version && has promtool; }
+      install() { from_conda prometheus && expose prometheus promtool; } ;;
+    go)
+      version=1.26.3 what='Go 1.26 or newer'
+      works() { prints 'go1\.(2[6-9]|[3-9][0-9])' go version; }
+      install() { from_conda go-nocgo && expose go; } ;;
+    spin)
+      version=debian what='SPIN 6 and gcc'
+      works() { prints 'Spin Version 6\.' spin -V && has gcc; }
+      install() { from_debian spin usr/bin/spin; } ;;
+    chromium)
+      version=debian what='Chromium'
+      works() { prints Chrom chromium --version || has chromium-browser || has google-chrome; }
+      install() { from_debian chromium usr/lib/chromium/chromium; } ;;
+    xfsprogs)
+      version=debian what='xfsprogs'
+      works() { prints version xfs_io -V; }
+      install() { from_debian xfsprogs usr/sbin/xfs_io; } ;;
+    *) fail "there is no program '$1'; choose from: $names" ;;
+  esac
+}
+
+fail() {
+  echo "programs.sh: $1" >&2
+  exit 1
+}
+
+has() {
+  for program; do command -v "$program" >/dev/null || return; done
+}
+
+# prints PATTERN COMMAND...
+prints() {
+  pattern=$1
+  shift
+  "$@" 2>&1 </dev/null | grep -Eq "$pattern"
+}
+
+# The following functions run in the directory of the installation.
+
+# Builds Go modules. "go install" refuses those with replace directives, so a module of our own requires them.
+from_go() {
+  go=$("$script" go) && PATH=$go:$PATH &&
+    go mod init programs &&
+    for module; do go mod edit -require "$module@v$version" || return; done &&
+    go build -mod=mod -ldflags='-s -w' -o bin/ "$@"
+}
+
+from_conda() {
+  has micromamba || { echo 'With micromamba on the PATH, this script installs it.' && return 1; }
+  # shellcheck disable=SC2046 # One word for each package.
+  micromamba create --yes --quiet --prefix "$PWD/conda" --override-channels --channel conda-forge $(printf "%s=$version " "$@")
+}
+
+# Links programs of a conda environment into bin. Its other programs must not hide those of the system.
+expose() {
+  for program; do ln -s "../conda/bin/$program" bin/ || return; done
+}
+
+# from_debian PACKAGE PROGRAM: unpacks the package and the libraries that the system lacks, and writes a launcher for the program.
+from_debian() {
+  # shellcheck disable=SC2046 # One word for each package.
+  apt-get download $(apt-get install --simulate --reinstall --no-install-recommends "$1" | awk '$1 == "Inst" { print $2 }') &&
+    for package in ./*.deb; do dpkg --extract "$package" root && rm "$package" || return; done &&
+    libraries=$(find "$PWD/root" -name 'lib*.so*' -exec dirname {} + | sort -u | paste -s -d : -) &&
+    printf '#!/bin/sh\nLD_LIBRARY_PATH="%s" exec "%s" "$@"\n' "$libraries" "$PWD/root/$2" >"bin/${2##*/}" &&
+    chmod +x "bin/${2##*/}"
+}
+
+case ${1---help} in -h | --help)
+  sed -n '2,/^set /s/^# \{0,1\}//p' "$0"
+  printf '\nNames: %s\n' "$names"
+  exit
+esac
+
+script=$(cd "$(dirname "$0")" && pwd -P)/programs.sh
+prefix=
+for name; do
+  describe "$name"
+  dir=$cache/$name-$version
+  # An installation that was interrupted lacks the file "complete", and starts again.
+  [ -e "$dir/complete" ] || rm -rf "$dir"
+  if ! (PATH=$dir/bin:$PATH && works); then
+    echo "Installing $what in $dir." >&2
+    rm -rf "$dir" && mkdir -p "$dir/bin"
+    if ! (cd "$dir" && install && PATH=$dir/bin:$PATH && works) >"$dir.log" 2>&1 </dev/null; then
+      tail -n 10 "$dir.log" >&2
+      fail "can't install $what (see $dir.log). Install it yourself, and put it on the PATH."
+    fi
+    touch "$dir/complete"
+  fi
+  prefix=${prefix:+$prefix:}$dir/bin
+done
+echo "$prefix"
