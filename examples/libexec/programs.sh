@@ -30,9 +30,9 @@ describe() {
         from_conda kubernetes-server kubernetes-client && expose kube-apiserver kube-controller-manager kube-scheduler kubeadm kubectl
       } ;;
     prometheus)
-      version=2.34.0 what='prometheus and promtool 2.34 or newer'
-      works() { prints 'version (2\.(3[4-9]|[4-9][0-9])|[3-9])\.' prometheus --version && has promtool; }
-      install() { from_conda prometheus && expose prometheus promtool; } ;;
+      version=debian what='prometheus and promtool'
+      works() { prints 'version [2-9]\.' prometheus --version && has promtool; }
+      install() { from_debian prometheus && launchers usr/bin/prometheus usr/bin/promtool; } ;;
     go)
       version=1.26.3 what='Go 1.26 or newer'
       works() { prints 'go1\.(2[6-9]|[3-9][0-9])' go version; }
@@ -40,15 +40,15 @@ describe() {
     spin)
       version=debian what='SPIN 6 and gcc'
       works() { prints 'Spin Version 6\.' spin -V && has gcc; }
-      install() { from_debian spin usr/bin/spin; } ;;
+      install() { from_debian spin && launchers usr/bin/spin; } ;;
     chromium)
       version=debian what='Chromium'
       works() { prints Chrom chromium --version || has chromium-browser || has google-chrome; }
-      install() { from_debian chromium usr/lib/chromium/chromium; } ;;
+      install() { from_debian chromium && launchers usr/lib/chromium/chromium; } ;;
     xfsprogs)
       version=debian what='xfsprogs'
       works() { prints version xfs_io -V; }
-      install() { from_debian xfsprogs usr/sbin/xfs_io; } ;;
+      install() { from_debian xfsprogs && launchers usr/sbin/xfs_io; } ;;
     *) fail "there is no program '$1'; choose from: $names" ;;
   esac
 }
@@ -90,14 +90,20 @@ expose() {
   for program; do ln -s "../conda/bin/$program" bin/ || return; done
 }
 
-# from_debian PACKAGE PROGRAM: unpacks the package and the libraries that the system lacks, and writes a launcher for the program.
+# Unpacks packages, and those of their dependencies that the system lacks.
 from_debian() {
   # shellcheck disable=SC2046 # One word for each package.
-  apt-get download $(apt-get install --simulate --reinstall --no-install-recommends "$1" | awk '$1 == "Inst" { print $2 }') &&
-    for package in ./*.deb; do dpkg --extract "$package" root && rm "$package" || return; done &&
-    libraries=$(find "$PWD/root" -name 'lib*.so*' -exec dirname {} + | sort -u | paste -s -d : -) &&
-    printf '#!/bin/sh\nLD_LIBRARY_PATH="%s" exec "%s" "$@"\n' "$libraries" "$PWD/root/$2" >"bin/${2##*/}" &&
-    chmod +x "bin/${2##*/}"
+  apt-get download $(apt-get install --simulate --reinstall --no-install-recommends "$@" | awk '$1 == "Inst" { print $2 }') &&
+    for package in ./*.deb; do dpkg --extract "$package" root && rm "$package" || return; done
+}
+
+# Writes scripts into bin that start unpacked programs with the unpacked libraries.
+launchers() {
+  libraries=$(find "$PWD/root" -name 'lib*.so*' | sed 's|/[^/]*$||' | sort -u | paste -s -d : -)
+  for program; do
+    printf '#!/bin/sh\nLD_LIBRARY_PATH="%s" exec "%s" "$@"\n' "$libraries" "$PWD/root/$program" >"bin/${program##*/}" &&
+      chmod +x "bin/${program##*/}" || return
+  done
 }
 
 case ${1---help} in -h | --help)
