@@ -13,13 +13,9 @@ import java.util.function.Supplier;
 final class WireRoundTrip {
   private static final int FLIPPED_BITS_MAX = 3;
 
-  /** Encoding a message costs more than handling it, so only a sample of the intact ones is encoded. */
-  private static final int ENCODED_ONE_IN = 7;
-
   private final Simulation<?> simulation;
   private final Optional<WireCodec> wire;
   private final SplittableRandom random;
-  private long messages;
 
   WireRoundTrip(Simulation<?> simulation, Optional<Supplier<WireCodec>> wires) {
     this.simulation = simulation;
@@ -33,11 +29,7 @@ final class WireRoundTrip {
   }
 
   private Optional<GroupMessage> transmit(WireCodec codec, GroupMessage message, boolean calm) {
-
     boolean isDamaged = !calm && random.nextDouble() < simulation.swarm().flips;
-    if (!isDamaged && messages++ % ENCODED_ONE_IN != 0) {
-      return Optional.of(message);
-    }
     byte[] frame = codec.encode(message);
     simulation.reached(Coverage.WIRE_CODEC);
     if (isDamaged) {
