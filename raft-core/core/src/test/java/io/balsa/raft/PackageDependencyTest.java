@@ -212,15 +212,16 @@ final class PackageDependencyTest {
     noClasses()
         .that()
         .resideInAnyPackage(ROOT, ROOT + ".driver..")
-        .and()
-        .doNotHaveSimpleName("StopFuture") // It only passes on the application's timeouts.
         .should()
         .accessTargetWhere(
             DescribedPredicate.describe(
                 "the JDK's " + methods,
                 access ->
                     access.getName().matches(methods)
-                        && access.getTargetOwner().getName().startsWith("java.")))
+                        && access.getTargetOwner().getName().startsWith("java.")
+                        // An overriding method may pass on the application's own call.
+                        && !(access.getOrigin().getName().equals(access.getName())
+                            && access.getOriginOwner().isAssignableTo(CompletableFuture.class))))
         .orShould()
         .dependOnClassesThat(assignableTo(Random.class).or(assignableTo(Clock.class)))
         .check(CLASSES);
