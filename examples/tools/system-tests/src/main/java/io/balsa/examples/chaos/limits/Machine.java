@@ -24,7 +24,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** A member's process and disks, as Linux and the JVM show them. */
-record Machine(ClusterMember member) {
+public record Machine(ClusterMember member) {
   /** Passes the output through a child process, which drops the empty lines of {@link #blockOutput}. */
   private static final String THROUGH_PIPE =
       "ulimit -c 0; exec \"$@\" > >(exec grep -a --line-buffered .) 2>&1";
@@ -38,15 +38,15 @@ record Machine(ClusterMember member) {
     return new ServerProgram(command, Map.of("BALSA_HEAP", "32m"));
   }
 
-  Path dataDisk() {
+  public Path dataDisk() {
     return member.dir().resolve("data-disk");
   }
 
-  Path logDisk() {
+  public Path logDisk() {
     return member.dir().resolve("log-disk");
   }
 
-  List<String> flags() {
+  public List<String> flags() {
     return List.of(
         "--data-dir=" + dataDisk().resolve("data"), "--wal-dir=" + logDisk().resolve("log"));
   }
@@ -85,13 +85,13 @@ record Machine(ClusterMember member) {
   }
 
   /** Returns a size from the status of the process, such as {@code RssAnon}. */
-  long statusBytes(String field) {
+  public long statusBytes(String field) {
     return number(Trees.unchecked(() -> Files.readString(proc("status"))), field + ":\\s+(\\d+) kB")
         << 10;
   }
 
   /** Collects the garbage, and returns the size of the remaining objects. Leaves their histogram in {@code heap.txt}. */
-  long liveHeapBytes() {
+  public long liveHeapBytes() {
     String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
     String histogram =
         run(
@@ -104,7 +104,7 @@ record Machine(ClusterMember member) {
     return number(histogram, "Total +\\d+ +(\\d+)");
   }
 
-  long descriptors() {
+  public long descriptors() {
     return descriptorsByKind().values().stream().mapToLong(count -> count).sum();
   }
 
@@ -122,12 +122,12 @@ record Machine(ClusterMember member) {
     return kinds;
   }
 
-  long threads() {
+  public long threads() {
     return list(proc("task").toFile()).size();
   }
 
   /** Returns the size of the files on a disk, including deleted files that are still open. */
-  long usedBytes(Path disk) {
+  public long usedBytes(Path disk) {
     return bytes(disk.toFile())
         + list(proc("fd").toFile()).stream()
             .filter(

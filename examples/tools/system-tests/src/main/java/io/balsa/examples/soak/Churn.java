@@ -1,0 +1,57 @@
+package io.balsa.examples.soak;
+
+import io.balsa.kv.testkit.process.Repeater;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
+
+/** Repeats one kind of change on a thread of its own, and counts the changes. Thread-safe. */
+final class Churn implements AutoCloseable {
+  /** Calls can fail while the leader changes. */
+  private static final int ONE_FAILURE_IN = 100;
+
+  private final String name;
+  private final AtomicLong done = new AtomicLong();
+  private final AtomicLong failed = new AtomicLong();
+  private final Repeater thread;
+  private volatile long doneAtMark;
+  private volatile String lastFailure = "";
+
+  /** @param change receives the number of earlier attempts */
+  Churn(String name, Duration pause, LongConsumer change) {
+    this.name = name;
+    this.thread = new Repeater(name, () -> pause, () -> attempt(change));
+  }
+
+  private void attempt(LongConsumer change) {
+    try {
+      change.accept(done.get() + failed.get());
+      done.incrementAndGet();
+    } catch (RuntimeException e) {
+      lastFailure = "; last failure: " + e;
+      failed.incrementAndGet();
+    }
+  }
+
+  /** Makes {@link #hasHappened} require a further change, so that a thread that has got stuck doesn't pass. */
+  void mark() {
+    doneAtMark = done.get();
+  }
+
+  /** Returns whether a change has succeeded since the mark, and hardly any has failed. */
+  boolean hasHappened() {
+    return done.get() > doneAtMark && failed.get() * ONE_FAILURE_IN <= done.get();
+  }
+
+  /** Starts no further change. */
+  @Override
+  public void close() {
+    thread.close();
+  }
+
+  @Override
+  public String toString() {
+    return String.format(
+        "%-38s %,7d, and %,d failed%s", name, done.get(), failed.get(), lastFailure);
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.balsa.examples.soak;
+
+import org.jspecify.annotations.NullMarked;
