@@ -7,7 +7,7 @@
 # (~/.cache by default), from Go's modules, conda-forge or Debian's packages. Nothing else changes, and root isn't needed.
 set -eu
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/balsa/programs
-names='etcd etcd-3.4 kubernetes prometheus go spin chromium xfsprogs'
+names='etcd etcd-3.4 kubernetes prometheus go spin chromium xfsprogs strace faketime'
 
 # For each name: what it stands for, how to recognize it, and how to install it. Debian's packages have the system's version.
 describe() {
@@ -17,9 +17,9 @@ describe() {
       works() { prints ' 3\.7\.' etcd --version && prints ' 3\.7\.' etcdctl version && prints ' 3\.7\.' etcdutl version; }
       install() { from_go go.etcd.io/etcd/server/v3 go.etcd.io/etcd/etcdctl/v3 go.etcd.io/etcd/etcdutl/v3 && mv bin/server bin/etcd; } ;;
     etcd-3.4)
-      version=3.4.16 what='etcd and etcdctl 3.4'
+      version=debian what='etcd and etcdctl 3.4, as in Debian 12'
       works() { prints ' 3\.4\.' etcd --version && prints ' 3\.4\.' etcdctl version; }
-      install() { from_conda etcd && expose etcd etcdctl; } ;;
+      install() { from_debian etcd-server etcd-client && launchers usr/bin/etcd usr/bin/etcdctl; } ;;
     kubernetes)
       version=1.34.3 what='kube-apiserver, kube-controller-manager, kube-scheduler, kubeadm and kubectl 1.34'
       works() {
@@ -49,6 +49,14 @@ describe() {
       version=debian what='xfsprogs'
       works() { prints version xfs_io -V; }
       install() { from_debian xfsprogs && launchers usr/sbin/xfs_io; } ;;
+    strace)
+      version=debian what='strace'
+      works() { prints version strace -V; }
+      install() { from_debian strace && launchers usr/bin/strace; } ;;
+    faketime)
+      version=debian what='the library libfaketime.so.1'
+      works() { has libfaketime.so.1; }
+      install() { from_debian libfaketime && cp root/usr/lib/*/faketime/libfaketime.so.1 bin/ && chmod +x bin/*; } ;;
     *) fail "there is no program '$1'; choose from: $names" ;;
   esac
 }
