@@ -29,7 +29,6 @@ final class Clients {
 
   private static final String PASSWORD = "soak";
   private static final int LIVE_KEYS = 2_000;
-  private static final int KEPT_REVISIONS = 500;
   private static final int VALUE_BYTES = 1_000;
   private static final int LEASE_TTL_SECONDS = 3;
 
@@ -37,6 +36,7 @@ final class Clients {
   private final MutualTls tls;
   private final List<WatchStream> streams;
   private final Queue<Double> putMillis = new ConcurrentLinkedQueue<>();
+  private long nextCompaction = 1; // only for the thread of the compactions
 
   /** Enables authentication. */
   Clients(List<ClusterMember> members, MutualTls tls) {
@@ -87,14 +87,11 @@ final class Clients {
     Await.done(deleted);
   }
 
+  /** Compacts at the revision that the store had at the previous compaction, as Kubernetes does. */
   private void compact(long n) {
-    long revision = client(n).status().getHeader().getRevision();
-    client(n)
-        .kv()
-        .compact(
-            CompactionRequest.newBuilder()
-                .setRevision(Math.max(1, revision - KEPT_REVISIONS))
-                .build());
+    long revision = nextCompaction;
+    nextCompaction = client(n).status().getHeader().getRevision();
+    client(n).kv().compact(CompactionRequest.newBuilder().setRevision(revision).build());
   }
 
   /** Grants a lease with a key, and renews it on another member. Two of three leases then expire, the third is revoked. */

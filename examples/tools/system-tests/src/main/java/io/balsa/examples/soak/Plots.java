@@ -10,6 +10,7 @@ final class Plots {
   private static final int WIDTH = 700;
   private static final int HEIGHT = 100;
   private static final int ROW_HEIGHT = 150;
+  private static final double HEADROOM = 1.2;
   private static final List<String> COLORS = List.of("#1f6fb2", "#b4500a");
 
   private static final String FRAME =
@@ -53,7 +54,7 @@ final class Plots {
       List<Series> shown = all.stream().filter(series -> series.quantity() == quantity).toList();
       double top =
           Math.ceil(
-              shown.stream().flatMap(series -> series.samples().stream()).reduce(1.0, Math::max));
+              HEADROOM * shown.stream().flatMap(series -> series.samples().stream()).reduce(1.0, Math::max));
       StringBuilder lines = new StringBuilder();
       for (int i = 0; i < shown.size(); i++) {
         String points = points(shown.get(i).samples(), (double) WIDTH / samples, HEIGHT / top);

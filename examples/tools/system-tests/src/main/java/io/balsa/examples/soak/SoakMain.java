@@ -39,7 +39,7 @@ public final class SoakMain implements Callable<Integer> {
   private static final int SAMPLES_PER_MINUTE_MAX = 8;
   private static final double MIB = 1 << 20;
 
-  /** With this heap and the tokens' short life, all caches and tables fill up during the warm-up. */
+  /** With this heap, the cache of versions is full after 32,768 keys, which must happen during the warm-up. */
   private static final String HEAP = "128m";
 
   private static final List<String> FLAGS = List.of("--auth-token-ttl=20", "--bcrypt-cost=4");
@@ -47,7 +47,7 @@ public final class SoakMain implements Callable<Integer> {
   @Option(
       names = "--minutes",
       paramLabel = "M",
-      description = "The duration, at least 5 (default: 60).")
+      description = "The duration, at least 5 (default: 60). A short run can fail because caches are still filling.")
   private int minutes = 60;
 
   @Option(
