@@ -7,7 +7,7 @@
 # (~/.cache by default), from Go's modules, conda-forge or Debian's packages. Nothing else changes, and root isn't needed.
 set -eu
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/balsa/programs
-names='etcd etcd-3.4 kubernetes prometheus go spin chromium xfsprogs strace faketime'
+names='etcd kubernetes prometheus go spin chromium xfsprogs strace faketime'
 
 # For each name: what it stands for, how to recognize it, and how to install it. Debian's packages have the system's version.
 describe() {
@@ -16,10 +16,6 @@ describe() {
       version=3.7.5 what='etcd, etcdctl and etcdutl 3.7'
       works() { prints ' 3\.7\.' etcd --version && prints ' 3\.7\.' etcdctl version && prints ' 3\.7\.' etcdutl version; }
       install() { from_go go.etcd.io/etcd/server/v3 go.etcd.io/etcd/etcdctl/v3 go.etcd.io/etcd/etcdutl/v3 && mv bin/server bin/etcd; } ;;
-    etcd-3.4)
-      version=debian what='etcd and etcdctl 3.4, as in Debian 12'
-      works() { prints ' 3\.4\.' etcd --version && prints ' 3\.4\.' etcdctl version; }
-      install() { from_debian etcd-server etcd-client && launchers usr/bin/etcd usr/bin/etcdctl; } ;;
     kubernetes)
       version=1.34.3 what='kube-apiserver, kube-controller-manager, kube-scheduler, kubeadm and kubectl 1.34'
       works() {

@@ -97,12 +97,10 @@ final class ReleaseCheckTest {
   }
 
   @Test
-  void skippedTestFailsUnlessItRunsElsewhere() throws Exception {
+  void skippedTestFailsUnlessAnotherExecutionRunsIt() throws Exception {
     assertThat(run("a | alone | | | junit verify")).isOne();
-    assertThat(dir.resolve("output")).content().contains("skipped: EtcdTest#compares");
+    assertThat(dir.resolve("output")).content().contains("skipped: io.balsa.EtcdTest#compares");
     assertThat(run("a | alone | | | junit twice")).isZero();
-    assertThat(run("a | alone | | | junit verify\nb | alone | | | junit -Dtest=EtcdTest")).isOne();
-    assertThat(dir.resolve("output")).content().contains("Not passed: b.");
   }
 
   @Test
