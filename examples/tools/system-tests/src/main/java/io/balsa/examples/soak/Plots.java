@@ -54,7 +54,10 @@ final class Plots {
       List<Series> shown = all.stream().filter(series -> series.quantity() == quantity).toList();
       double top =
           Math.ceil(
-              HEADROOM * shown.stream().flatMap(series -> series.samples().stream()).reduce(1.0, Math::max));
+              HEADROOM
+                  * shown.stream()
+                      .flatMap(series -> series.samples().stream())
+                      .reduce(1.0, Math::max));
       StringBuilder lines = new StringBuilder();
       for (int i = 0; i < shown.size(); i++) {
         String points = points(shown.get(i).samples(), (double) WIDTH / samples, HEIGHT / top);

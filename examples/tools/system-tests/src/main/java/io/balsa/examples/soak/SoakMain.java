@@ -47,7 +47,8 @@ public final class SoakMain implements Callable<Integer> {
   @Option(
       names = "--minutes",
       paramLabel = "M",
-      description = "The duration, at least 5 (default: 60). A short run can fail because caches are still filling.")
+      description =
+          "The duration, at least 5 (default: 60). A short run can fail because caches are still filling.")
   private int minutes = 60;
 
   @Option(
