@@ -53,13 +53,39 @@
     <project.home>https://example.invalid/balsa</project.home>
     <!-- Modules that are published override this property; see docs/internals/releasing.md. -->
     <publishing.skip>true</publishing.skip>
-    <!-- Packages that Java can't hide, because their modules have no descriptor. They are left out of the Javadoc. -->
-    <internal.packages>io.balsa.raft.driver:io.balsa.raft.failpoint.library:io.balsa.raft.file.format:io.balsa.raft.protocol:io.balsa.raft.protocol.*:io.balsa.raft.objects.wire:io.balsa.raft.server.wire:io.balsa.raft.testkit.disk:io.balsa.raft.testkit.invariant:io.balsa.raft.testkit.scenario:io.balsa.raft.testkit.world:io.balsa.raft.testkit.zoo:io.balsa.raft.transport.netty.wire:io.balsa.raft.transport.netty.wire.*</internal.packages>
+    <!-- The sources of the public API, for the Javadoc and for each module's api.txt (ApiTest). All other sources are internal. -->
+    <api.sources>
+      io/balsa/raft/*.java,
+      io/balsa/raft/failpoint/*.java,
+      io/balsa/raft/file/*.java,
+      io/balsa/raft/file/disk/*.java,
+      io/balsa/raft/invariant/*.java,
+      io/balsa/raft/memory/*.java,
+      io/balsa/raft/message/*.java,
+      io/balsa/raft/model/*.java,
+      io/balsa/raft/runtime/*.java,
+      io/balsa/raft/session/*.java,
+      io/balsa/raft/spi/*.java,
+      io/balsa/raft/archive/*.java,
+      io/balsa/raft/server/*.java,
+      io/balsa/raft/objects/*.java,
+      io/balsa/raft/testkit/checker/*.java,
+      io/balsa/raft/testkit/contract/*.java,
+      io/balsa/raft/testkit/simulator/*.java,
+      io/balsa/raft/transport/netty/*.java,
+      io/balsa/raft/transport/netty/tls/*.java,
+      io/balsa/raft/storage/rocksdb/*/*.java,
+      io/balsa/spring/*.java,
+      io/balsa/kv/api/*.java,
+      io/balsa/kv/client/*.java,
+      io/balsa/kv/embedded/*.java,
+      io/balsa/kv/testkit/*.java,
+      io/balsa/kv/daemon/BalsaMain.java,
+      io/balsa/kv/model/StartupException.java,
+      io/balsa/kv/model/UsageException.java
+    </api.sources>
     <!-- The Javadoc of balsa-raft, to which the other modules' Javadoc links. -->
     <raft.javadoc>${maven.multiModuleProjectDirectory}/raft-core/core/target/reports/apidocs</raft.javadoc>
-    <!-- The last release, with which japicmp compares the public API. Skipped before the first release. -->
-    <api.baseline>0.1.0</api.baseline>
-    <japicmp.skip>true</japicmp.skip>
     <release.identity>${project.version} ${project.home}</release.identity>
 
     <!-- Libraries, each pinned once. -->
@@ -788,7 +814,7 @@
               <failOnWarnings>true</failOnWarnings>
               <quiet>true</quiet>
               <bottom>Balsa is licensed under Apache-2.0.</bottom>
-              <excludePackageNames>${internal.packages}</excludePackageNames>
+              <sourceFileIncludes>module-info.java,${api.sources}</sourceFileIncludes>
               <offlineLinks>
                 <offlineLink>
                   <url>https://javadoc.io/doc/io.balsa/balsa-raft/${project.version}/</url>
@@ -821,42 +847,6 @@
                 <phase>package</phase>
                 <goals>
                   <goal>makeBom</goal>
-                </goals>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>com.github.siom79.japicmp</groupId>
-            <artifactId>japicmp-maven-plugin</artifactId>
-            <version>0.27.0</version>
-            <configuration>
-              <oldVersion>
-                <dependency>
-                  <groupId>${project.groupId}</groupId>
-                  <artifactId>${project.artifactId}</artifactId>
-                  <version>${api.baseline}</version>
-                  <type>jar</type>
-                </dependency>
-              </oldVersion>
-              <parameter>
-                <onlyModified>true</onlyModified>
-                <breakBuildBasedOnSemanticVersioning>true</breakBuildBasedOnSemanticVersioning>
-                <ignoreMissingClasses>true</ignoreMissingClasses>
-                <excludes>
-                  <exclude>io.balsa.raft.server.wire</exclude>
-                  <exclude>io.balsa.raft.objects.wire</exclude>
-                  <exclude>io.balsa.raft.driver</exclude>
-                  <exclude>io.balsa.raft.file.format</exclude>
-                  <exclude>io.balsa.raft.protocol</exclude>
-                  <exclude>io.balsa.raft.transport.netty.wire</exclude>
-                </excludes>
-              </parameter>
-            </configuration>
-            <executions>
-              <execution>
-                <id>compare-api</id>
-                <goals>
-                  <goal>cmp</goal>
                 </goals>
               </execution>
             </executions>

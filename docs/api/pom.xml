@@ -13,7 +13,7 @@
   <artifactId>balsa-api-site</artifactId>
   <packaging>pom</packaging>
   <name>Balsa: API documentation</name>
-  <description>The Javadoc of all published modules as one site, in target/site.</description>
+  <description>The Javadoc of the public API as one site in target/site, without the Spring Boot starter.</description>
 
   <dependencies>
     <dependency>
@@ -62,77 +62,27 @@
 
   <build>
     <plugins>
-      <!--
-        Javadoc documents several modules together only if all of them have a descriptor. The sources are therefore copied without
-        descriptors, and without internal packages.
-      -->
+      <!-- Copies the sources without descriptors: Javadoc documents several modules together only if all of them have one. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-resources-plugin</artifactId>
+        <artifactId>maven-antrun-plugin</artifactId>
         <executions>
           <execution>
             <id>sources</id>
             <phase>prepare-package</phase>
             <goals>
-              <goal>copy-resources</goal>
+              <goal>run</goal>
             </goals>
             <configuration>
-              <outputDirectory>${project.build.directory}/sources</outputDirectory>
-              <resources>
-                <resource>
-                  <directory>../../raft-core/core/src/main/java</directory>
-                  <excludes>
-                    <exclude>module-info.java</exclude>
-                    <exclude>io/balsa/raft/driver/</exclude>
-                    <exclude>io/balsa/raft/file/format/</exclude>
-                    <exclude>io/balsa/raft/protocol/</exclude>
-                  </excludes>
-                </resource>
-                <resource>
-                  <directory>../../raft-core/archive/src/main/java</directory>
-                </resource>
-                <resource>
-                  <directory>../../raft-core/server/src/main/java</directory>
-                </resource>
-                <resource>
-                  <directory>../../raft-core/objects/src/main/java</directory>
-                </resource>
-                <resource>
-                  <directory>../../raft-core/testkit/src/main/java</directory>
-                  <includes>
-                    <include>io/balsa/raft/testkit/checker/</include>
-                    <include>io/balsa/raft/testkit/contract/</include>
-                    <include>io/balsa/raft/testkit/simulator/</include>
-                  </includes>
-                </resource>
-                <resource>
-                  <directory>../../raft-transport-netty/src/main/java</directory>
-                  <excludes>
-                    <exclude>module-info.java</exclude>
-                    <exclude>io/balsa/raft/transport/netty/wire/</exclude>
-                  </excludes>
-                </resource>
-                <resource>
-                  <directory>../../storage-rocksdb/src/main/java</directory>
-                  <excludes>
-                  </excludes>
-                </resource>
-                <resource>
-                  <directory>../../kvstore/api/src/main/java</directory>
-                </resource>
-                <resource>
-                  <directory>../../kvstore/server/src/main/java</directory>
-                  <includes>
-                    <include>io/balsa/kv/embedded/</include>
-                  </includes>
-                </resource>
-                <resource>
-                  <directory>../../kvstore/testkit/src/main/java</directory>
-                  <includes>
-                    <include>io/balsa/kv/testkit/EmbeddedStoreExtension.java</include>
-                  </includes>
-                </resource>
-              </resources>
+              <target>
+                <pathconvert property="roots" pathsep=",">
+                  <dirset dir="${maven.multiModuleProjectDirectory}" includes="*/src/main/java,*/*/src/main/java" />
+                </pathconvert>
+                <delete dir="${project.build.directory}/sources" />
+                <copy todir="${project.build.directory}/sources">
+                  <multirootfileset basedirs="${roots}" type="file" includes="${api.sources}" excludes="io/balsa/spring/,io/balsa/kv/daemon/" />
+                </copy>
+              </target>
             </configuration>
           </execution>
         </executions>

@@ -75,25 +75,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <id>release</id>
-      <build>
-        <plugins>
-          <!-- The messages are documented in their .proto files. -->
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-javadoc-plugin</artifactId>
-            <configuration>
-              <sourceFileIncludes>
-                <sourceFileInclude>io/balsa/kv/api/*.java</sourceFileInclude>
-                <sourceFileInclude>io/balsa/kv/client/*.java</sourceFileInclude>
-              </sourceFileIncludes>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 </project>

@@ -105,23 +105,6 @@
   </build>
 
   <profiles>
-    <profile>
-      <id>release</id>
-      <build>
-        <plugins>
-          <!-- Everything else is internal. -->
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-javadoc-plugin</artifactId>
-            <configuration>
-              <sourceFileIncludes>
-                <sourceFileInclude>io/balsa/kv/model/*.java</sourceFileInclude>
-              </sourceFileIncludes>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
     <!--
       Dependencies of the tests. With -Dmaven.test.skip=true Maven neither builds nor downloads them; examples/bin/cluster relies on
       that to build quickly.

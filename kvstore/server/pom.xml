@@ -211,16 +211,12 @@
               <flattenDependencyMode>all</flattenDependencyMode>
             </configuration>
           </plugin>
-          <!-- Everything else is internal. -->
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-javadoc-plugin</artifactId>
             <configuration>
               <!-- As an automatic module, the code could not see java.management. -->
               <legacyMode>true</legacyMode>
-              <sourceFileIncludes>
-                <sourceFileInclude>io/balsa/kv/embedded/*.java</sourceFileInclude>
-              </sourceFileIncludes>
             </configuration>
           </plugin>
         </plugins>

@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -192,19 +193,17 @@ final class ArchitectureTest {
   /** Anybody can build such a store on the library. */
   @Test
   void onlyThePublicApiOfTheLibraryIsUsed() throws IOException {
-    List<String> api = Files.readAllLines(Path.of("../../raft-core/core/api.txt"));
-    Set<String> publicPackages =
-        Set.of(
-            "io.balsa.raft.archive",
-            "io.balsa.raft.transport.netty",
-            "io.balsa.raft.transport.netty.tls",
-            "io.balsa.raft.storage.rocksdb.log",
-            "io.balsa.raft.storage.rocksdb.database");
+    List<String> api = new ArrayList<>();
+    for (String module :
+        List.of("raft-core/core", "raft-core/archive", "raft-transport-netty", "storage-rocksdb")) {
+      for (String line : Files.readAllLines(Path.of("../..", module, "api.txt"))) {
+        api.add(line.split(":")[0]);
+      }
+    }
     assertThat(
             CLASSES.stream()
                 .flatMap(type -> type.getDirectDependenciesFromSelf().stream())
                 .map(dependency -> dependency.getTargetClass().getBaseComponentType())
-                .filter(type -> !publicPackages.contains(type.getPackageName()))
                 .map(type -> type.getName().replaceFirst("[$].*", ""))
                 .filter(name -> name.startsWith("io.balsa.raft."))
                 .distinct())
