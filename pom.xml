@@ -86,6 +86,9 @@
     </api.sources>
     <!-- The Javadoc of balsa-raft, to which the other modules' Javadoc links. -->
     <raft.javadoc>${maven.multiModuleProjectDirectory}/raft-core/core/target/reports/apidocs</raft.javadoc>
+    <!-- Where the modules that redistribute libraries collect their licenses, and the files that they take from the jars. -->
+    <licenses>${project.build.directory}/licenses</licenses>
+    <license.files>META-INF/*LICENSE*,META-INF/*NOTICE*,META-INF/license*/**,LICENSE*,NOTICE*</license.files>
     <release.identity>${project.version} ${project.home}</release.identity>
 
     <!-- Libraries, each pinned once. -->
@@ -516,7 +519,36 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-dependency-plugin</artifactId>
-          <version>3.9.0</version>
+          <version>3.11.0</version>
+        </plugin>
+        <!-- Lists the libraries that a module redistributes, and fails on an unknown or unacceptable license. -->
+        <plugin>
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>license-maven-plugin</artifactId>
+          <version>2.7.1</version>
+          <executions>
+            <execution>
+              <id>third-party</id>
+              <phase>prepare-package</phase>
+              <goals>
+                <goal>add-third-party</goal>
+              </goals>
+              <configuration>
+                <force>true</force>
+                <excludedGroups>io\.balsa</excludedGroups>
+                <excludedScopes>test,provided</excludedScopes>
+                <includedLicenses>Apache-2.0|BSD-2-Clause|BSD-3-Clause|EPL-2.0|MIT|MIT-0</includedLicenses>
+                <failOnBlacklist>true</failOnBlacklist>
+                <failOnMissing>true</failOnMissing>
+                <licenseMerges>
+                  <licenseMerge>Apache-2.0|Apache 2.0|Apache License 2.0|Apache License, Version 2.0|The Apache License, Version 2.0|The Apache Software License, Version 2.0|The Apache Software License, version 2.0</licenseMerge>
+                  <licenseMerge>MIT|MIT license</licenseMerge>
+                </licenseMerges>
+                <fileTemplate>${maven.multiModuleProjectDirectory}/kvstore/packaging/licenses/THIRD-PARTY.ftl</fileTemplate>
+                <outputDirectory>${licenses}</outputDirectory>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -678,7 +710,7 @@
             </executions>
           </plugin>
           <!--
-            Runs in the last phase, after the files were signed. Must come before the plugins that kvstore configures for releases:
+            Runs in the last phase. Must come before the plugins that kvstore configures for releases:
             otherwise, Maven would create the class archive of kvstore's distribution before it copies the distribution's files.
           -->
           <plugin>
@@ -693,7 +725,6 @@
                 </goals>
                 <configuration>
                   <skip>${publishing.skip}</skip>
-                  <overwrite>true</overwrite>
                   <outputDirectory>${maven.multiModuleProjectDirectory}/target/bundle/io/balsa/${project.artifactId}/${project.version}</outputDirectory>
                   <resources>
                     <resource>
@@ -704,7 +735,6 @@
                       <includes>
                         <include>${project.build.finalName}*.jar</include>
                         <include>${project.build.finalName}*.json</include>
-                        <include>${project.build.finalName}*.asc</include>
                       </includes>
                     </resource>
                   </resources>
@@ -727,7 +757,7 @@
                 <configuration>
                   <skip>${publishing.skip}</skip>
                   <target>
-                    <fileset id="published" dir="${maven.multiModuleProjectDirectory}/target/bundle/io/balsa/${project.artifactId}/${project.version}" excludes="*.asc,*.md5,*.sha1" />
+                    <fileset id="published" dir="${maven.multiModuleProjectDirectory}/target/bundle/io/balsa/${project.artifactId}/${project.version}" excludes="*.md5,*.sha1" />
                     <checksum algorithm="MD5" fileext=".md5" forceoverwrite="true">
                       <fileset refid="published" />
                     </checksum>
@@ -813,6 +843,7 @@
               <doclint>all,-missing</doclint>
               <failOnWarnings>true</failOnWarnings>
               <quiet>true</quiet>
+              <additionalJOptions>-J-XX:TieredStopAtLevel=1,-J-XX:+UseSerialGC</additionalJOptions>
               <bottom>Balsa is licensed under Apache-2.0.</bottom>
               <sourceFileIncludes>module-info.java,${api.sources}</sourceFileIncludes>
               <offlineLinks>
@@ -847,60 +878,6 @@
                 <phase>package</phase>
                 <goals>
                   <goal>makeBom</goal>
-                </goals>
-              </execution>
-            </executions>
-          </plugin>
-          <!-- For ./mvnw -Prelease deploy. -->
-          <plugin>
-            <groupId>org.sonatype.central</groupId>
-            <artifactId>central-publishing-maven-plugin</artifactId>
-            <version>0.12.0</version>
-            <extensions>true</extensions>
-            <configuration>
-              <deploymentName>Balsa ${project.version}</deploymentName>
-              <excludeArtifacts>
-                <excludeArtifact>balsa</excludeArtifact>
-                <excludeArtifact>balsa-api-site</excludeArtifact>
-                <excludeArtifact>raft-core</excludeArtifact>
-                <excludeArtifact>kvstore</excludeArtifact>
-                <excludeArtifact>balsa-kv-packaging</excludeArtifact>
-                <excludeArtifact>balsa-kv-simulator</excludeArtifact>
-                <excludeArtifact>balsa-kv-tests</excludeArtifact>
-                <excludeArtifact>examples</excludeArtifact>
-                <excludeArtifact>examples-quickstart</excludeArtifact>
-                <excludeArtifact>examples-benchmarks</excludeArtifact>
-                <excludeArtifact>examples-system-tests</excludeArtifact>
-              </excludeArtifacts>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-
-    <!-- Signs the files of a release if a key is given. -->
-    <profile>
-      <id>sign</id>
-      <activation>
-        <property>
-          <name>gpg.keyname</name>
-        </property>
-      </activation>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-gpg-plugin</artifactId>
-            <version>3.2.8</version>
-            <configuration>
-              <skip>${publishing.skip}</skip>
-            </configuration>
-            <executions>
-              <execution>
-                <id>sign</id>
-                <phase>pre-integration-test</phase>
-                <goals>
-                  <goal>sign</goal>
                 </goals>
               </execution>
             </executions>

@@ -101,6 +101,7 @@
               <executable>${java.home}/bin/javadoc</executable>
               <classpathScope>test</classpathScope>
               <arguments>
+                <argument>-J-XX:TieredStopAtLevel=1</argument>
                 <argument>-quiet</argument>
                 <argument>-Werror</argument>
                 <argument>-Xdoclint:all,-missing</argument>

@@ -16,6 +16,7 @@
 
   <properties>
     <publishing.skip>false</publishing.skip>
+    <raft.javadoc />
   </properties>
 
   <dependencies>
@@ -131,4 +132,23 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <configuration>
+              <!-- As an automatic module, the code could not see jdk.management. -->
+              <legacyMode>true</legacyMode>
+              <additionalOptions>-sourcepath '${project.build.sourceDirectory}'</additionalOptions>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

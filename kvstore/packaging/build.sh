@@ -9,6 +9,7 @@
 #
 #   RUNTIME_JDK        JDK whose runtime the packages contain, version 25 or newer; default: the first such JDK in JAVA_HOME, on the
 #                      PATH and in /usr/lib/jvm
+#   SKIP_IMAGE         if not empty, the container image isn't built
 set -eu
 
 version=$1
@@ -20,7 +21,8 @@ name=balsa-$version-linux-x64
 home=$work/$name
 # All files have the same time, so that the same sources give the same packages.
 SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git -C "$module" log -1 --format=%ct 2>/dev/null || date +%s)}
-export SOURCE_DATE_EPOCH
+export SOURCE_DATE_EPOCH LC_ALL=C
+umask 022
 
 fail() {
   echo "packages: $1" >&2
@@ -48,6 +50,14 @@ find_jdk() {
 
 set_times() {
   find "$1" -exec touch -h -d "@$SOURCE_DATE_EPOCH" {} +
+}
+
+# Maven has collected the licenses of the libraries, with an empty folder for each jar that contains none.
+copy_licenses() {
+  cp "$module/../LICENSE" "$module/../raft-core/bom/NOTICE" "$home/"
+  cp -R "$packaging/target/licenses" "$home/"
+  cp "$module/server/src/main/resources/io/balsa/kv/http/console/web/lit/LICENSE" "$home/licenses/lit-html.txt"
+  find "$home/licenses" -type d -empty -delete
 }
 
 # Copies the distribution, but only the native libraries of Linux on x64. They are stored as files, because a member would otherwise
@@ -80,7 +90,7 @@ copy_distribution() {
   ln -s ../bin/balsa "$home/etcd-bin/etcd"
   ln -s ../bin/balsactl "$home/etcd-bin/etcdctl"
   ln -s ../bin/balsactl "$home/etcd-bin/etcdutl"
-  cp "$module/../LICENSE" "$home/"
+  copy_licenses
   cp -R "$packaging/monitoring" "$home/"
   chmod -R u=rwX,go=rX "$home"
   set_times "$home"
@@ -96,6 +106,15 @@ archive() {
 add_runtime() {
   "$jdk/bin/jlink" --output "$home/runtime" --no-header-files --no-man-pages \
     --add-modules java.logging,java.management,java.naming,java.xml,jdk.crypto.ec,jdk.jfr,jdk.management,jdk.unsupported
+  cat >>"$home/licenses/THIRD-PARTY.txt" <<END
+
+======== Java runtime ========
+
+The folder runtime contains modules of OpenJDK, under the GNU General Public License 2 with the Classpath Exception. Its licenses and
+notices are in runtime/legal. The following build identifies its source code:
+
+$(grep -E '^(IMPLEMENTOR|JAVA_RUNTIME_VERSION|SOURCE|SOURCE_REPO)=' "$jdk/release")
+END
   "$home/bin/balsa-prepare"
   "$packaging/check.sh" "$home"
   set_times "$home"
@@ -114,7 +133,9 @@ if is_installed dpkg-deb; then
 else
   echo "packages: skipped the Debian package, because dpkg-deb isn't installed"
 fi
-if is_installed mmdebstrap umoci jq; then
+if [ -n "${SKIP_IMAGE:-}" ]; then
+  echo "packages: skipped the container image, because SKIP_IMAGE is set"
+elif is_installed mmdebstrap umoci jq; then
   "$packaging/image/build.sh" "$home" "$version" "$packages"
 else
   echo "packages: skipped the container image, because mmdebstrap, umoci or jq isn't installed"

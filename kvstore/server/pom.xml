@@ -217,6 +217,7 @@
             <configuration>
               <!-- As an automatic module, the code could not see java.management. -->
               <legacyMode>true</legacyMode>
+              <additionalOptions>-sourcepath '${project.build.sourceDirectory}'</additionalOptions>
             </configuration>
           </plugin>
         </plugins>

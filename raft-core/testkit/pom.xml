@@ -82,7 +82,8 @@
               <!-- The launchers set exec.skip to omit the server's class archive. -->
               <skip>false</skip>
               <executable>${java.home}/bin/java</executable>
-              <commandlineArgs>${quick.jvm} -cp %classpath${path.separator}src/main/clojure -Dclojure.compile.path=target/classes clojure.lang.Compile balsa.checker.reader balsa.checker.core</commandlineArgs>
+              <!-- Clojure orders the fields of closures by identity hash codes. Constant ones make the classes reproducible. -->
+              <commandlineArgs>${quick.jvm} -XX:+UnlockExperimentalVMOptions -XX:hashCode=2 -cp %classpath${path.separator}src/main/clojure -Dclojure.compile.path=target/classes clojure.lang.Compile balsa.checker.reader balsa.checker.core</commandlineArgs>
             </configuration>
           </execution>
         </executions>

@@ -12,19 +12,20 @@ root=$output/staging/deb
 mkdir -p "$root/DEBIAN" "$root/usr/lib" "$root/usr/bin" "$root/usr/share/doc/balsa" "$root/lib/systemd/system" "$root/etc/default"
 cp -Rp "$home" "$root/usr/lib/balsa"
 mv "$root/usr/lib/balsa/LICENSE" "$root/usr/share/doc/balsa/copyright"
-mv "$root/usr/lib/balsa/monitoring" "$root/usr/share/doc/balsa/"
+mv "$root/usr/lib/balsa/NOTICE" "$root/usr/lib/balsa/licenses" "$root/usr/lib/balsa/monitoring" "$root/usr/share/doc/balsa/"
 ln -s ../lib/balsa/bin/balsa "$root/usr/bin/balsa"
 ln -s ../lib/balsa/bin/balsactl "$root/usr/bin/balsactl"
 cp "$source/balsa.service" "$root/lib/systemd/system/"
 cp "$source/balsa.default" "$root/etc/default/balsa"
 cp "$source/postinst" "$source/prerm" "$source/postrm" "$root/DEBIAN/"
 echo /etc/default/balsa >"$root/DEBIAN/conffiles"
-size=$(du -sk --exclude=DEBIAN "$root" | cut -f 1)
+# Unlike the result of du, this sum doesn't depend on the file system.
+size=$(find "$root/etc" "$root/lib" "$root/usr" -type f -printf '%s\n' | awk '{ sum += int(($1 + 1023) / 1024) } END { print sum }')
 sed -e "s/@version@/$version/" -e "s/@size@/$size/" "$source/control" >"$root/DEBIAN/control"
 chmod 755 "$root/DEBIAN/postinst" "$root/DEBIAN/prerm" "$root/DEBIAN/postrm"
 chmod 644 "$root/etc/default/balsa" "$root/lib/systemd/system/balsa.service" "$root/DEBIAN/control" "$root/DEBIAN/conffiles"
 find "$root" -type d -exec chmod 755 {} +
-(cd "$root" && find etc lib usr -type f -exec md5sum {} +) >"$root/DEBIAN/md5sums"
+(cd "$root" && find etc lib usr -type f -exec md5sum {} + | sort -k 2) >"$root/DEBIAN/md5sums"
 find "$root" -exec touch -h -d "@$SOURCE_DATE_EPOCH" {} +
 # xz would take most of the build time.
 dpkg-deb --root-owner-group -Zzstd -z9 --build "$root" "$output/balsa_${version}_amd64.deb" >/dev/null

@@ -27,12 +27,13 @@ cp -Rp "$home" "$work/application/usr/lib/balsa"
 tar --create --sort=name --owner=0 --group=0 --numeric-owner --directory="$work/application" --file="$work/application.tar" usr/lib/balsa
 
 layout=$work/layout
+created=$(date -u -d "@$SOURCE_DATE_EPOCH" +%Y-%m-%dT%H:%M:%SZ)
 umoci init --layout "$layout"
 umoci new --image "$layout:latest"
-umoci raw add-layer --image "$layout:latest" "$work/system.tar"
-umoci raw add-layer --image "$layout:latest" "$work/application.tar"
+umoci raw add-layer --history.created "$created" --image "$layout:latest" "$work/system.tar"
+umoci raw add-layer --history.created "$created" --image "$layout:latest" "$work/application.tar"
 # The user, the directory and the command are those of etcd's image (docs/store/replacing-etcd.md).
-umoci config --image "$layout:latest" --architecture amd64 --os linux --created "$(date -u -d "@$SOURCE_DATE_EPOCH" +%Y-%m-%dT%H:%M:%SZ)" \
+umoci config --image "$layout:latest" --architecture amd64 --os linux --created "$created" --history.created "$created" \
   --config.user 0 --config.workingdir /var/lib/etcd --config.cmd /usr/local/bin/etcd --config.env PATH=/usr/local/bin:/usr/bin:/bin \
   --config.exposedports 2379/tcp --config.exposedports 2380/tcp --config.stopsignal SIGTERM \
   --config.label org.opencontainers.image.title=Balsa --config.label "org.opencontainers.image.version=$version" \

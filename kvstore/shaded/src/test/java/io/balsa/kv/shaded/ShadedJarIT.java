@@ -32,10 +32,21 @@ final class ShadedJarIT {
   void jarContainsNoFileOfAnotherLibraryUnderItsOwnName() throws Exception {
     String own =
         ".*/|io/balsa/(kv/|shaded/|raft/model/Bytes[.$]).*"
-            + "|META-INF/(LICENSE|MANIFEST|NOTICE).*"
+            + "|META-INF/(LICENSE|MANIFEST.MF|NOTICE|licenses/.*)"
             + "|META-INF/(services/io.balsa.shaded|native/libio_balsa_shaded).*";
     try (ZipFile jar = new ZipFile(new File(JAR.toURI()))) {
       assertThat(jar.stream().map(ZipEntry::getName).filter(name -> !name.matches(own))).isEmpty();
+    }
+  }
+
+  @Test
+  void jarContainsTheLicensesOfItsLibraries() throws Exception {
+    try (ZipFile jar = new ZipFile(new File(JAR.toURI()))) {
+      assertThat(jar.getInputStream(jar.getEntry("META-INF/licenses/THIRD-PARTY.txt")))
+          .asString(StandardCharsets.UTF_8)
+          .contains("io.netty:netty-handler:", "Copyright 2008 Google Inc.");
+      assertThat(jar.stream().map(ZipEntry::getName))
+          .anyMatch(name -> name.matches("META-INF/licenses/prometheus.*/NOTICE"));
     }
   }
 

@@ -97,8 +97,8 @@ public final class ReplicatedObject<T> {
    * @param initial creates a new object in its initial state at each call. The object must implement {@link Savable}
    * @param version raise it with each release that adds commands or fields, and mark these with {@link Since}. They are refused
    *     until the upgrade is finalized; from then on, a replica with a lower one stops
-   * @throws InvalidConfigException if the codec doesn't support a type of the interface or the state, or if a declared
-   *     exception has no constructor with a message as its only parameter
+   * @throws io.balsa.raft.model.InvalidConfigException if the codec doesn't support a type of the interface or the state,
+   *     or if a declared exception has no constructor with a message as its only parameter
    */
   public static <T> Function<Path, StateMachine<Bytes>> hosting(
       Class<T> type, Supplier<? extends T> initial, Codec codec, int version) {
@@ -114,7 +114,7 @@ public final class ReplicatedObject<T> {
    * Returns the object that a group hosts. Doesn't block. The interface may be newer than that of the hosts, which refuse the
    * calls that they don't support yet.
    *
-   * @throws InvalidConfigException if the interface can't be replicated
+   * @throws io.balsa.raft.model.InvalidConfigException if the interface can't be replicated
    */
   public static <T> ReplicatedObject<T> of(RaftGroup group, Class<T> type, Codec codec) {
     return new ReplicatedObject<>(group, operations(group.name(), type, codec));

@@ -467,7 +467,7 @@ public final class RaftServer implements RaftService {
      * A replica that can't be opened is logged, and shown by {@link RaftAdmin#status}.
      *
      * @throws InvalidConfigException if the directory belongs to another host or kind of host, or the server can't listen on its endpoint
-     * @throws StorageException if the directory is in use or damaged
+     * @throws io.balsa.raft.model.StorageException if the directory is in use or damaged
      */
     public RaftServer start() {
       Deque<AutoCloseable> opened = new ArrayDeque<>();
