@@ -91,24 +91,24 @@
     <license.files>META-INF/*LICENSE*,META-INF/*NOTICE*,META-INF/license*/**,LICENSE*,NOTICE*</license.files>
     <release.identity>${project.version} ${project.home}</release.identity>
 
-    <!-- Libraries, each pinned once. -->
-    <archunit.version>1.5.0</archunit.version>
+    <!-- Libraries, each pinned once. .github/dependabot.yml repeats the limits that the comments name. -->
+    <archunit.version>1.5.1</archunit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awssdk.version>2.59.7</awssdk.version>
+    <awssdk.version>2.61.5</awssdk.version>
     <bcrypt.version>0.10.2</bcrypt.version>
-    <clojure.version>1.12.4</clojure.version>
-    <data.json.version>2.5.1</data.json.version>
-    <!-- The latest version for Java 17. -->
-    <grpc.version>1.85.1</grpc.version>
+    <clojure.version>1.12.7</clojure.version>
+    <data.json.version>2.5.2</data.json.version>
+    <grpc.version>1.86.0</grpc.version>
     <!-- The stub generator for linux-x86_64 isn't published for 1.84 and 1.85; stubs run on any later runtime. -->
     <grpc.generator.version>1.83.0</grpc.generator.version>
     <!-- protobuf-java-util's and gRPC's: their newest common one. -->
-    <gson.version>2.14.0</gson.version>
-    <guava.version>33.6.0-jre</guava.version>
+    <gson.version>2.15.0</gson.version>
+    <guava.version>33.8.0-jre</guava.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <jackson.version>2.21.4</jackson.version>
+    <!-- Spring Boot 3.5's minor version, like those of Logback and Micrometer: the library must run with them. -->
+    <jackson.version>2.21.10</jackson.version>
     <jetcd.version>0.8.7</jetcd.version>
-    <jacoco.version>0.8.14</jacoco.version>
+    <jacoco.version>0.8.16</jacoco.version>
     <jspecify.version>1.0.1</jspecify.version>
     <spring-boot-3.version>3.5.16</spring-boot-3.version>
     <shedlock.version>6.10.0</shedlock.version>
@@ -116,22 +116,23 @@
     <lincheck.version>3.7</lincheck.version>
     <logback.version>1.5.38</logback.version>
     <micrometer.version>1.15.12</micrometer.version>
-    <!-- The native epoll libraries aren't published for 4.2.19 and 4.2.20, and must be of the same version as the rest. -->
-    <netty.version>4.2.18.Final</netty.version>
-    <nimbus.version>10.10</nimbus.version>
+    <!-- The native epoll libraries must be of the same version as the rest, and aren't published for every version. -->
+    <netty.version>4.2.22.Final</netty.version>
+    <nimbus.version>10.11.1</nimbus.version>
+    <!-- The sender for gRPC channels must be of the same version, and isn't published for 1.69.1. -->
     <opentelemetry.version>1.68.0</opentelemetry.version>
     <picocli.version>4.7.7</picocli.version>
     <prometheus.version>1.10.0</prometheus.version>
-    <protobuf.version>4.36.2</protobuf.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <!-- Generated code refuses an older runtime, and frameworks set the runtime's version. Quarkus 3.33 has this one. -->
     <protoc.version>4.33.2</protoc.version>
     <rocksdb.version>11.8.1</rocksdb.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <snakeyaml.version>3.0.1</snakeyaml.version>
+    <snakeyaml.version>3.2</snakeyaml.version>
 
     <!-- Static checks: the newest that run on JDK 17. -->
     <errorprone.version>2.42.0</errorprone.version>
-    <errorprone.annotations.version>2.50.0</errorprone.annotations.version>
+    <errorprone.annotations.version>2.54.0</errorprone.annotations.version>
     <googlejavaformat.version>1.28.0</googlejavaformat.version>
     <nullaway.version>0.13.8</nullaway.version>
     <spotless.goal>check</spotless.goal>
@@ -457,7 +458,7 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.6.3</version>
+          <version>3.6.4</version>
         </plugin>
         <plugin>
           <groupId>org.xolstice.maven.plugins</groupId>
@@ -474,12 +475,12 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
-          <version>3.5.0</version>
+          <version>3.5.1</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -553,12 +554,12 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
       </plugins>
     </pluginManagement>
@@ -566,7 +567,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.6.2</version>
+        <version>3.7.0</version>
         <executions>
           <execution>
             <id>house-rules</id>
@@ -591,7 +592,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.15.0</version>
+        <version>3.16.0</version>
         <configuration>
           <parameters>true</parameters>
           <showWarnings>true</showWarnings>
@@ -746,7 +747,7 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-antrun-plugin</artifactId>
-            <version>3.1.0</version>
+            <version>3.2.0</version>
             <executions>
               <execution>
                 <id>bundle-checksums</id>

@@ -16,9 +16,9 @@
 
   <properties>
     <publishing.skip>false</publishing.skip>
-    <spring-boot-4.version>4.2.0</spring-boot-4.version>
+    <spring-boot-4.version>4.2.1</spring-boot-4.version>
     <spring-integration-6.version>6.5.10</spring-integration-6.version>
-    <spring-integration-7.version>7.2.0</spring-integration-7.version>
+    <spring-integration-7.version>7.2.1</spring-integration-7.version>
     <!-- As in an application, Spring Boot determines the version of Netty, which is 4.1. -->
     <enforcer.skip>true</enforcer.skip>
   </properties>
