@@ -6,7 +6,7 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.Membership;
-import io.balsa.raft.model.Versions;
+import io.balsa.raft.model.Membership.Versions;
 import io.balsa.raft.spi.StateMachine;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -1,5 +1,6 @@
 package io.balsa.raft.model;
 
+import io.balsa.raft.model.Membership.Versions;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Collection;

@@ -1,5 +1,6 @@
 package io.balsa.raft.model;
 
+import io.balsa.raft.model.Membership.Versions;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInput;

@@ -1,7 +1,7 @@
 package io.balsa.raft.server;
 
 import io.balsa.raft.model.HostIdentity;
-import io.balsa.raft.model.Versions;
+import io.balsa.raft.model.Membership.Versions;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;

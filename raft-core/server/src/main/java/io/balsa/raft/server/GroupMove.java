@@ -2,9 +2,9 @@ package io.balsa.raft.server;
 
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.Membership.Versions;
 import io.balsa.raft.model.MembershipChange;
 import io.balsa.raft.model.NodeId;
-import io.balsa.raft.model.Versions;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupTag;
 import io.balsa.raft.server.wire.ClusterWire.HostRecord;

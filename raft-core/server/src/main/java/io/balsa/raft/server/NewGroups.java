@@ -1,8 +1,8 @@
 package io.balsa.raft.server;
 
 import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.Membership.Versions;
 import io.balsa.raft.model.NodeId;
-import io.balsa.raft.model.Versions;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupTag;
 import io.balsa.raft.server.wire.ClusterWire.HostRecord;

@@ -1,6 +1,5 @@
 package io.balsa.kv.simulator.archive;
 
-import io.balsa.kv.proto.admin.FinalizeUpgradeRequest;
 import static io.balsa.raft.testkit.world.World.MILLI;
 import static io.balsa.raft.testkit.world.World.SECOND;
 
@@ -11,6 +10,7 @@ import io.balsa.kv.backup.ArchivedState;
 import io.balsa.kv.backup.FollowedBatch;
 import io.balsa.kv.backup.Moment;
 import io.balsa.kv.call.Rpc;
+import io.balsa.kv.proto.admin.FinalizeUpgradeRequest;
 import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.FollowedChanges;
 import io.balsa.kv.proto.command.StandbyPosition;

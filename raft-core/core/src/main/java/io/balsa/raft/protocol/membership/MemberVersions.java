@@ -1,8 +1,8 @@
 package io.balsa.raft.protocol.membership;
 
 import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.Membership.Versions;
 import io.balsa.raft.model.NodeId;
-import io.balsa.raft.model.Versions;
 import io.balsa.raft.protocol.replication.Progress;
 import java.util.Map;
 import java.util.Optional;
