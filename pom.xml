@@ -138,8 +138,10 @@
     <nullaway.version>0.13.8</nullaway.version>
     <spotless.goal>check</spotless.goal>
     <scenario.rewrite>false</scenario.rewrite>
-    <!-- Too slow for every build; see the profile "lincheck". -->
-    <excludedGroups>lincheck</excludedGroups>
+    <!-- Too slow for every build; see the profile "long". -->
+    <excludedGroups>long</excludedGroups>
+    <!-- Prints the output of a test only if it fails. -->
+    <balsa.test.quiet>true</balsa.test.quiet>
     <!--
       Options for the JVMs that the build starts. Most of them end before the optimizing compiler pays off, and spend much of their
       time on loading classes and on page faults. Systems without huge pages ignore that option.
@@ -515,6 +517,7 @@
             <systemPropertyVariables>
               <!-- Negative, because Surefire may use the same numbers at the same time in another module. -->
               <balsa.test.fork>-${surefire.forkNumber}</balsa.test.fork>
+              <balsa.test.quiet>${balsa.test.quiet}</balsa.test.quiet>
             </systemPropertyVariables>
           </configuration>
         </plugin>
@@ -628,6 +631,7 @@
             <sim.first>1</sim.first>
             <!-- Gives each test process its own ports. Without the +, Maven would replace the unknown property by an empty text. -->
             <balsa.test.fork>+${surefire.forkNumber}</balsa.test.fork>
+            <balsa.test.quiet>${balsa.test.quiet}</balsa.test.quiet>
           </systemPropertyVariables>
         </configuration>
       </plugin>
@@ -669,11 +673,29 @@
       </properties>
     </profile>
 
-    <!-- Runs only the tests that explore the interleavings of threads; see docs/internals/testing.md. -->
+    <!-- Active in each module that has tests. -->
     <profile>
-      <id>lincheck</id>
+      <id>test-support</id>
+      <activation>
+        <file>
+          <exists>src/test/java</exists>
+        </file>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>io.balsa</groupId>
+          <artifactId>balsa-test-support</artifactId>
+          <version>${project.version}</version>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+
+    <!-- Runs only the tests with the tag "long"; see docs/internals/testing.md. -->
+    <profile>
+      <id>long</id>
       <properties>
-        <groups>lincheck</groups>
+        <groups>long</groups>
         <excludedGroups />
       </properties>
     </profile>

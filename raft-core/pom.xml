@@ -17,6 +17,7 @@
   <!-- Dependencies point one way: core ◄ archive ◄ server ◄ objects ◄ testkit, spring-boot. -->
   <modules>
     <module>bom</module>
+    <module>test-support</module>
     <module>core</module>
     <module>archive</module>
     <module>server</module>

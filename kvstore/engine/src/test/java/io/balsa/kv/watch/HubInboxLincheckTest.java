@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Lincheck interleaves the apply thread, the threads of clients, and the hub's lane. */
-@Tag("lincheck")
+@Tag("long")
 public final class HubInboxLincheckTest {
   private static final List<Event> EVENTS = List.of(Event.getDefaultInstance());
   private static final long REVISION_BYTES = RevisionEvents.sizeOf(EVENTS);

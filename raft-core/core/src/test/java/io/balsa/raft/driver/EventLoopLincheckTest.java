@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Lincheck interleaves the threads that add items to an event loop, run it, wake it and stop it. */
-@Tag("lincheck")
+@Tag("long")
 public final class EventLoopLincheckTest {
   private static final NodeStoppedException STOPPED = new NodeStoppedException("stopped");
 

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Lincheck interleaves two producers, the end of a lane, and workers that retire as soon as they are idle. */
-@Tag("lincheck")
+@Tag("long")
 final class TaskQueueLincheckTest {
   @Test
   void laneEndsAfterItHasRunEachAcceptedTaskAlone() {

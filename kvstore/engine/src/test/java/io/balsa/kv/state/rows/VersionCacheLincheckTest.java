@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Lincheck interleaves the apply thread with readers that insert what they have read. Each revision changes the key. */
-@Tag("lincheck")
+@Tag("long")
 public final class VersionCacheLincheckTest {
   private static final byte[] ROW = {1};
 
