@@ -1,12 +1,11 @@
 package io.balsa.kv.ctl;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.balsa.kv.embedded.EmbeddedStore;
 import io.balsa.kv.etcd.EtcdSnapshot;
 import io.balsa.kv.rpc.ServerVersion;
-import io.balsa.kv.testkit.process.Programs;
+import io.balsa.kv.server.TestClusters;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -45,7 +44,7 @@ final class EtcdToolsTest {
     "3.7, get key"
   })
   void outputAndExitCodeAreThoseOfEtcdutl(String version, String arguments) throws Exception {
-    assumeTrue(Programs.onPath("etcdutl").isPresent(), "etcdutl isn't installed");
+    TestClusters.assumeRecentEtcd();
     String command = "etcdutl " + arguments;
     Process real =
         new ProcessBuilder(words(command, withSnapshot("etcd", version)))

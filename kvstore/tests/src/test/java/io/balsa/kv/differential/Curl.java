@@ -1,10 +1,10 @@
 package io.balsa.kv.differential;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.balsa.kv.server.TestClusters;
 import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.process.Programs;
+import io.balsa.test.Prerequisite;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -20,7 +20,7 @@ final class Curl {
   private final Cluster server;
 
   Curl(Cluster server) {
-    assumeTrue(TestClusters.isOnPath("curl"), "skipped: curl isn't on the PATH");
+    Prerequisite.CURL.assume(Programs.onPath("curl").isPresent());
     this.server = server;
   }
 

@@ -1,7 +1,6 @@
 package io.balsa.kv.maintenance;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.etcd.EtcdDatabase;
@@ -20,6 +19,7 @@ import io.balsa.kv.testkit.cluster.ServerProgram;
 import io.balsa.kv.testkit.process.Programs;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.runtime.ThreadRuntime;
+import io.balsa.test.Prerequisite;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,7 +39,7 @@ class EtcdLogReplayTest {
 
   @Test
   void oldDatabaseAndLaterLogEqualLaterDatabase() throws IOException {
-    assumeTrue(Programs.onPath("etcd").isPresent(), "there is no etcd on the PATH");
+    Prerequisite.ETCD.assume(Programs.onPath("etcd").isPresent());
     // Unlike a simple token, a JWT keeps the auth revision at which it was issued.
     String jwt =
         "--auth-token=jwt,sign-method=HS256,priv-key="

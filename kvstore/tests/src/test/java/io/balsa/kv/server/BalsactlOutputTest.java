@@ -6,6 +6,7 @@ import io.balsa.kv.ctl.output.QuotedText;
 import io.balsa.kv.server.EtcdctlProcess.Output;
 import io.balsa.kv.server.EtcdctlScript.Step;
 import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.test.Prerequisite;
 import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -37,11 +38,8 @@ final class BalsactlOutputTest {
   void outputMatchesEtcdctl() throws Exception {
     List<Step> steps = EtcdctlTest.read(SCRIPT);
     List<List<String>> ours = run(steps, "ours", BalsactlOutputTest::balsactl);
-    boolean hasEtcdctl =
-        TestClusters.isOnPath("etcdctl")
-            && EtcdctlProcess.run(dir, "version").out().contains("API version: 3.7");
     List<List<String>> theirs =
-        hasEtcdctl
+        Prerequisite.ETCD.isAvailable(TestClusters.hasRecentEtcd())
             ? run(steps, "theirs", this::etcdctl)
             : steps.stream().map(Step::etcdOutput).toList();
     EtcdctlTest.compare(SCRIPT, steps, theirs, ours);
@@ -105,14 +103,10 @@ final class BalsactlOutputTest {
     return lines;
   }
 
-  /** Also removes the padding of short ids, replaces numbers in tables with borders, and adjusts the borders. */
+  /** Also removes the padding of short ids, and replaces the numbers in tables. */
   private static String mask(String output) {
     return EtcdctlOutputMask.all(output)
         .replaceAll(" +(?=\\{(cluster|id\\d)})", " ")
-        .replaceAll("\"DBSizeInUse\" : \\d+", "\"DBSizeInUse\" : S")
-        .replaceAll("(?m)^(\\{client1}), \\d+, ", "$1, H, ")
-        .replaceAll("(?<=│ {1,30})\\d+(?= │)", "N")
-        .replaceAll("(?m)(?<=^│.{0,400}) {2,}", " ")
-        .replaceAll("─+", "─");
+        .replaceAll("(?<=│ )\\d+(?= │)", "N");
   }
 }

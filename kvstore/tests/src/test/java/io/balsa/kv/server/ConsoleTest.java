@@ -7,6 +7,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.process.FreePorts;
+import io.balsa.test.Prerequisite;
 import java.io.ByteArrayInputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -16,11 +17,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.zip.GZIPInputStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -208,11 +209,8 @@ final class ConsoleTest {
   }
 
   private static Browser browser() {
-    Browser started = browser;
-    return started == null
-        ? Assumptions.abort(
-            "skipped: Chromium isn't installed, so no browser has opened the console")
-        : started;
+    Prerequisite.CHROMIUM.assume(browser != null);
+    return Objects.requireNonNull(browser);
   }
 
   /** Opens a view of the first member's console as a user who has already logged in. */

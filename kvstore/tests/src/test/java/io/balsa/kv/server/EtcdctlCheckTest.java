@@ -1,26 +1,26 @@
 package io.balsa.kv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.process.Programs;
+import io.balsa.test.Prerequisite;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs {@code etcdctl check} against three members. It must report its measurements, but may fail on a slow machine. Takes
- * minutes and needs {@code -Detcdctl.check=true}.
+ * Runs {@code etcdctl check} against three members. It must report its measurements, but may fail on a slow machine.
  */
 @Timeout(600)
-@EnabledIfSystemProperty(named = "etcdctl.check", matches = "true")
+@Tag("long")
 final class EtcdctlCheckTest {
   private static final long MINUTES_MAX = 5;
 
@@ -30,7 +30,7 @@ final class EtcdctlCheckTest {
   @ValueSource(
       strings = {"perf --load=s", "perf --load=s --auto-compact --auto-defrag", "datascale"})
   void checkCompletesAndDeletesItsKeys(String what) throws Exception {
-    assumeTrue(TestClusters.isOnPath("etcdctl"), EtcdctlTest.NO_ETCDCTL);
+    Prerequisite.ETCD.assume(Programs.onPath("etcdctl").isPresent());
     try (Cluster cluster = TestClusters.start(dir, 3)) {
       String output = check(cluster, what);
       if (what.startsWith("perf")) {

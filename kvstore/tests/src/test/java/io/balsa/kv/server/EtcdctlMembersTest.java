@@ -1,12 +1,13 @@
 package io.balsa.kv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.Programs;
 import io.balsa.raft.NodeStatus;
+import io.balsa.test.Prerequisite;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +22,7 @@ final class EtcdctlMembersTest {
 
   @Test
   void etcdctlAddsPromotesUpdatesAndRemovesMembers() throws Exception {
-    assumeTrue(TestClusters.isOnPath("etcdctl"), EtcdctlTest.NO_ETCDCTL);
+    Prerequisite.ETCD.assume(Programs.onPath("etcdctl").isPresent());
     try (Cluster cluster = TestClusters.start(dir, 1)) {
       int second = cluster.newMember().number();
       String added =

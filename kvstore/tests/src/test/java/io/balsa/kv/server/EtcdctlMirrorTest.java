@@ -1,7 +1,5 @@
 package io.balsa.kv.server;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
 import io.balsa.kv.server.EtcdctlScript.Step;
 import io.balsa.kv.testkit.cluster.Cluster;
 import java.nio.file.Files;
@@ -24,8 +22,8 @@ final class EtcdctlMirrorTest {
   private final List<AutoCloseable> clusters = new ArrayList<>();
 
   @BeforeEach
-  void needsEtcdctl() {
-    assumeTrue(TestClusters.isOnPath("etcdctl"), EtcdctlTest.NO_ETCDCTL);
+  void needsEtcd() {
+    TestClusters.assumeRecentEtcd();
   }
 
   @AfterEach
@@ -43,7 +41,6 @@ final class EtcdctlMirrorTest {
 
   @Test
   void mirrorsBetweenBalsaAndEtcd() throws Exception {
-    assumeTrue(TestClusters.isOnPath("etcd"), EtcdctlTest.NO_ETCD);
     String etcd = startEtcd("from");
     String otherEtcd = startEtcd("to");
     String us = startBalsa("us");

@@ -4,6 +4,9 @@ import java.util.regex.Pattern;
 
 /** Replaces output that differs between all runs. Each pattern is as narrow as possible. */
 enum EtcdctlOutputMask {
+  /** The width of a column depends on its masked values. */
+  TABLE_PADDING(" {2,}(?=.*│)", " "),
+  TABLE_BORDERS("─+", "─"),
   /** The term depends on the number of elections. */
   TERM_JSON("\"raft_?[tT]erm\":\\d+", "\"raft_term\":T"),
   TERM_FIELDS("\"RaftTerm\" : \\d+", "\"RaftTerm\" : T"),
@@ -11,18 +14,18 @@ enum EtcdctlOutputMask {
   INDEX_JSON("\"(raftIndex|raftAppliedIndex)\":\\d+", "\"$1\":I"),
   INDEX_FIELDS("\"(RaftIndex|RaftAppliedIndex)\" : \\d+", "\"$1\" : I"),
   TERM_AND_INDEX_LINE("(true|false), (true|false), \\d+, \\d+, \\d+, ", "$1, $2, T, I, I, "),
-  TERM_AND_INDEX_TABLE(
-      "(true|false) \\| +(true|false) \\| +\\d+ \\| +\\d+ \\| +\\d+ \\|", "$1 | $2 | T | I | I |"),
+  TERM_AND_INDEX_TABLE("(true|false) │ \\d+ │ \\d+ │ \\d+ │", "$1 │ T │ I │ I │"),
   /** The size on disk depends on the storage engine and its background work. */
   SIZE_JSON("\"(dbSize|dbSizeInUse)\":\\d+", "\"$1\":S"),
-  SIZE_FIELDS("\"DBSize\" : \\d+", "\"DBSize\" : S"),
+  SIZE_FIELDS("\"(DBSize|DBSizeInUse)\" : \\d+", "\"$1\" : S"),
+  UNUSED_SHARE("\\b\\d+%", "P"),
   SIZE_TEXT("\\b\\d+(\\.\\d+)? [kM]?B\\b", "S"),
-  VERSION("(\"version\":\"|\"Version\" : \"|, |\\| +)3\\.\\d+\\.\\d+(?=[\",]| \\|)", "$1V"),
-  /** Hashes cover the storage format, which differs. */
+  VERSION("(\"version\":\"|\"Version\" : \"|, |│ )3\\.\\d+\\.\\d+(?=[\",]| │)", "$1V"),
+  /** Hashes cover the generated ids of leases. */
   HASH_JSON("\"hash\":\\d+", "\"hash\":H"),
   HASH_FIELDS("\"Hash\" : \\d+", "\"Hash\" : H"),
-  HASH_LINE("(?m)^((?:http://)?\\{client\\d}), \\d+$", "$1, H"),
-  HASH_TABLE("(?m)^\\| (\\{client\\d}) \\| +\\d+ \\|$", "| $1 | H |"),
+  HASH_LINE("(?m)^((?:http://)?\\{client\\d}), \\d+, ", "$1, H, "),
+  HASH_TABLE("(?m)^│ (\\{client\\d}) │ \\d+ │", "│ $1 │ H │"),
   DURATION("\\b\\d+(\\.\\d+)?(ns|µs|ms|s)(?![\\w)])", "D"),
   TOOK("\"took\":[\\d.e-]+", "\"took\":D"),
   /** The remaining TTL of a lease depends on the speed of the machine. */
@@ -33,13 +36,14 @@ enum EtcdctlOutputMask {
   RENEWALS("(?m)^(lease \\{lease\\d} keepalived with TTL\\(\\d+\\)\\n)\\1+", "$1"),
   /** An interrupted client only sometimes logs the call that it canceled. */
   CANCELED_CALL("(?m)^\\{\"level\":\"warn\".*context canceled\"}\\n", ""),
-  CLOCK("\"ts\":(\"[^\"]+\"|[\\d.]+)", "\"ts\":0"),
-  /** The hash of a snapshot file covers generated ids. */
-  FILE_HASH("(?m)^[0-9a-f]{1,8}, (\\d+), (\\d+), S$", "H, $1, $2, S"),
-  GRPC_TARGET("endpoint://client-[0-9a-f-]{36}/", "endpoint://client/"),
-  /** The width of a column depends on its masked values. */
-  TABLE_PADDING("(?m)(?<=^\\|.{0,400}) {2,}", " "),
-  TABLE_BORDERS("-{2,}(?=[-+]*$)|(?<=\\+)-{2,}", "-");
+  /** Several threads of the client log the progress of a download, in any order. */
+  PROGRESS("(?m)^\\{\"level\":\"info\".*\\n", ""),
+  /** The time of a log line, and its place in the source of one release. */
+  LOG_ORIGIN("\"ts\":\"[^\"]+\",(\"logger\":\"[^\"]+\",)?\"caller\":\"[^\"]+\",", ""),
+  CLIENT_POINTER("(?<=etcd-endpoints://)0x[0-9a-f]+", "client"),
+  CLIENT_PORT("(LocalAddr: '127\\.0\\.0\\.1):\\d+", "$1"),
+  /** Go's protobuf library separates fields by one or two spaces, depending on the build of the program. */
+  ALARM_SPACES(" {2}(?=alarm:)", " ");
 
   private final Pattern pattern;
   private final String replacement;

@@ -1,7 +1,6 @@
 package io.balsa.kv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.balsa.kv.server.EtcdctlScript.Step;
 import io.balsa.kv.testkit.cluster.Cluster;
@@ -12,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Timeout;
@@ -22,16 +22,11 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * Runs the same etcdctl commands against three members of Balsa and three members of etcd, and compares the output. Values that
  * {@link EtcdctlVariables} and {@link EtcdctlOutputMask} replace may differ, and so may output for which a script states a
- * reason. The scripts contain the output with etcd, which is the reference if etcd isn't installed. Skipped without etcdctl.
+ * reason. The scripts contain the output with etcd 3.7.
  * {@code -Detcdctl.rewrite=true} updates the scripts, {@code -Detcdctl.only=auth} runs a single one.
  */
 @Timeout(180)
 final class EtcdctlTest {
-  static final String NO_ETCDCTL =
-      "skipped: etcdctl isn't on the PATH (Debian: apt-get install etcd-client)";
-  static final String NO_ETCD =
-      "skipped: etcd isn't on the PATH (Debian: apt-get install etcd-server)";
-
   private static final Path SCRIPTS = Path.of("src/test/resources/etcdctl");
   private static final boolean REWRITE = Boolean.getBoolean("etcdctl.rewrite");
   private static final String ONLY = System.getProperty("etcdctl.only", "");
@@ -51,16 +46,12 @@ final class EtcdctlTest {
   @ParameterizedTest
   @MethodSource("scripts")
   void outputMatchesEtcd(Path script) throws Exception {
-    assumeTrue(TestClusters.isOnPath("etcdctl"), NO_ETCDCTL);
-    assumeTrue(
-        EtcdctlProcess.run(dir, "version").out().contains("API version: 3.4"),
-        "skipped: the scripts contain the output of etcdctl 3.4");
+    TestClusters.assumeRecentEtcd();
     List<Step> steps = read(script);
     List<String> etcdFlags = concat(STABLE_LEADER, EtcdctlScript.flags(">", steps));
     List<String> balsaFlags = concat(etcdFlags, EtcdctlScript.flags(">>", steps));
-    CompletableFuture<List<List<String>>> etcdOutput = new CompletableFuture<>();
-    CompletableFuture<Void> etcdRun =
-        EtcdctlProcess.inBackground(() -> runOnEtcdIfInstalled(etcdFlags, steps, etcdOutput));
+    FutureTask<List<List<String>>> etcdOutput = new FutureTask<>(() -> runOnEtcd(etcdFlags, steps));
+    CompletableFuture<Void> etcdRun = EtcdctlProcess.inBackground(etcdOutput);
     List<List<String>> balsaOutput;
     try {
       balsaOutput = runOnBalsa(balsaFlags, steps);
@@ -101,17 +92,6 @@ final class EtcdctlTest {
             new EtcdctlRunner(
                 directory("ctl-ours"), 3, "127.0.0.1:" + cluster.member(0).clientPort())) {
       return runAll(side, steps);
-    }
-  }
-
-  private void runOnEtcdIfInstalled(
-      List<String> flags, List<Step> steps, CompletableFuture<List<List<String>>> result) {
-    try {
-      boolean isInstalled = TestClusters.isOnPath("etcd");
-      result.complete(
-          isInstalled ? runOnEtcd(flags, steps) : steps.stream().map(Step::etcdOutput).toList());
-    } catch (Exception | AssertionError e) {
-      result.completeExceptionally(e);
     }
   }
 

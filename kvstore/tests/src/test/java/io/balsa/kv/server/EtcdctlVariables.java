@@ -57,6 +57,7 @@ final class EtcdctlVariables {
   String mask(String text) {
     defineLeases(text);
     List<String> values = new ArrayList<>(nameOfValue.keySet());
+    values.removeIf(value -> !text.contains(value)); // The pattern of a long value is costly.
     values.sort((a, b) -> b.length() - a.length());
     String masked = text;
     for (String value : values) {

@@ -1,7 +1,6 @@
 package io.balsa.kv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.common.collect.ObjectArrays;
 import com.google.protobuf.ByteString;
@@ -19,6 +18,8 @@ import io.balsa.kv.proto.WatchGrpc;
 import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.proto.WatchResponse;
 import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.process.Programs;
+import io.balsa.test.Prerequisite;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
@@ -55,7 +56,7 @@ final class MigrationTest {
 
   @Test
   void runningEtcdMovesWithoutLosingWrites() throws Exception {
-    assumeTrue(TestClusters.isOnPath("etcd"), "there is no etcd on the PATH");
+    Prerequisite.ETCD.assume(Programs.onPath("etcd").isPresent());
     try (Cluster source = TestClusters.etcd(dir.resolve("source"), 1, List.of())) {
       migrate("http://" + source.member(0).endpoint());
     }

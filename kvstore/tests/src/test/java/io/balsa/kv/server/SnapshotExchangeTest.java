@@ -1,7 +1,6 @@
 package io.balsa.kv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.ctl.Ctl;
@@ -79,9 +78,7 @@ final class SnapshotExchangeTest {
   @Test
   @Timeout(3600)
   void eachStoreContinuesWithEveryRevisionOfTheOther() throws Exception {
-    boolean hasUtility = TestClusters.isOnPath("etcdutl"); // Since 3.5
-    assumeTrue(TestClusters.isOnPath("etcd"), EtcdctlTest.NO_ETCD);
-    assumeTrue(hasUtility || canEtcdctlRestore(), "skipped: etcdutl isn't on the PATH");
+    TestClusters.assumeRecentEtcd();
     try (Cluster etcd = TestClusters.etcd(dir.resolve("etcd"), 1, FLAGS);
         Cluster balsa = TestClusters.start(dir.resolve("balsa"), 1, FLAGS.get(0))) {
       AuthClient inBalsa = connect("127.0.0.1:" + balsa.member(0).clientPort());
@@ -95,7 +92,7 @@ final class SnapshotExchangeTest {
       AuthClient balsaRoot = inBalsa.enableAuth();
       Path fromBalsa = save(balsa.member(0).clientUrl(), "balsa.db");
       run(
-          hasUtility ? "etcdutl" : "etcdctl",
+          "etcdutl",
           "snapshot",
           "restore",
           fromBalsa.toString(),
@@ -120,12 +117,6 @@ final class SnapshotExchangeTest {
         compare(etcdRoot, connect("127.0.0.1:" + restored.member(0).clientPort()));
       }
     }
-  }
-
-  /** Since 3.6, only etcdutl restores snapshots. */
-  private boolean canEtcdctlRestore() throws Exception {
-    return TestClusters.isOnPath("etcdctl")
-        && EtcdctlProcess.run(dir, "help", "snapshot", "restore").out().contains("--data-dir");
   }
 
   private Path save(String url, String name) {

@@ -1,7 +1,6 @@
 package io.balsa.kv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
@@ -17,6 +16,8 @@ import io.balsa.kv.proto.WatchGrpc;
 import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.proto.WatchResponse;
 import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.process.Programs;
+import io.balsa.test.Prerequisite;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -219,7 +220,7 @@ final class SnapshotRestoreTest {
 
   @Test
   void snapshotSavedByEtcdctlCanBeRestored() throws Exception {
-    assumeTrue(TestClusters.isOnPath("etcdctl"), EtcdctlTest.NO_ETCDCTL);
+    Prerequisite.ETCD.assume(Programs.onPath("etcdctl").isPresent());
     Path file = dir.resolve("etcdctl.db");
     try (Cluster old = TestClusters.start(dir.resolve("old"), 1);
         MemberClient member = new MemberClient(old, 0)) {

@@ -2,7 +2,6 @@ package io.balsa.kv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KeySpan;
@@ -12,6 +11,8 @@ import io.balsa.kv.ctl.Ctl;
 import io.balsa.kv.proto.command.FollowedChanges;
 import io.balsa.kv.proto.standby.StandbyGrpc;
 import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.process.Programs;
+import io.balsa.test.Prerequisite;
 import java.io.InputStream;
 import java.io.StringWriter;
 import java.nio.file.Path;
@@ -61,7 +62,7 @@ final class StandbyTest {
 
   @Test
   void followsRunningEtcd() throws Exception {
-    assumeTrue(TestClusters.isOnPath("etcd"), "there is no etcd on the PATH");
+    Prerequisite.ETCD.assume(Programs.onPath("etcd").isPresent());
     followRunning(TestClusters.etcd(dir.resolve("source"), 1, List.of(FAST_LOGIN)));
   }
 

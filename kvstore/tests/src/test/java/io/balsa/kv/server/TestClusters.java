@@ -1,7 +1,5 @@
 package io.balsa.kv.server;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
 import io.balsa.kv.daemon.BalsaMain;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
@@ -9,6 +7,7 @@ import io.balsa.kv.testkit.cluster.ServerProgram;
 import io.balsa.kv.testkit.process.Programs;
 import io.balsa.kv.testkit.process.Trees;
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.test.Prerequisite;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -61,16 +60,28 @@ public final class TestClusters {
     return processes(List.of("etcd"), dir, size, flags);
   }
 
-  /** Starts one process of etcd. Skips the test if none is installed, or if it is older than 3.7. */
+  /** Starts one process of etcd. Skips the test unless etcd 3.7 is installed. */
   public static Cluster recentEtcd(Path dir) {
-    assumeTrue(
-        isOnPath("etcd")
-            && Programs.run(Path.of("etcd"), List.of("--version"))
-                    .replaceFirst(".*: ", "")
-                    .compareTo("3.7")
-                >= 0,
-        "skipped: etcd 3.7 isn't on the PATH");
+    assumeRecentEtcd();
     return etcd(dir, 1, List.of());
+  }
+
+  /** Skips the test unless {@link #hasRecentEtcd}. */
+  public static void assumeRecentEtcd() {
+    Prerequisite.ETCD.assume(hasRecentEtcd());
+  }
+
+  /** Returns whether the programs of etcd 3.7 are on the PATH. */
+  static boolean hasRecentEtcd() {
+    return isRecent("etcd", "--version")
+        && isRecent("etcdctl", "version")
+        && isRecent("etcdutl", "version");
+  }
+
+  private static boolean isRecent(String program, String versionArgument) {
+    return Programs.onPath(program)
+        .filter(path -> Programs.run(path, List.of(versionArgument)).contains("ersion: 3.7."))
+        .isPresent();
   }
 
   /** Starts one process of Balsa from the class path of the tests. */
@@ -87,6 +98,8 @@ public final class TestClusters {
             "-XX:ActiveProcessorCount=2",
             "-XX:+UseSerialGC",
             "-XX:TieredStopAtLevel=1",
+            "-XX:+UnlockDiagnosticVMOptions",
+            "-XX:-BytecodeVerificationRemote",
             "-Dbalsa.log.level=info",
             "-cp",
             System.getProperty("java.class.path"),
@@ -109,10 +122,6 @@ public final class TestClusters {
 
   private static Cluster.Builder layOut(Cluster.Builder builder, Path dir, int size) {
     return builder.dir(dir).size(size).names(number -> "m" + number);
-  }
-
-  public static boolean isOnPath(String program) {
-    return Programs.onPath(program).isPresent();
   }
 
   /** Stops all members, and resets their directories to the moment before. The cluster must be idle. */

@@ -4,7 +4,6 @@ import static io.balsa.kv.server.Jetcd.bytes;
 import static io.balsa.kv.server.Jetcd.join;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -26,7 +25,9 @@ import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.testkit.cluster.CertificateAuthority;
 import io.balsa.kv.testkit.cluster.CertificateAuthority.Identity;
 import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.process.Programs;
 import io.balsa.raft.transport.netty.tls.ReloadingTls;
+import io.balsa.test.Prerequisite;
 import io.etcd.jetcd.Client;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
@@ -218,7 +219,7 @@ final class TlsClusterTest {
           KvError.PERMISSION_DENIED,
           () -> join(client.getKVClient().put(bytes("secret"), bytes("x"))));
     }
-    if (TestClusters.isOnPath("etcdctl")) {
+    if (Prerequisite.ETCD.isAvailable(Programs.onPath("etcdctl").isPresent())) {
       assertThat(etcdctl("put", "ada/3", "x").exit()).isZero();
       assertThat(etcdctl("put", "secret", "x").err()).contains(KvError.PERMISSION_DENIED.text());
     }
@@ -259,7 +260,7 @@ final class TlsClusterTest {
 
   private String curl(int member, Identity client, String path, String... options)
       throws Exception {
-    assumeTrue(TestClusters.isOnPath("curl"), "skipped: curl isn't on the PATH");
+    Prerequisite.CURL.assume(Programs.onPath("curl").isPresent());
     List<String> command =
         new ArrayList<>(
             List.of(
@@ -281,7 +282,7 @@ final class TlsClusterTest {
 
   @Test
   void etcdctlUsesAllMembers() throws Exception {
-    assumeTrue(TestClusters.isOnPath("etcdctl"), "skipped: etcdctl isn't on the PATH");
+    Prerequisite.ETCD.assume(Programs.onPath("etcdctl").isPresent());
     EtcdctlProcess.Output output = etcdctl("endpoint", "health");
     assertThat(output.exit()).as("%s", output).isZero();
   }
