@@ -95,11 +95,6 @@
       <artifactId>org.jacoco.core</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.etcd</groupId>
-      <artifactId>jetcd-core</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
       <scope>runtime</scope>
@@ -114,7 +109,6 @@
         <configuration>
           <!-- SimulateTest swaps planted bugs into its JVM. -->
           <argLine>-Xmx1g ${quick.jvm} -Djdk.attach.allowAttachSelf=true -XX:+EnableDynamicAgentLoading</argLine>
-          <forkCount>2</forkCount>
         </configuration>
       </plugin>
       <plugin>
@@ -127,7 +121,7 @@
         <configuration>
           <!-- These tests mostly wait for the processes that they start. -->
           <forkCount>3</forkCount>
-          <!-- Starts with the longest ones, in the packages chaos and cluster, so that none of them runs alone at the end. -->
+          <!-- Starts with the longest ones, in the package cluster, so that none of them runs alone at the end. -->
           <runOrder>alphabetical</runOrder>
         </configuration>
       </plugin>

@@ -10,6 +10,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,6 +35,7 @@ class BenchProcessIT {
   }
 
   @Test
+  @Tag("long")
   void raftCountsFlushesOfEveryLibrary() throws IOException {
     List<JsonObject> lines =
         QuickBench.run(
@@ -55,6 +57,7 @@ class BenchProcessIT {
   }
 
   @Test
+  @Tag("long")
   void failoverMeasuresOutage() throws IOException {
     List<JsonObject> lines =
         QuickBench.run(temporary, "failover", "--target=balsa", "--faults=kill", "--tries=1");
@@ -63,6 +66,7 @@ class BenchProcessIT {
   }
 
   @Test
+  @Tag("long")
   void sizeMeasuresEachStep() throws IOException {
     List<JsonObject> lines = QuickBench.run(temporary, "size", "--target=balsa", "--keys=500");
 
@@ -70,6 +74,7 @@ class BenchProcessIT {
   }
 
   @Test
+  @Tag("long")
   void backupRestoresKilledClusterWithEqualHash() throws IOException {
     List<JsonObject> lines =
         QuickBench.run(temporary, "backup", "--only=crash", "--store=directory");

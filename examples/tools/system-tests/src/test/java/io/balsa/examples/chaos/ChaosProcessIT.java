@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 @EnabledOnOs(
     value = OS.LINUX,
     disabledReason = "links need all addresses of 127/8, which only Linux provides")
+@Tag("long")
 final class ChaosProcessIT {
   /** A fixed seed makes failures repeatable. */
   private static final String SEED_PAUSING_MAJORITY_FIRST = "676023";

@@ -1,18 +1,16 @@
 package io.balsa.examples.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.balsa.examples.process.Finished;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.kv.testkit.cluster.ServerProgram;
-import java.io.File;
+import io.balsa.kv.testkit.process.Programs;
+import io.balsa.test.Prerequisite;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +20,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -42,13 +39,7 @@ class EtcdctlProcessIT {
 
   @BeforeAll
   void start() {
-    boolean installed =
-        Stream.of(System.getenv("PATH").split(File.pathSeparator))
-            .anyMatch(dir -> Files.isExecutable(Path.of(dir, "etcdctl")));
-    if (!installed) {
-      System.out.println("skipped: etcdctl isn't on the PATH");
-    }
-    assumeTrue(installed, "etcdctl isn't on the PATH");
+    Prerequisite.ETCD.assume(Programs.onPath("etcdctl").isPresent());
     cluster = Cluster.of(ServerProgram.balsa()).start();
   }
 

@@ -13,12 +13,15 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the commands of README.md and docs/store/backup.md with other ports and directories. */
+/**
+ * Runs the commands of README.md and docs/store/backup.md with other ports and directories. The examples of backups start ten or
+ * twenty JVMs each; {@code BackupCommandTest} and {@code SnapshotRestoreTest} check the same behaviour in every build.
+ */
 @Timeout(240)
 class BackupReadmeProcessIT {
   @TempDir private Path dir;
@@ -33,15 +36,15 @@ class BackupReadmeProcessIT {
   }
 
   @Test
+  @Tag("long")
   void lostClusterIsRestoredFromArchive() throws Exception {
     assertThat(withArchive("verify", "restore"))
         .contains("LAST REVISION", " ok\n", "The revision is 1000000002")
         .endsWith("greeting\nhello\n");
   }
 
-  /** Takes minutes, because it starts more than twenty JVMs. */
   @Test
-  @EnabledIfEnvironmentVariable(named = "BALSA_LONG_TESTS", matches = "true")
+  @Tag("long")
   void rehearsalChangeOfKeyAndRestoreByTheChart() throws Exception {
     assertThat(withArchive("verify", "rehearsal", "restore", "new-key"))
         .contains("This cluster owns the encrypted archive")
@@ -86,6 +89,7 @@ class BackupReadmeProcessIT {
   }
 
   @Test
+  @Tag("long")
   void backupIsRestoredToNewCluster() throws Exception {
     int port = freeBasePort();
     String commands = commands("docs/store/backup.md", "backup", port);

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -66,6 +67,7 @@ class ClusterCommandProcessIT {
   }
 
   @Test
+  @Tag("long")
   void killedMemberIsReplacedByPromotedLearner() {
     up();
     assertThat(cluster("kill", "n2").exitCode()).isZero();

@@ -7,45 +7,43 @@ import io.balsa.kv.testkit.cluster.ServerProgram;
 import io.balsa.kv.testkit.command.Narrator;
 import io.balsa.kv.testkit.process.Await;
 import io.balsa.kv.testkit.process.HarnessException;
-import io.balsa.kv.testkit.process.Trees;
+import io.balsa.test.Prerequisite;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.condition.EnabledIf;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Kubernetes' API server and controllers work with Balsa as their store, over mutual TLS. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@EnabledIf(
-    value = "isInstalled",
-    disabledReason = "Kubernetes' programs aren't in KUBEBUILDER_ASSETS or on the PATH")
 class KubernetesProcessIT {
   private static final Duration DEADLINE = Duration.ofMinutes(1);
 
-  private final Path dir = Trees.temporary("balsa-kubernetes-");
-  private final ControlPlane plane =
-      ControlPlane.start(
-          ControlPlaneSpec.onFreePorts(dir, 0, List.of("--event-ttl=3s")),
-          KubernetesPrograms.find(),
-          ServerProgram.balsa(),
-          new Narrator(System.out));
+  @TempDir private static Path dir;
+  @AutoClose private ControlPlane plane;
 
-  static boolean isInstalled() {
+  @BeforeAll
+  void start() {
+    Prerequisite.KUBERNETES.assume(isInstalled());
+    plane =
+        ControlPlane.start(
+            ControlPlaneSpec.onFreePorts(dir, 0, List.of("--event-ttl=3s")),
+            KubernetesPrograms.find(),
+            ServerProgram.balsa(),
+            new Narrator(System.out));
+  }
+
+  private static boolean isInstalled() {
     try {
       return !KubernetesPrograms.find().paths().isEmpty();
     } catch (HarnessException e) {
       return false;
     }
-  }
-
-  @AfterAll
-  void stop() {
-    plane.close();
-    Trees.delete(dir);
   }
 
   @Test

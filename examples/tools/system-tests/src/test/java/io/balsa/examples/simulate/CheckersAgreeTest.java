@@ -13,6 +13,7 @@ import io.balsa.raft.testkit.zoo.Patch;
 import io.balsa.raft.testkit.zoo.PlantedBug;
 import java.time.Duration;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Compares the simulator's checks, which know the committed log, with the linearizability checker. The checker must accept every
  * run that passes. It may accept a failing run, since clients notice a stale read only after a write.
  */
+@Tag("long")
 final class CheckersAgreeTest {
   private static final int SEEDS = 10;
   private static final int SEARCHED_SEEDS_MAX = 500;

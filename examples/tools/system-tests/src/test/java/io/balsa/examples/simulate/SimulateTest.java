@@ -16,6 +16,7 @@ import java.io.StringWriter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -85,6 +86,7 @@ final class SimulateTest {
   }
 
   @Test
+  @Tag("long")
   void batchReducesItsFirstFailureAndListsAll() {
     StringWriter out = new StringWriter();
     Replay replay = new Replay("--bug " + BUG + " ");
@@ -107,6 +109,7 @@ final class SimulateTest {
   }
 
   @Test
+  @Tag("long")
   void plantedBugIsDetectedAndRepeated() {
     Result detected = simulate("--bug", BUG, "--jobs", "2", "--shrink");
 
@@ -118,6 +121,7 @@ final class SimulateTest {
   }
 
   @Test
+  @Tag("long")
   void hashesDependOnlyOnTheSeeds() {
     Result hashes = simulate("--store", "--hashes", "--seeds=2", "--seconds=2");
 
@@ -127,6 +131,7 @@ final class SimulateTest {
   }
 
   @Test
+  @Tag("long")
   void patternSelectsSeveralBugs() {
     assertThat(simulate("--bug", "CORE_VOTE_*SENT_BEFORE_DURABLE").last())
         .isEqualTo("all 2 bugs were detected");
@@ -144,6 +149,7 @@ final class SimulateTest {
   }
 
   @Test
+  @Tag("long")
   void undetectedBugIsAFailure() {
     Result result = simulate("--bug", "CORE_OLD_VOTES_COUNTED", "--seed", "1", "--seconds", "0");
     assertThat(result.exitCode()).isEqualTo(1);

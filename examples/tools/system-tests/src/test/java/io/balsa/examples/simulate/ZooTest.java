@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -54,6 +55,7 @@ final class ZooTest {
         "SESSION_UNKNOWN_IS_APPLIED",
         "CLUSTER_SERVES_OLD_STATE"
       })
+  @Tag("long")
   void simulatorDetects(String bug) {
     StringWriter out = new StringWriter();
     RunScope scope = RunScope.FULL.withFaults(Duration.ofSeconds(10));
