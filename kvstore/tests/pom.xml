@@ -27,12 +27,13 @@
 
   <build>
     <plugins>
-      <!-- Tests with real members mostly wait. -->
+      <!-- Tests with real members mostly wait. In this order, the last ones are short. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <forkCount>3</forkCount>
+          <forkCount>5</forkCount>
+          <runOrder>alphabetical</runOrder>
         </configuration>
       </plugin>
     </plugins>
