@@ -24,5 +24,6 @@
     <module>objects</module>
     <module>testkit</module>
     <module>spring-boot</module>
+    <module>tests</module>
   </modules>
 </project>

@@ -10,7 +10,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <!-- Each module with tests depends on this one, so its own tests are in raft-core/testkit. -->
+  <!-- Each module with tests depends on this one, so its own tests are in raft-core/tests. -->
   <artifactId>balsa-test-support</artifactId>
   <name>Balsa: test support</name>
   <description>What the tests of all modules share. Not published.</description>

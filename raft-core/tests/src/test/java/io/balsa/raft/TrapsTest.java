@@ -110,7 +110,7 @@ final class TrapsTest {
 
   private static boolean exists(String name) throws IOException {
     if (name.endsWith(".txt")) {
-      return Files.exists(KIT.resolve("test/resources/scenarios").resolve(name));
+      return Files.exists(Path.of("src/test/resources/scenarios").resolve(name));
     }
     Matcher test = TEST.matcher(name);
     return test.matches() ? isTest(test) : isBugOrFault(name);

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The Clojure compiler must not warn about reflective calls or boxed numbers, which make the checker slow. */
 final class CheckerCompilationTest {
+  private static final Path CHECKER = Path.of("../testkit/src/main/clojure/balsa/checker");
   private static final List<String> SOURCES =
       List.of(
           "configs",
@@ -31,7 +32,7 @@ final class CheckerCompilationTest {
     Path output = directory.resolve("output");
     StringBuilder loads = new StringBuilder("(do ");
     for (String source : SOURCES) {
-      Path file = Path.of("src/main/clojure/balsa/checker", source + ".clj").toAbsolutePath();
+      Path file = CHECKER.resolve(source + ".clj").toAbsolutePath();
       loads.append("(load-file \"").append(file).append("\") ");
     }
     Process process =
