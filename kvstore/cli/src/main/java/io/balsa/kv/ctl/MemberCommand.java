@@ -2,6 +2,7 @@ package io.balsa.kv.ctl;
 
 import com.google.protobuf.Message;
 import io.balsa.kv.ctl.client.Client;
+import io.balsa.kv.ctl.client.CsvField;
 import io.balsa.kv.ctl.client.Ids;
 import io.balsa.kv.ctl.cluster.StatusScreen;
 import io.balsa.kv.ctl.output.FieldText;
@@ -137,6 +138,7 @@ final class MemberCommand {
               names = "--peer-urls",
               required = true,
               split = ",",
+              converter = CsvField.class,
               paramLabel = "URL",
               description = "URLs at which the other members reach the new member.")
           List<String> peerUrls,
@@ -190,6 +192,7 @@ final class MemberCommand {
               names = "--peer-urls",
               required = true,
               split = ",",
+              converter = CsvField.class,
               paramLabel = "URL",
               description = "The new URLs.")
           List<String> peerUrls) {

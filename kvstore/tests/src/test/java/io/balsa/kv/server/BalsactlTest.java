@@ -128,6 +128,23 @@ final class BalsactlTest {
   }
 
   @Test
+  void endpointsMayBeQuotedAsInCsv() {
+    String url = cluster.member(0).clientUrl();
+    String list = '"' + url + "\",\"" + url + "\"," + url;
+    List<String> health = List.of("endpoint", "health");
+    Ctl byVariable =
+        Ctl.run(InputStream.nullInputStream(), Map.of("ETCDCTL_ENDPOINTS", list), health);
+    Ctl byOption = Ctl.run("--endpoints=" + list, "endpoint", "health");
+
+    for (Ctl result : List.of(byVariable, byOption)) {
+      assertThat(result.exitCode()).as("%s", result).isZero();
+      assertThat(result.out().lines())
+          .hasSize(3)
+          .allMatch(line -> line.startsWith(url + " is healthy"));
+    }
+  }
+
+  @Test
   void unreachableEndpointIsSkippedAndReported() {
     ctl("put /some v");
     String dead = "127.0.0.1:1";

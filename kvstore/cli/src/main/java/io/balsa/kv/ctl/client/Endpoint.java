@@ -19,6 +19,7 @@ public final class Endpoint {
   @Option(
       names = "--endpoints",
       split = ",",
+      converter = CsvField.class,
       paramLabel = "URL",
       description = "Client URLs, tried in order until a member responds (${DEFAULT-VALUE}).")
   private List<String> endpoints = List.of("127.0.0.1:2379");
@@ -54,7 +55,7 @@ public final class Endpoint {
   }
 
   public List<String> all() {
-    return connection.discover().orElse(endpoints).stream().map(String::strip).toList();
+    return connection.discover().orElse(endpoints);
   }
 
   /** Creates a client that changes to the next member after a failure, with the default timeout. */

@@ -7,6 +7,7 @@ import io.balsa.kv.backup.FollowedBatch;
 import io.balsa.kv.backup.Moment;
 import io.balsa.kv.ctl.backup.ArchiveHealth;
 import io.balsa.kv.ctl.backup.ArchiveOptions;
+import io.balsa.kv.ctl.client.CsvField;
 import io.balsa.kv.ctl.client.Endpoint;
 import io.balsa.kv.ctl.client.Pause;
 import io.balsa.kv.ctl.output.CtlException;
@@ -53,6 +54,7 @@ final class StandbyFollowCommand implements Callable<Integer> {
     @Option(
         names = "--from-cluster",
         split = ",",
+        converter = CsvField.class,
         paramLabel = "URL",
         description = "Client URLs of a cluster of Balsa or etcd, instead of --from.")
     private List<String> cluster = List.of();

@@ -1,6 +1,7 @@
 package io.balsa.kv.ctl.migrate;
 
 import io.balsa.kv.ctl.client.Client;
+import io.balsa.kv.ctl.client.CsvField;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.output.OutputFormats;
 import io.balsa.kv.ctl.output.Printer;
@@ -56,6 +57,7 @@ final class StandbyPromoteCommand implements Callable<Integer> {
         names = "--from-cluster",
         required = true,
         split = ",",
+        converter = CsvField.class,
         paramLabel = "URL",
         description = "With --planned: client URLs of the source, a cluster of Balsa or etcd.")
     private List<String> sources = List.of();
