@@ -65,6 +65,8 @@ public final class Engine {
   private final MembershipFeature membership;
   private final ClusterMemory smallest;
   private final AuthFeature auth;
+  private final LeaseFeature leases;
+  private final WatchFeature watches;
   private final AdminFeature admin;
   private final CallTimers timers = new CallTimers();
 
@@ -111,10 +113,8 @@ public final class Engine {
     this.smallest = new ClusterMemory(context, peers, config.memory());
     this.auth =
         new AuthFeature(context, config.auth(), config.memory(), smallest, parts.processors());
-    LeaseFeature leases =
-        new LeaseFeature(context, peers, config.leases(), config.memory(), smallest);
-    WatchFeature watches =
-        new WatchFeature(context, parts.events(), config.watch(), auth.authenticator());
+    this.leases = new LeaseFeature(context, peers, config.leases(), config.memory(), smallest);
+    this.watches = new WatchFeature(context, parts.events(), config.watch(), auth.authenticator());
     this.backup = new BackupFeature(context, config.backup());
     this.admin =
         new AdminFeature(context, timers, peers, watches, leases, backup, quota.quotaBytes());
@@ -255,6 +255,14 @@ public final class Engine {
 
   public MembershipFeature membership() {
     return membership;
+  }
+
+  public LeaseFeature leases() {
+    return leases;
+  }
+
+  public WatchFeature watches() {
+    return watches;
   }
 
   public ReadinessGate gate() {

@@ -77,6 +77,7 @@ public final class KvService implements Feature {
           return response.withHeader(router.header(response.revision()).build());
         };
     check.range(request);
+    state.operations().onRange();
     boolean isSerializable = request.getSerializable();
     boolean isSingleKey = request.getRangeEnd().isEmpty() && request.getRevision() <= 0;
     Executor loop = isSerializable ? Runnable::run : call.loop();
@@ -93,6 +94,7 @@ public final class KvService implements Feature {
   private void rangeStream(RangeRequest request, StreamCall<RangeChunk> call) {
     check.range(request);
     RangeStreamSource.check(request);
+    state.operations().onRange();
     if (request.getSortTarget() != RangeRequest.SortTarget.KEY) {
       CompletableFuture<RangeResponse> whole = sortedRange(request, call);
       // The chunks need no further memory, because they are parts of the complete response.
@@ -153,13 +155,16 @@ public final class KvService implements Feature {
     if (!RequestValidator.isReadOnly(request)) {
       return write(call.command().setTxn(request), TxnResponse.class, call, this::withHeader);
     }
-    return read(
-        RequestValidator.isSerializable(request),
-        call,
-        (view, access, result) -> {
-          access.txn(request, lease -> SeekableKeys.NONE);
-          return withHeader(view.txnReadOnly(request, result));
-        });
+    CompletableFuture<TxnResponse> response =
+        read(
+            RequestValidator.isSerializable(request),
+            call,
+            (view, access, result) -> {
+              access.txn(request, lease -> SeekableKeys.NONE);
+              return withHeader(view.txnReadOnly(request, result));
+            });
+    var unused = response.thenAccept(state.operations()::onTxn);
+    return response;
   }
 
   /** Callers of an empty transaction may be unauthenticated, so it has no permissions to check. */

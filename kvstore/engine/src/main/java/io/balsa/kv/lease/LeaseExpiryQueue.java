@@ -141,6 +141,10 @@ final class LeaseExpiryQueue {
     }
   }
 
+  boolean isExpired(long id) {
+    return expired.containsKey(id);
+  }
+
   private void markExpired(TrackedLease lease) {
     lease.isExpired = true;
     deadlines.remove(lease);

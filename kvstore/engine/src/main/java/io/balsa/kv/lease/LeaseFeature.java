@@ -87,6 +87,11 @@ public final class LeaseFeature implements Feature {
     return lessor.size();
   }
 
+  /** Returns the number of leases that have expired while this member was the leader. */
+  public long expiredCount() {
+    return lessor.expiredCount();
+  }
+
   @Override
   public void serve(Handlers handlers) {
     service.serve(handlers);

@@ -25,6 +25,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -94,6 +95,7 @@ public final class Lessor implements ApplyListener {
   private final LeadershipConfirmation leadership;
   private final WaitingRenewals waiting;
   private final AtomicBoolean hasRefusedRenewal = new AtomicBoolean();
+  private final LongAdder expired = new LongAdder();
   private final Object lock = new Object();
 
   /** The renewals of expired leases, which outlive their calls while revocations are blocked. Further callers retry. */
@@ -200,6 +202,9 @@ public final class Lessor implements ApplyListener {
     synchronized (lock) {
       if (expiryQueue == null) {
         return;
+      }
+      if (expiryQueue.isExpired(id)) {
+        expired.increment();
       }
       renewals = expiryQueue.remove(id);
       if (next != null) {
@@ -475,6 +480,11 @@ public final class Lessor implements ApplyListener {
           "failed to revoke expired leases, retrying: {}",
           String.valueOf(outcome == null ? failure : outcome));
     }
+  }
+
+  /** Returns the number of expired leases that were revoked while this member was the leader. */
+  long expiredCount() {
+    return expired.sum();
   }
 
   /** Returns the number of tracked leases; 0 if this member doesn't lead. */

@@ -48,6 +48,9 @@ public final class RequestRouter implements AutoCloseable {
   /** The maximum difference in size between a client's transaction and its events, which a standby cluster receives. */
   private static final int FOLLOWED_OVERHEAD_BYTES = 32 * 1024;
 
+  /** The time after which etcd repeats a read index, and counts it as slow. */
+  private static final long SLOW_READ_NANOS = Duration.ofMillis(500).toNanos();
+
   /** For a pause that no new leader ends. */
   private static final long NO_TERM = Long.MAX_VALUE;
 
@@ -59,6 +62,8 @@ public final class RequestRouter implements AutoCloseable {
   private final RetrySchedule retries;
   private final LongAdder pending;
   private final LongAdder failed;
+  private final LongAdder slowReads;
+  private final LongAdder failedReads;
   private final AdmissionControl admission;
   private final UnappliedCommands valueCopies;
 
@@ -95,6 +100,8 @@ public final class RequestRouter implements AutoCloseable {
     this.retries = new RetrySchedule(runtime);
     this.pending = new LongAdder();
     this.failed = new LongAdder();
+    this.slowReads = new LongAdder();
+    this.failedReads = new LongAdder();
     this.admission = command -> AdmissionControl.admitted();
     this.valueCopies =
         new UnappliedCommands(
@@ -110,6 +117,8 @@ public final class RequestRouter implements AutoCloseable {
     this.retries = other.retries;
     this.pending = other.pending;
     this.failed = other.failed;
+    this.slowReads = other.slowReads;
+    this.failedReads = other.failedReads;
     this.admission = admission;
     this.valueCopies = other.valueCopies;
   }
@@ -248,6 +257,16 @@ public final class RequestRouter implements AutoCloseable {
     return failed.sum();
   }
 
+  /** Returns the number of read barriers that have ended after more than half a second, with or without success. */
+  public long slowReadBarriers() {
+    return slowReads.sum();
+  }
+
+  /** Returns the number of read barriers that failed after all retries. */
+  public long failedReadBarriers() {
+    return failedReads.sum();
+  }
+
   private static boolean needsNewLeader(RejectReason reason) {
     return switch (reason) {
       case NO_LEADER, NOT_LEADER, LEADER_CHANGED, LEADERSHIP_TRANSFER -> true;
@@ -288,7 +307,7 @@ public final class RequestRouter implements AutoCloseable {
    */
   private abstract class Request<A, T> extends CompletableFuture<T>
       implements Runnable, BiConsumer<A, Throwable> {
-    private final long startNanos = runtime.nanoTime();
+    final long startNanos = runtime.nanoTime();
     private long backoffNanos = INITIAL_BACKOFF.toNanos();
 
     /** The newest term for which a leader was known when the latest attempt started. */
@@ -444,11 +463,25 @@ public final class RequestRouter implements AutoCloseable {
     @Override
     public void accept(Long index, Throwable failure) {
       if (failure == null) {
+        countIfSlow();
         complete(null);
       } else if (KvException.unwrap(failure) instanceof ReadFailedException rejected) {
         onRejected(rejected.reason(), errorWithoutLeader);
       } else {
         onFailure(failure);
+      }
+    }
+
+    @Override
+    void fail(Throwable cause) {
+      countIfSlow();
+      failedReads.increment();
+      super.fail(cause);
+    }
+
+    private void countIfSlow() {
+      if (runtime.nanoTime() - startNanos > SLOW_READ_NANOS) {
+        slowReads.increment();
       }
     }
   }

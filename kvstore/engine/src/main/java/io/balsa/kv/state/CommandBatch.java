@@ -17,6 +17,7 @@ import io.balsa.kv.proto.LeaseGrantResponse;
 import io.balsa.kv.proto.LeaseRevokeRequest;
 import io.balsa.kv.proto.LeaseRevokeResponse;
 import io.balsa.kv.proto.ResponseHeader;
+import io.balsa.kv.proto.TxnResponse;
 import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.FollowedChanges;
@@ -79,9 +80,9 @@ final class CommandBatch {
   private final List<KvResult> results = new ArrayList<>();
   private final List<RevisionEvents> revisions = new ArrayList<>();
   private final List<Consumer<ApplyListener>> notifications = new ArrayList<>();
+  private final OperationCounts operations = new OperationCounts();
   private long eventBytes;
-  private long puts;
-  private long deletes;
+  private long addedKeys;
   private EntryId entry;
   private int version;
 
@@ -418,6 +419,9 @@ final class CommandBatch {
         };
     adoptChanges(writer);
     isResponseDropped = ops.isResponseDropped();
+    if (response instanceof TxnResponse txn) {
+      operations.onTxn(txn);
+    }
     return response;
   }
 
@@ -425,9 +429,13 @@ final class CommandBatch {
     return new MvccWriter(rows, revision, compacted, eventBytesMax - eventBytes, stamp);
   }
 
-  /** Adds the writes of this batch. */
-  WriteCounts addTo(WriteCounts before) {
-    return new WriteCounts(before.puts() + puts, before.deletes() + deletes);
+  OperationCounts operations() {
+    return operations;
+  }
+
+  /** The keys that this batch has created, minus those that it has deleted. */
+  long addedKeys() {
+    return addedKeys;
   }
 
   /** Turns the changes of a command into the next revision. */
@@ -437,8 +445,8 @@ final class CommandBatch {
     }
     revision = writer.revision();
     eventBytes += writer.eventBytes();
-    puts += writer.puts();
-    deletes += writer.deletes();
+    operations.onWrites(writer.puts(), writer.deletes());
+    addedKeys += writer.creates() - writer.deletes();
     writtenBytes += writer.writtenBytes();
     if (writer.hasEvents()) {
       revisions.add(writer.events());

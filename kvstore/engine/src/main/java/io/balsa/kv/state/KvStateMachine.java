@@ -46,6 +46,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 
@@ -89,8 +90,8 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
   /** Written by the apply thread. */
   private volatile TimelineRow timeline = TimelineRow.getDefaultInstance();
 
-  /** Written by the apply thread. */
-  private volatile WriteCounts writeCounts = new WriteCounts(0, 0);
+  private final OperationCounts operations = new OperationCounts();
+  private final KeyTotal keyTotal;
 
   private KvStateMachine(
       OrderedStore store, StatePublisher publisher, KvStateConfig config, ApplyHooks hooks) {
@@ -98,6 +99,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
     this.publisher = publisher;
     this.config = config;
     this.hooks = hooks;
+    this.keyTotal = new KeyTotal(publisher, unpublishedWrite);
     this.events = new HistoryReader(publisher);
     this.leases = new LeaseView(publisher, () -> alarms.isStandby());
     publishStored(this::requireHeap);
@@ -212,8 +214,14 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
     return publisher.read(now -> AlarmTable.standby(now.snapshot()));
   }
 
-  public WriteCounts writeCounts() {
-    return writeCounts;
+  /** The operations since the start. */
+  public OperationCounts operations() {
+    return operations;
+  }
+
+  /** Returns the number of current keys. Only the first call after a start or a restore scans them, on the executor. */
+  public CompletableFuture<Long> keyTotal(Executor scanner) {
+    return keyTotal.get(scanner);
   }
 
   /** The most recent state hashes by log index; see {@link StateHashTrail}. */
@@ -356,6 +364,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
       synchronized (unpublishedWrite) {
         batch = publisher.read(now -> applyBatch(now, next, through, memory, onProgress));
         publish(store.snapshot(), batch.newState(), batch.auth());
+        keyTotal.add(batch.addedKeys());
       }
       stateHashes.add(batch.stateHashes());
       Failpoints.at(KvFailpoint.STATE_AFTER_PUBLISH);
@@ -395,7 +404,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
   }
 
   private void notifyListeners(CommandBatch batch) {
-    writeCounts = batch.addTo(writeCounts);
+    operations.add(batch.operations());
     for (Consumer<ApplyListener> notification : batch.notifications()) {
       notification.accept(listeners);
     }
@@ -437,6 +446,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
           synchronized (unpublishedWrite) {
             store.restore(snapshot, rows -> validate(rows, meta));
             publishStored(validated -> {});
+            keyTotal.reset();
           }
         });
     listeners.onRestored();
@@ -470,7 +480,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
    */
   @Override
   public void close() {
-
+    keyTotal.close();
     compactor.close();
     publisher.close();
     store.close();

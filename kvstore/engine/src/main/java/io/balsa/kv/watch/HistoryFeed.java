@@ -11,6 +11,7 @@ import io.balsa.raft.failpoint.Failpoints;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,6 +36,9 @@ final class HistoryFeed {
   /** The streams that can read, in the order in which they are served. */
   private final Deque<WatchStream> queue = new ArrayDeque<>();
 
+  /** The number of unsynced watchers on all streams. Any thread may read it. */
+  final AtomicInteger watcherCount = new AtomicInteger();
+
   HistoryFeed(
       WatchDispatcher dispatcher, EventSource source, WatchConfig config, LongSupplier nanoClock) {
     this.dispatcher = dispatcher;
@@ -51,11 +55,13 @@ final class HistoryFeed {
   }
 
   void add(Watcher watcher) {
+    watcherCount.incrementAndGet();
     watcher.stream.unsynced.add(watcher);
     schedule(watcher.stream);
   }
 
   void remove(Watcher watcher) {
+    watcherCount.decrementAndGet();
     if (watcher == watcher.stream.firstUnsynced()) {
       watcher.stream.readMemory.release();
     }

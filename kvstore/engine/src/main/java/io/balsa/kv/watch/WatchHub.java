@@ -165,6 +165,11 @@ public final class WatchHub implements ApplyListener, AutoCloseable {
     return core.watcherCount();
   }
 
+  /** Returns the number of watchers that are behind, and read from the history. */
+  public int unsyncedWatcherCount() {
+    return core.history.watcherCount.get();
+  }
+
   /** Completes when the hub has stopped. Completes exceptionally if the hub has failed. */
   public CompletableFuture<Void> stopped() {
     return stopped.copy();

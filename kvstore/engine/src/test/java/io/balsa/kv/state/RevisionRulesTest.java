@@ -66,7 +66,8 @@ class RevisionRulesTest {
     kv.put("x", "0");
     kv.txn(putOp("b", "1"), deleteOp("x", ""), putOp("a", "2"));
     kv.delete("nothing");
-    assertThat(kv.machine.writeCounts()).isEqualTo(new WriteCounts(3, 1));
+    assertThat(kv.machine.operations().puts()).isEqualTo(3);
+    assertThat(kv.machine.operations().deletes()).isEqualTo(1);
   }
 
   @Test

@@ -86,7 +86,8 @@ final class StandbyRulesTest {
       }
       assertThat(follow(revisions.toArray(FollowedRevision[]::new)))
           .isEqualTo(original.machine.events().currentRevision());
-      assertThat(machine.writeCounts()).isEqualTo(original.machine.writeCounts());
+      assertThat(machine.operations().puts()).isEqualTo(original.machine.operations().puts());
+      assertThat(machine.operations().deletes()).isEqualTo(original.machine.operations().deletes());
       for (long at = 2; at <= machine.events().currentRevision(); at += 9) {
         assertThat(machine.hashKv(at)).isEqualTo(original.machine.hashKv(at));
       }

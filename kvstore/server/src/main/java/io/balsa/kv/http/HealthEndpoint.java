@@ -6,6 +6,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /**
  * Serves {@code /health} as etcd does: checks that the member serves clients, that no alarm is active, that there is
@@ -13,9 +14,12 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class HealthEndpoint implements HttpHandler {
   private final HealthSource member;
+  private final Consumer<Boolean> onCheck;
 
-  public HealthEndpoint(HealthSource member) {
+  /** @param onCheck is told for each request whether the member is healthy */
+  public HealthEndpoint(HealthSource member, Consumer<Boolean> onCheck) {
     this.member = member;
+    this.onCheck = onCheck;
   }
 
   @Override
@@ -24,7 +28,12 @@ public final class HealthEndpoint implements HttpHandler {
     boolean serializable =
         exchange.parameters().getOrDefault("serializable", List.of("")).get(0).equals("true");
     var unused =
-        problem(excluded, serializable).thenAccept(problem -> exchange.respond(response(problem)));
+        problem(excluded, serializable)
+            .thenAccept(
+                problem -> {
+                  onCheck.accept(problem.isEmpty());
+                  exchange.respond(response(problem));
+                });
   }
 
   /** Returns the reason why the member is unhealthy; empty if it is healthy. */

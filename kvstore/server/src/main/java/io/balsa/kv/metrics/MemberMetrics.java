@@ -15,6 +15,7 @@ import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.rpc.ServerVersion;
 import io.balsa.kv.state.CacheSizes;
 import io.balsa.kv.state.KvStateMachine;
+import io.balsa.kv.state.OperationCounts;
 import io.balsa.raft.NodeStatus;
 import io.prometheus.metrics.core.metrics.Counter;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
@@ -28,10 +29,17 @@ import io.prometheus.metrics.instrumentation.jvm.JvmThreadsMetrics;
 import io.prometheus.metrics.instrumentation.jvm.ProcessMetrics;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.PrometheusNaming;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
@@ -43,6 +51,9 @@ public final class MemberMetrics {
   private static final Logger log = LoggerFactory.getLogger(MemberMetrics.class);
   private static final List<AlarmType> ALARMS = List.of(AlarmType.NOSPACE, AlarmType.CORRUPT);
 
+  /** How long a scrape waits for the scan of the keys. */
+  private static final Duration KEY_SCAN_PATIENCE = Duration.ofMillis(500);
+
   private final PrometheusRegistry registry;
   private final MemberContext member;
   private final long quotaBytes;
@@ -51,6 +62,8 @@ public final class MemberMetrics {
   private final CallMetrics calls;
 
   private final Counter leaderChanges;
+  private final LongAdder healthyChecks = new LongAdder();
+  private final LongAdder unhealthyChecks = new LongAdder();
 
   private boolean gaugesAdded; // Guarded by this.
 
@@ -84,11 +97,24 @@ public final class MemberMetrics {
     leaderChanges.inc();
   }
 
+  /** Counts a response of {@code /health}. */
+  public void onHealthCheck(boolean isHealthy) {
+    (isHealthy ? healthyChecks : unhealthyChecks).increment();
+  }
+
   private void addDetails() {
     gauge(
         "etcd_debugging_mvcc_watcher_total",
         "Number of open watches.",
         () -> engine.details().getWatches());
+    gauge(
+        "etcd_debugging_mvcc_slow_watcher_total",
+        "Number of watches that are behind, and read from the history.",
+        engine.watches().hub()::unsyncedWatcherCount);
+    counter(
+        "etcd_debugging_server_lease_expired_total",
+        "Leases that expired while this member was the leader.",
+        engine.leases()::expiredCount);
     gauge(
         "balsa_leases",
         "Number of leases on the leader, 0 elsewhere.",
@@ -157,7 +183,11 @@ public final class MemberMetrics {
         "balsa_server_pending_voters",
         "Members that are listed as voters, but count towards no quorum until they have caught up.",
         () -> member.replica().status().committedMembership().promotable().size());
+    // The client would append _total to the names of counters.
+    gauge("etcd_server_health_success", "Successful requests of /health.", healthyChecks::sum);
+    gauge("etcd_server_health_failures", "Failed requests of /health.", unhealthyChecks::sum);
     addStore(member.state(), quotaBytes);
+    addKeys(member.state());
     counter(
         "etcd_server_slow_apply_total",
         "Batches of commands that took longer than --warning-apply-duration.",
@@ -236,6 +266,14 @@ public final class MemberMetrics {
         "etcd_server_proposals_failed_total",
         "Proposals from clients of this member that failed or have an unknown outcome.",
         router::failedProposals);
+    counter(
+        "etcd_server_read_indexes_failed_total",
+        "Linearizable reads that failed while they waited for the read index.",
+        router::failedReadBarriers);
+    counter(
+        "etcd_server_slow_read_indexes_total",
+        "Linearizable reads that waited more than 500 ms for the read index.",
+        router::slowReadBarriers);
   }
 
   private void addStore(KvStateMachine state, long quotaBytes) {
@@ -272,14 +310,37 @@ public final class MemberMetrics {
         "balsa_standby_caught_up_timestamp_seconds",
         "Time at which this standby cluster last had all changes of its source; otherwise 0.",
         () -> state.standby().map(at -> at.getCaughtUpMillis() / 1000).orElse(0L));
-    counter("etcd_mvcc_put_total", "Written keys.", () -> state.writeCounts().puts());
-    counter("etcd_mvcc_delete_total", "Deleted keys.", () -> state.writeCounts().deletes());
     GaugeWithCallback.builder()
         .name("balsa_alarm_active")
         .help("Whether any member has raised this alarm.")
         .labelNames("alarm")
         .callback(gauge -> ALARMS.forEach(type -> gauge.call(isActive(state, type), type.name())))
         .register(registry);
+  }
+
+  private void addKeys(KvStateMachine state) {
+    OperationCounts operations = state.operations();
+    counter("etcd_mvcc_put_total", "Written keys.", operations::puts);
+    counter("etcd_mvcc_delete_total", "Deleted keys.", operations::deletes);
+    counter("etcd_mvcc_range_total", "Range requests, also in transactions.", operations::ranges);
+    counter("etcd_mvcc_txn_total", "Executed transactions.", operations::txns);
+    Executor scanner = member.runtime().lane("kv-key-total");
+    optionalGauge(
+        "etcd_debugging_mvcc_keys_total",
+        "Number of current keys; absent while they are counted after a start or a snapshot.",
+        gauge -> awaitKeys(state.keyTotal(scanner)).ifPresent(keys -> gauge.call(keys)));
+  }
+
+  /** Returns the number of keys, or empty if their scan is slow or has failed. */
+  private static Optional<Long> awaitKeys(CompletableFuture<Long> keys) {
+    return keys.thenApply(Optional::of)
+        .completeOnTimeout(Optional.empty(), KEY_SCAN_PATIENCE.toNanos(), TimeUnit.NANOSECONDS)
+        .exceptionally(
+            failure -> {
+              log.warn("can't count the keys; retrying at the next scrape: {}", failure.toString());
+              return Optional.empty();
+            })
+        .join();
   }
 
   private static int isActive(KvStateMachine state, AlarmType type) {
@@ -395,16 +456,17 @@ public final class MemberMetrics {
   }
 
   private void gauge(String name, String help, DoubleSupplier value) {
+    optionalGauge(name, help, gauge -> gauge.call(value.getAsDouble()));
+  }
+
+  private void optionalGauge(
+      String name, String help, Consumer<GaugeWithCallback.Callback> report) {
     // An embedding application may have an older client, which reserves _total for counters.
     if (name.endsWith("_total") && !PrometheusNaming.isValidMetricName(name)) {
       log.warn("omitting {}: set io.prometheus:prometheus-metrics-bom to 1.7.0 or newer", name);
       return;
     }
-    GaugeWithCallback.builder()
-        .name(name)
-        .help(help)
-        .callback(gauge -> gauge.call(value.getAsDouble()))
-        .register(registry);
+    GaugeWithCallback.builder().name(name).help(help).callback(report).register(registry);
   }
 
   private void labelled(String name, String help, String label, String value) {

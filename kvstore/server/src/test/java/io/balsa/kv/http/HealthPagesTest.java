@@ -67,7 +67,7 @@ final class HealthPagesTest {
   void serve() {
     HttpRoutes routes =
         new HttpRoutes()
-            .get("/health", new HealthEndpoint(member))
+            .get("/health", new HealthEndpoint(member, isHealthy -> {}))
             .get("/version", new VersionEndpoint());
     ProbeEndpoints.addTo(routes, member);
     HttpConnection.addTo(channel.pipeline(), routes, 0, MemoryBudget.UNLIMITED);

@@ -45,6 +45,7 @@ public final class MvccWriter {
   private long eventBytes;
   private int changes;
   private int puts;
+  private int creates;
   private int deletes;
   private long writtenBytes;
 
@@ -75,6 +76,11 @@ public final class MvccWriter {
   /** The number of written keys. */
   public int puts() {
     return puts;
+  }
+
+  /** The number of written keys that didn't exist. */
+  public int creates() {
+    return creates;
   }
 
   /** The size of the rows that were added to the history. */
@@ -118,6 +124,7 @@ public final class MvccWriter {
   private @Nullable VersionRow put(
       ByteString key, ByteString value, VersionRow written, @Nullable VersionRow prev) {
     puts++;
+    creates += prev == null ? 1 : 0;
     EventRow event =
         append(
             EventRow.put(

@@ -65,7 +65,9 @@ public final class HttpEndpoint {
     }
     HttpRoutes metricsRoutes = new HttpRoutes();
     for (HttpRoutes pages : List.of(routes, metricsRoutes)) {
-      pages.get("/health", new HealthEndpoint(member)).get("/metrics", metricsPage);
+      pages
+          .get("/health", new HealthEndpoint(member, metrics::onHealthCheck))
+          .get("/metrics", metricsPage);
       ProbeEndpoints.addTo(pages, member);
     }
     if (settings.console() == ConsoleLocation.CLIENT) {
