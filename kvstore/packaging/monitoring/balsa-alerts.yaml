@@ -122,7 +122,7 @@ groups:
           description: "Writes continue, but the latest ones may not be restorable. The members' logs and the console say why."
 
       - alert: BalsaHeapAlmostFull
-        expr: jvm_memory_pool_collection_used_bytes{job=~".*balsa.*", pool="Tenured Gen"} / jvm_memory_pool_max_bytes > 0.85
+        expr: jvm_memory_pool_collection_used_bytes{job=~".*balsa.*", pool=~"Tenured Gen|.* Old Gen.*|ZHeap|Shenandoah"} / jvm_memory_pool_max_bytes > 0.85
         for: 15m
         labels:
           severity: warning
@@ -130,11 +130,12 @@ groups:
           summary: "{{ $labels.job }}: the heap of {{ $labels.instance }} is almost full"
           description: "After a garbage collection, {{ $value | humanizePercentage }} of the heap is in use. A member without memory stops."
 
+      # A member refuses connections before its clients hold two thirds of the descriptors.
       - alert: BalsaFewFileDescriptors
-        expr: process_open_fds{job=~".*balsa.*"} / process_max_fds > 0.8
+        expr: process_open_fds{job=~".*balsa.*"} / process_max_fds > 0.5
         for: 10m
         labels:
           severity: warning
         annotations:
           summary: "{{ $labels.job }}: {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors"
-          description: "Without free file descriptors, the member accepts no connections."
+          description: "The member refuses connections when only the descriptors for its files and peers remain."
