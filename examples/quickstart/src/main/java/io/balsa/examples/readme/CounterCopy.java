@@ -7,7 +7,7 @@ import io.balsa.raft.ReadMode;
 import io.balsa.raft.model.LogCompactedException;
 import java.util.concurrent.CompletionException;
 
-/** Follows the log of the README's counter. docs/library/state-machines.md contains the code between the markers. */
+/** Follows the log of a {@link Counter}. docs/library/state-machines.md contains the code between the markers. */
 final class CounterCopy {
 
   // example:follow-log

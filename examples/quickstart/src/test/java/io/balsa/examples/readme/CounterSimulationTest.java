@@ -11,7 +11,7 @@ import io.balsa.raft.testkit.simulator.SimulationBatch;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** Runs the README's counter in simulated clusters. docs/library/testing.md quotes it. */
+/** Runs a {@link Counter} in simulated clusters. docs/library/testing.md quotes it. */
 class CounterSimulationTest {
 
   // example:simulation

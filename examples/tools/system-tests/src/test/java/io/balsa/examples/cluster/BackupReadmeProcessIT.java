@@ -116,18 +116,18 @@ class BackupReadmeProcessIT {
   @Test
   void counterIsReplicatedAndSurvivesARestart() throws Exception {
     int port = freeBasePort();
-    String program = example("README.md", "counter");
+    String program = example("README.md", "three-servers");
     for (int node = 0; node < 3; node++) {
       program = program.replace(":" + (7001 + node), ":" + (port + 10 * node));
     }
-    Files.writeString(dir.resolve("Counter.java"), program);
+    Files.writeString(dir.resolve("Tickets.java"), program);
     String run =
         System.getProperty("java.home")
             + "/bin/"
-            + example("README.md", "run-counter").replace("kvstore/", bin + "/../../kvstore/");
+            + example("README.md", "run-three-servers").replace("examples/", bin + "/../");
 
-    assertThat(sh((run + run).replace("| grep '^n'", ""))) // The pipe would hide a failure.
-        .contains("n3 reads 5\n", "n3 reads 10\n");
+    assertThat(sh((run + run).replace("| grep '^ticket'", ""))) // The pipe would hide a failure.
+        .contains("ticket 1\n", "ticket 2\n");
   }
 
   /** Returns the block of code after the marker. */
