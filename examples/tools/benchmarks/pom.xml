@@ -15,7 +15,6 @@
   <description>Measures Balsa and its peers: the only module that needs them.</description>
 
   <properties>
-    <aeron.version>1.49.3</aeron.version>
     <jraft.version>1.4.1</jraft.version>
     <ratis.version>3.3.0</ratis.version>
     <ratis.thirdparty.version>1.1.0</ratis.thirdparty.version>
@@ -37,10 +36,6 @@
     <dependency>
       <groupId>io.balsa</groupId>
       <artifactId>balsa-raft</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.balsa</groupId>
-      <artifactId>balsa-raft-server</artifactId>
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>
@@ -181,12 +176,6 @@
           <artifactId>*</artifactId>
         </exclusion>
       </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>io.aeron</groupId>
-      <artifactId>aeron-all</artifactId>
-      <version>${aeron.version}</version>
-      <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>ch.qos.logback</groupId>
@@ -332,12 +321,6 @@
                 </artifactItem>
                 <artifactItem>
                   <groupId>org.apache.ratis</groupId>
-                  <artifactId>ratis-grpc</artifactId>
-                  <version>${ratis.version}</version>
-                  <outputDirectory>${project.build.directory}/dist/peers/ratis</outputDirectory>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>org.apache.ratis</groupId>
                   <artifactId>ratis-netty</artifactId>
                   <version>${ratis.version}</version>
                   <outputDirectory>${project.build.directory}/dist/peers/ratis</outputDirectory>
@@ -377,12 +360,6 @@
                   <artifactId>slf4j-api</artifactId>
                   <version>${slf4j.version}</version>
                   <outputDirectory>${project.build.directory}/dist/peers/ratis</outputDirectory>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>io.aeron</groupId>
-                  <artifactId>aeron-all</artifactId>
-                  <version>${aeron.version}</version>
-                  <outputDirectory>${project.build.directory}/dist/peers/aeron</outputDirectory>
                 </artifactItem>
               </artifactItems>
             </configuration>

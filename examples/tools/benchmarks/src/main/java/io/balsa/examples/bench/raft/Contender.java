@@ -1,6 +1,5 @@
 package io.balsa.examples.bench.raft;
 
-import io.balsa.examples.bench.raft.trial.Workload;
 import io.balsa.kv.testkit.process.HarnessException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,8 +15,7 @@ enum Contender {
   BALSA_FILE("balsa, file log", "", ""),
   BALSA_ROCKSDB("balsa, rocksdb", "", ""),
   SOFAJRAFT("sofajraft", "sofajraft", "jraft-core"),
-  RATIS("ratis", "ratis", "ratis-server"),
-  AERON("aeron", "aeron", "aeron-all");
+  RATIS("ratis", "ratis", "ratis-server");
 
   private static final Pattern TRIAL_NEEDS =
       Pattern.compile("(examples-[a-z]+|balsa-kv-testkit|HdrHistogram|gson)-[0-9].*[.]jar");
@@ -37,20 +35,12 @@ enum Contender {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
-  static List<Contender> of(Workload workload) {
-    return switch (workload) {
-      case LEADER -> List.of(values());
-      case CLIENTS -> List.of(BALSA_FILE, RATIS);
-      case GROUPS -> List.of(BALSA_FILE, BALSA_ROCKSDB, SOFAJRAFT);
-    };
-  }
-
-  static Contender of(Workload workload, String option) {
-    List<String> options = of(workload).stream().map(Contender::option).toList();
+  static Contender of(String option) {
+    List<String> options = Stream.of(values()).map(Contender::option).toList();
     if (!options.contains(option)) {
-      throw new HarnessException("unknown system " + option + "; this workload has " + options);
+      throw new HarnessException("unknown system " + option + "; known systems: " + options);
     }
-    return of(workload).get(options.indexOf(option));
+    return values()[options.indexOf(option)];
   }
 
   boolean isPeer() {

@@ -1,20 +1,16 @@
 package io.balsa.examples.bench.raft;
 
-import io.balsa.examples.bench.raft.trial.Workload;
 import io.balsa.examples.bench.report.BenchCommand;
 import io.balsa.examples.bench.report.Column;
 import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.RoundOptions;
 import io.balsa.examples.bench.report.Row;
 import io.balsa.examples.bench.report.ScratchOption;
-import io.balsa.kv.testkit.process.HarnessException;
 import io.balsa.kv.testkit.process.Trees;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -25,19 +21,16 @@ import picocli.CommandLine.Option;
 @Command(
     name = "raft",
     description = {
-      "Runs three nodes of each Raft library in one JVM over loopback TCP, by default with a trivial state"
+      "Runs three nodes of each Raft library in one JVM over loopback TCP, with a trivial state"
           + " machine and a log that is flushed before each acknowledgement. A fixed number of"
           + " proposals is in flight at the leader. Each library runs in its own JVM with the same"
           + " options and its own dependencies. All settings have their defaults, except the limits"
-          + " of proposals in flight, the election timeout (one second for all) and snapshots, which are off.",
-      "",
-      "Aeron Cluster uses UDP, has longer timeouts, and is tuned for the number of processors. Its threads poll, so its"
-          + " CPU time includes waiting. --jvm=-Dbench.aeron.idle=NAME selects another idle strategy: spin, yield, backoff or sleep-ns."
+          + " of proposals in flight, the election timeout (one second for all) and snapshots, which are off."
     },
     footerHeading = "%nFigures (medians of the rounds):%n",
     footer = {
       "  PER SECOND  proposals applied at the leader per second",
-      "  P50 … P99.9 milliseconds from a proposal until it is applied at the leader, or until the client has the result",
+      "  P50 … P99.9 milliseconds from a proposal until it is applied at the leader",
       "  CPU/PROP    CPU microseconds of the whole JVM, all three nodes and the proposers, per proposal",
       "  FLUSHES/S   log flushes of all three nodes, counted with JVM events (FileChannel.force), RocksDB's statistics",
       "              (SOFAJRaft) or Balsa's own counter",
@@ -69,21 +62,10 @@ public final class RaftCommand extends BenchCommand {
   @Mixin private ScratchOption scratch = new ScratchOption();
 
   @Option(
-      names = "--workload",
-      paramLabel = "NAME",
-      description = {
-        "leader (default): as described above.",
-        "clients: clients increment a counter over TCP; Balsa and Ratis. Tune Ratis with --jvm=-Draft.KEY=VALUE and --jvm=-Dbench.ratis.clients=N.",
-        "groups: 48 groups read and replace random rows in RocksDB; Balsa and SOFAJRaft.",
-        "The last two tune the other library, default to 256 bytes and 256 in flight, and check each replica at the end."
-      })
-  private Workload workload = Workload.LEADER;
-
-  @Option(
       names = "--systems",
       paramLabel = "NAME",
       split = ",",
-      description = "balsa-file, balsa-rocksdb, sofajraft, ratis, aeron (default: all).")
+      description = "balsa-file, balsa-rocksdb, sofajraft, ratis (default: all).")
   private List<String> systems = List.of();
 
   @Option(
@@ -113,12 +95,8 @@ public final class RaftCommand extends BenchCommand {
     // The enum starts with Balsa, because the other results are compared with its results.
     List<Contender> contenders =
         systems.isEmpty()
-            ? Contender.of(workload)
-            : systems.stream()
-                .map(name -> Contender.of(workload, name))
-                .distinct()
-                .sorted()
-                .toList();
+            ? List.of(Contender.values())
+            : systems.stream().map(Contender::of).distinct().sorted().toList();
     Path dist = Trees.repository().resolve("examples/tools/benchmarks/target/dist");
     Path root = scratch.directory("bench-raft");
     Map<String, Row> balsa = new LinkedHashMap<>();
@@ -132,7 +110,6 @@ public final class RaftCommand extends BenchCommand {
       cases.forEach(
           (title, measured) -> {
             Row row = new Row().with("system", contender.title(dist)).with(Row.medians(measured));
-            row.with("workload", workload.name().toLowerCase(Locale.ROOT));
             report.add(withRatios(row, balsa.getOrDefault(title, new Row())));
             if (contender == Contender.BALSA_FILE) {
               balsa.put(title, row);
@@ -142,21 +119,9 @@ public final class RaftCommand extends BenchCommand {
   }
 
   private Trial.Plan plan() {
-    if (workload == Workload.GROUPS
-        && payloads != null
-        && Collections.min(payloads) < Workload.KEY_BYTES) {
-      throw new HarnessException(
-          "--bytes must be at least " + Workload.KEY_BYTES + ", for the key");
-    }
-    boolean isMatrix = workload == Workload.LEADER;
     return new Trial.Plan(
-        workload,
-        isMatrix || payloads != null
-            ? chosen(payloads, List.of(16), List.of(16, 256, 1024))
-            : List.of(256),
-        isMatrix || inFlight != null
-            ? chosen(inFlight, List.of(1, 1024), List.of(1, 64, 1024, 8192))
-            : List.of(256),
+        chosen(payloads, List.of(16), List.of(16, 256, 1024)),
+        chosen(inFlight, List.of(1, 1024), List.of(1, 64, 1024, 8192)),
         rounds.warmUp(isQuick()).toMillis(),
         rounds.measured(isQuick()).toMillis(),
         rounds.count(isQuick()));

@@ -1,7 +1,6 @@
 package io.balsa.examples.bench.raft;
 
 import io.balsa.examples.bench.raft.trial.TrialMain;
-import io.balsa.examples.bench.raft.trial.Workload;
 import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.Row;
 import io.balsa.kv.testkit.process.Await;
@@ -40,12 +39,7 @@ final class Trial {
 
   /** The measured cases: every combination of a payload size and a number of proposals in flight. Immutable. */
   record Plan(
-      Workload workload,
-      List<Integer> payloads,
-      List<Integer> inFlight,
-      long warmUpMillis,
-      long millis,
-      int rounds) {}
+      List<Integer> payloads, List<Integer> inFlight, long warmUpMillis, long millis, int rounds) {}
 
   private final Contender contender;
   private final Path dist;
@@ -127,7 +121,6 @@ final class Trial {
     command.add(Long.toString(plan.warmUpMillis()));
     command.add(Long.toString(plan.millis()));
     command.add(Integer.toString(plan.rounds()));
-    command.add(plan.workload().name());
     return command;
   }
 

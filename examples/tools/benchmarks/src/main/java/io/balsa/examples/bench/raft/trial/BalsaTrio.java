@@ -15,9 +15,6 @@ import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.storage.rocksdb.log.RocksLogStore;
-import io.balsa.raft.storage.rocksdb.state.Batch;
-import io.balsa.raft.storage.rocksdb.state.RocksMemory;
-import io.balsa.raft.storage.rocksdb.state.RocksStateMachine;
 import io.balsa.raft.transport.netty.NettyTransport;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -26,27 +23,23 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
-import java.util.function.LongFunction;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Balsa over Netty with its defaults, except that it takes no snapshots. */
 final class BalsaTrio implements Trio {
-  static final RaftConfig CONFIG =
+  private static final RaftConfig CONFIG =
       RaftConfig.builder().snapshotEveryEntries(Long.MAX_VALUE).build();
 
-  private final Workload workload;
   private final List<RaftHost> hosts = new ArrayList<>();
-  private final Map<GroupId, Map<NodeId, RaftNode<Long>>> groups = new TreeMap<>();
+  private final Map<NodeId, RaftNode<Long>> nodes = new TreeMap<>();
   private final List<RocksLogStore> rocks = new ArrayList<>();
-  private final List<Table> tables = new ArrayList<>();
-  private volatile List<RaftNode<Long>> leaders = List.of();
+  private volatile RaftNode<Long> leader;
 
-  BalsaTrio(Workload workload, boolean onRocks, Path dir, List<Integer> ports) {
-    this.workload = workload;
+  BalsaTrio(boolean onRocks, Path dir, List<Integer> ports) {
     Map<NodeId, InetSocketAddress> addresses = addresses(ports);
     for (NodeId self : addresses.keySet()) {
       Path data = dir.resolve(self.value());
@@ -59,21 +52,9 @@ final class BalsaTrio implements Trio {
               .start()
               .bootstrap(addresses.keySet());
       hosts.add(host);
-      // Each host has the default memory of a process.
-      RocksMemory memory = workload == Workload.GROUPS ? new RocksMemory(512 << 20) : null;
-      for (int i = 0; i < workload.groups(); i++) {
-        StateMachine<Long> state =
-            memory == null
-                ? new Counter<Long>(count -> count)
-                : new Table(data.resolve("state" + i), memory);
-        if (state instanceof Table table) {
-          tables.add(table);
-        }
-        groups
-            .computeIfAbsent(GroupId.of(i), id -> new TreeMap<>())
-            .put(self, host.openGroup(GroupId.of(i), state, addresses.keySet()));
-      }
+      nodes.put(self, host.openGroup(GroupId.of(0), new Counter(), addresses.keySet()));
     }
+    leader = nodes.values().iterator().next();
   }
 
   private static Map<NodeId, InetSocketAddress> addresses(List<Integer> ports) {
@@ -85,10 +66,7 @@ final class BalsaTrio implements Trio {
 
   @Override
   public void findLeader() {
-    leaders =
-        groups.values().stream()
-            .map(nodes -> nodes.get(nodes.values().iterator().next().awaitLeader(DEADLINE)))
-            .toList();
+    leader = Objects.requireNonNull(nodes.get(leader.awaitLeader(DEADLINE)));
   }
 
   private LogStore store(boolean onRocks, Path path) {
@@ -103,8 +81,7 @@ final class BalsaTrio implements Trio {
   @Override
   public void propose(byte[] command, BiConsumer<@Nullable Object, @Nullable Throwable> done) {
     var ignored =
-        leaders
-            .get(workload.groupOf(command))
+        leader
             .propose(Bytes.wrap(command))
             .whenComplete(
                 (outcome, failure) -> {
@@ -123,32 +100,17 @@ final class BalsaTrio implements Trio {
   }
 
   @Override
-  public List<LongSupplier> states() {
-    return tables.stream().<LongSupplier>map(table -> table::commands).toList();
-  }
-
-  @Override
   public void close() {
     hosts.forEach(RaftHost::close);
-    tables.forEach(Table::close);
   }
 
   /** Counts commands in memory. */
-  static final class Counter<R> implements StateMachine<R> {
+  private static final class Counter implements StateMachine<Long> {
     private final AtomicLong count = new AtomicLong();
-    private final LongFunction<R> result;
-
-    Counter(LongFunction<R> result) {
-      this.result = result;
-    }
 
     @Override
-    public R apply(EntryId id, Bytes command) {
-      return result.apply(count.incrementAndGet());
-    }
-
-    long commands() {
-      return count.get();
+    public Long apply(EntryId id, Bytes command) {
+      return count.incrementAndGet();
     }
 
     @Override
@@ -160,26 +122,6 @@ final class BalsaTrio implements Trio {
     @Override
     public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
       count.set(snapshot.readLong());
-    }
-  }
-
-  /** The state of {@link Workload#GROUPS}. */
-  private static final class Table extends RocksStateMachine<Long> {
-    Table(Path directory, RocksMemory memory) {
-      super(directory, memory);
-    }
-
-    @Override
-    protected Long apply(Batch db, Bytes command) {
-      Bytes key = command.slice(0, Workload.KEY_BYTES);
-      long writes = db.get(key).map(row -> row.getLong(0)).orElse(0L) + 1;
-      db.put(key, Bytes.wrap(Workload.row(writes, command.asByteBuffer())));
-      return writes;
-    }
-
-    long commands() {
-      var rows = read(db -> db.scan(Bytes.EMPTY, Bytes.EMPTY, Integer.MAX_VALUE));
-      return rows.values().stream().mapToLong(row -> row.getLong(0)).sum();
     }
   }
 }

@@ -16,8 +16,8 @@ final class Proposers {
   private static final int EXTENSIONS_MAX = 600;
 
   private final Trio trio;
-  private final Tally tally;
-  private final byte[] blank;
+
+  private final byte[] command;
   private final CountDownLatch running;
   private final Histogram latency = new ConcurrentHistogram(MOST_NANOS, 3);
   private final AtomicLong errors = new AtomicLong();
@@ -26,10 +26,9 @@ final class Proposers {
   private volatile boolean measuring;
   private volatile boolean stopped;
 
-  Proposers(Trio trio, Tally tally, int payloadBytes, int count) {
+  Proposers(Trio trio, int payloadBytes, int count) {
     this.trio = trio;
-    this.tally = tally;
-    this.blank = new byte[payloadBytes];
+    this.command = new byte[payloadBytes];
     this.running = new CountDownLatch(count);
   }
 
@@ -90,13 +89,11 @@ final class Proposers {
       running.countDown();
       return;
     }
-    byte[] command = tally.workload().command(blank);
     long start = System.nanoTime();
-    trio.propose(command, (result, failure) -> done(command, start, failure));
+    trio.propose(command, (result, failure) -> done(start, failure));
   }
 
-  private void done(byte[] command, long start, @Nullable Throwable failure) {
-    tally.add(command, failure == null);
+  private void done(long start, @Nullable Throwable failure) {
     if (failure != null) {
       errors.incrementAndGet();
       firstError = firstError.isEmpty() ? failure.toString() : firstError;

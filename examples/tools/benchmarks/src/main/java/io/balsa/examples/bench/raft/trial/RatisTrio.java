@@ -9,13 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
-import java.util.function.LongSupplier;
 import org.apache.ratis.RaftConfigKeys;
-import org.apache.ratis.client.RaftClient;
 import org.apache.ratis.client.RaftClientConfigKeys;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.netty.NettyConfigKeys;
@@ -40,11 +36,9 @@ import org.jspecify.annotations.Nullable;
  * Ratis over Netty with its defaults: a segmented log that is flushed per batch. Requests go directly to the leader's
  * server without a client connection. Two settings differ from the defaults. The limit of requests in flight is higher,
  * so that 8192 concurrent requests are accepted. The election timeout is one second, as for all libraries.
- * {@link Workload#CLIENTS} is tuned further, and system properties override the settings.
  */
 final class RatisTrio implements Trio {
   private static final int REQUESTS_MAX = 65_536;
-  private static final int CLIENTS = Integer.getInteger("bench.ratis.clients", 16);
   private static final TimeDuration ELECTION_TIMEOUT = TimeDuration.ONE_SECOND;
 
   private final RaftGroup group;
@@ -52,11 +46,8 @@ final class RatisTrio implements Trio {
   private volatile RaftServer leader;
   private final ClientId client = ClientId.randomId();
   private final AtomicLong calls = new AtomicLong();
-  private final List<LongSupplier> states = new ArrayList<>();
-  private final ExecutorService replies = Executors.newSingleThreadExecutor();
-  private final List<RaftClient> remotes = new ArrayList<>();
 
-  RatisTrio(Workload workload, Path dir, List<Integer> ports) throws Exception {
+  RatisTrio(Path dir, List<Integer> ports) throws Exception {
     List<RaftPeer> peers =
         ports.stream()
             .map(
@@ -65,46 +56,30 @@ final class RatisTrio implements Trio {
             .toList();
     group = RaftGroup.valueOf(RaftGroupId.valueOf(UUID.randomUUID()), peers);
     for (int i = 0; i < peers.size(); i++) {
-      RaftProperties properties = properties(workload);
-      properties.set("raft.grpc.server.host", "127.0.0.1");
-      properties.setInt("raft.grpc.server.port", ports.get(i));
+      RaftProperties properties = properties();
       NettyConfigKeys.Server.setHost(properties, "127.0.0.1");
       NettyConfigKeys.Server.setPort(properties, ports.get(i));
       RaftServerConfigKeys.setStorageDir(properties, List.of(dir.resolve("n" + i).toFile()));
-      Counter counter = new Counter();
-      states.add(counter.count::get);
       RaftServer server =
           RaftServer.newBuilder()
               .setServerId(peers.get(i).getId())
               .setGroup(group)
               .setProperties(properties)
-              .setStateMachine(counter)
+              .setStateMachine(new Counter())
               .build();
       server.start();
       servers.add(server);
     }
     leader = servers.get(0);
-    for (int i = 0; workload == Workload.CLIENTS && i < CLIENTS; i++) {
-      remotes.add(
-          RaftClient.newBuilder().setRaftGroup(group).setProperties(properties(workload)).build());
-    }
   }
 
-  private static RaftProperties properties(Workload workload) {
+  private static RaftProperties properties() {
     RaftProperties properties = new RaftProperties();
     RaftConfigKeys.Rpc.setType(properties, SupportedRpcType.NETTY);
     RaftServerConfigKeys.Rpc.setTimeoutMin(properties, ELECTION_TIMEOUT);
     RaftServerConfigKeys.Rpc.setTimeoutMax(properties, ELECTION_TIMEOUT.multiply(2));
     RaftServerConfigKeys.Write.setElementLimit(properties, REQUESTS_MAX);
     RaftClientConfigKeys.Async.setOutstandingRequestsMax(properties, REQUESTS_MAX);
-    if (workload == Workload.CLIENTS) {
-      // Over Netty, a client's commands don't share flushes. Waiting makes the batches larger.
-      RaftConfigKeys.Rpc.setType(properties, SupportedRpcType.GRPC);
-      RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
-      RaftServerConfigKeys.Log.Appender.setWaitTimeMin(
-          properties, TimeDuration.ONE_MILLISECOND.multiply(10));
-    }
-    System.getProperties().forEach((key, value) -> properties.set("" + key, "" + value));
     return properties;
   }
 
@@ -144,14 +119,6 @@ final class RatisTrio implements Trio {
   }
 
   private CompletableFuture<RaftClientReply> submit(Message message) throws IOException {
-    if (!remotes.isEmpty()) {
-      // The next command may use another client, so it must not start on this client's thread.
-      return remotes
-          .get((int) (calls.incrementAndGet() % CLIENTS))
-          .async()
-          .send(message)
-          .whenCompleteAsync((reply, failure) -> {}, replies);
-    }
     return leader.submitClientRequestAsync(
         RaftClientRequest.newBuilder()
             .setClientId(client)
@@ -164,16 +131,7 @@ final class RatisTrio implements Trio {
   }
 
   @Override
-  public List<LongSupplier> states() {
-    return states;
-  }
-
-  @Override
   public void close() throws IOException {
-    replies.shutdown();
-    for (RaftClient remote : remotes) {
-      remote.close();
-    }
     for (RaftServer server : servers) {
       server.close();
     }

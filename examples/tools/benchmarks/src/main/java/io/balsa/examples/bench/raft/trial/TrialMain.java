@@ -31,7 +31,7 @@ public final class TrialMain {
 
   /**
    * @param args library, directory, ports, payload sizes, numbers in flight (comma-separated lists), milliseconds of
-   *     warm-up and measurement, rounds, workload
+   *     warm-up and measurement, rounds
    */
   public static void main(String[] args) {
     PrintStream out = System.out;
@@ -53,27 +53,24 @@ public final class TrialMain {
     Duration warmUp = Duration.ofMillis(Long.parseLong(args[5]));
     Duration measured = Duration.ofMillis(Long.parseLong(args[6]));
     int rounds = Integer.parseInt(args[7]);
-    Tally tally = new Tally(Workload.valueOf(args[8]));
-    try (Trio trio = open(args[0], tally.workload(), Path.of(args[1]), ports);
+    try (Trio trio = open(args[0], Path.of(args[1]), ports);
         ForceEvents forces = new ForceEvents()) {
       out.println("# warming up");
-      warmUp(trio, tally, numbers(args[3]).get(0), warmUp);
+      warmUp(trio, numbers(args[3]).get(0), warmUp);
       for (int payload : numbers(args[3])) {
         for (int inFlight : numbers(args[4])) {
           for (int round = 1; round <= rounds; round++) {
             out.println("# " + payload + " B, " + inFlight + " in flight, round " + round);
-            out.println(GSON.toJson(run(trio, tally, forces, payload, inFlight, measured)));
+            out.println(GSON.toJson(run(trio, forces, payload, inFlight, measured)));
           }
         }
       }
-      tally.check(trio.states(), Trio.DEADLINE);
     }
   }
 
-  private static void warmUp(Trio trio, Tally tally, int payloadBytes, Duration duration)
-      throws Exception {
+  private static void warmUp(Trio trio, int payloadBytes, Duration duration) throws Exception {
     trio.findLeader();
-    Proposers proposers = new Proposers(trio, tally, payloadBytes, WARM_UP_IN_FLIGHT);
+    Proposers proposers = new Proposers(trio, payloadBytes, WARM_UP_IN_FLIGHT);
     proposers.start();
     proposers.pass(duration);
     proposers.stop();
@@ -83,26 +80,21 @@ public final class TrialMain {
     return Stream.of(text.split(",")).map(Integer::valueOf).toList();
   }
 
-  private static Trio open(String library, Workload workload, Path dir, List<Integer> ports)
-      throws Exception {
+  private static Trio open(String library, Path dir, List<Integer> ports) throws Exception {
     return switch (library) {
-      case "balsa-file" ->
-          workload == Workload.CLIENTS
-              ? new BalsaClientTrio(dir, ports)
-              : new BalsaTrio(workload, false, dir, ports);
-      case "balsa-rocksdb" -> new BalsaTrio(workload, true, dir, ports);
-      case "sofajraft" -> new SofaTrio(workload, dir, ports);
-      case "ratis" -> new RatisTrio(workload, dir, ports);
-      case "aeron" -> new AeronTrio(dir, ports.size());
+      case "balsa-file" -> new BalsaTrio(false, dir, ports);
+      case "balsa-rocksdb" -> new BalsaTrio(true, dir, ports);
+      case "sofajraft" -> new SofaTrio(dir, ports);
+      case "ratis" -> new RatisTrio(dir, ports);
       default -> throw new IllegalArgumentException(library);
     };
   }
 
   private static Map<String, Object> run(
-      Trio trio, Tally tally, ForceEvents forces, int payloadBytes, int inFlight, Duration measured)
+      Trio trio, ForceEvents forces, int payloadBytes, int inFlight, Duration measured)
       throws Exception {
     trio.findLeader();
-    Proposers proposers = new Proposers(trio, tally, payloadBytes, inFlight);
+    Proposers proposers = new Proposers(trio, payloadBytes, inFlight);
     proposers.start();
     proposers.pass(measured.dividedBy(4));
     long nativeBefore = trio.nativeFlushes();

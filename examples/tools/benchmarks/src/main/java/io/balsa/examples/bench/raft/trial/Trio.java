@@ -1,9 +1,7 @@
 package io.balsa.examples.bench.raft.trial;
 
 import java.time.Duration;
-import java.util.List;
 import java.util.function.BiConsumer;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Three nodes of one library in this JVM. Thread-safe. */
@@ -21,11 +19,6 @@ interface Trio extends AutoCloseable {
   /** Returns the number of flushes by native code since the start. {@link ForceEvents} counts only Java's flushes. */
   default long nativeFlushes() {
     return 0;
-  }
-
-  /** Returns the number of commands in each replica's state, node by node and then by group. Empty if there is no state. */
-  default List<LongSupplier> states() {
-    return List.of();
   }
 
   @Override

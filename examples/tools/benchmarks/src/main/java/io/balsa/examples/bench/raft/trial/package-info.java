@@ -1,4 +1,4 @@
-/** The program that {@code bench raft} runs in a separate JVM per library. Only Balsa's trios depend on Balsa. */
+/** The program that {@code bench raft} runs in a separate JVM per library. Only Balsa's trio depends on Balsa. */
 @NullMarked
 package io.balsa.examples.bench.raft.trial;
 
