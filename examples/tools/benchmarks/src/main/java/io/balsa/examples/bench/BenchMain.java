@@ -8,7 +8,6 @@ import io.balsa.examples.bench.kv.KvCommand;
 import io.balsa.examples.bench.kv.SizeCommand;
 import io.balsa.examples.bench.publish.PublishCommand;
 import io.balsa.examples.bench.raft.RaftCommand;
-import io.balsa.examples.bench.recovery.RestoreCommand;
 import io.balsa.kv.testkit.command.Commands;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.HelpCommand;
@@ -33,7 +32,6 @@ import picocli.CommandLine.HelpCommand;
       KubernetesCommand.class,
       FailoverCommand.class,
       SizeCommand.class,
-      RestoreCommand.class,
       BackupCommand.class,
       PublishCommand.class,
       HelpCommand.class

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import io.balsa.kv.testkit.command.Commands;
-import io.balsa.kv.testkit.process.FreePorts;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -113,23 +112,5 @@ class BenchProcessIT {
 
     assertThat(status).isEqualTo(1);
     assertThat(output.toString()).contains("bench: ").contains("/dev/null").doesNotContain("\tat ");
-  }
-
-  @Test
-  void reportsUnreachableServer() {
-    StringWriter output = new StringWriter();
-    int unusedPort = FreePorts.take();
-
-    int status =
-        Commands.execute(
-            new BenchMain(),
-            new PrintWriter(output),
-            new PrintWriter(output),
-            "kv",
-            "--quick",
-            "--target=127.0.0.1:" + unusedPort);
-
-    assertThat(status).isEqualTo(1);
-    assertThat(output.toString()).contains("bench: UNAVAILABLE").doesNotContain("\tat ");
   }
 }

@@ -7,7 +7,6 @@ import io.balsa.examples.bench.fresh.FreshCommand;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -26,39 +25,17 @@ class KvBenchProcessIT {
             temporary,
             "kv",
             "--target=balsa",
-            "--only=put,range,lease-keepalive,watch",
+            "--only=put,range,watch",
             "--clients=1,64,100",
             "--seconds=0.3",
             "--warm-up=0");
 
     assertThat(lines)
         .extracting(line -> line.get("workload").getAsString())
-        .contains("put", "range", "lease-keepalive", "watch");
+        .contains("put", "range", "watch");
     assertThat(lines)
         .allMatch(
             line -> QuickBench.positive(line, "perSecond") && line.get("errors").getAsLong() == 0);
-  }
-
-  @Test
-  void profileContainsThreadsAndARecordingOfEachMember() throws IOException {
-    Path profiles = temporary.resolve("profiles");
-    QuickBench.run(
-        temporary,
-        "kv",
-        "--target=balsa",
-        "--members=2",
-        "--only=put",
-        "--clients=1",
-        "--seconds=0.5",
-        "--warm-up=0",
-        "--profile=" + profiles);
-
-    String name = "put-1-clients-256-bytes-balsa-";
-    assertThat(profiles.resolve(name + "threads.txt")).content().contains("%  kv-client");
-    for (String member : List.of("n1", "n2")) {
-      assertThat(RecordingFile.readAllEvents(profiles.resolve(name + member + ".jfr")))
-          .isNotEmpty();
-    }
   }
 
   @Test

@@ -169,7 +169,7 @@ public final class BackupCommand extends BenchCommand {
   }
 
   private Row withoutArchive(String name) {
-    try (Subject subject = Subject.open(Subject.BALSA, List.of())) {
+    try (Subject subject = Subject.open(Subject.BALSA, Subject.MEMBERS, List.of())) {
       return put(name, subject);
     }
   }
@@ -178,9 +178,8 @@ public final class BackupCommand extends BenchCommand {
     try (Storage storage = new Storage(store)) {
       Row row;
       try (Subject subject =
-          Subject.open(
-              Subject.BALSA, Subject.MEMBERS, List.of(storage.flag()), storage.environment())) {
-        Cluster cluster = subject.ownCluster();
+          Subject.open(Subject.BALSA, storage.server(), Subject.MEMBERS, List.of(storage.flag()))) {
+        Cluster cluster = subject.cluster();
         Disaster.awaitArchived(cluster);
         row = put(name, subject);
         Disaster.awaitArchived(cluster);
@@ -197,8 +196,8 @@ public final class BackupCommand extends BenchCommand {
       return PeakLoad.puts(subject, duration());
     }
     long before = subject.usage().orElseThrow().cpuMicros();
-    try (WriteLoad load = Disaster.load(subject.ownCluster(), revision -> {})) {
-      subject.ownCluster().runFor(duration());
+    try (WriteLoad load = Disaster.load(subject.cluster(), revision -> {})) {
+      subject.cluster().runFor(duration());
       load.stop();
       double puts =
           (double) load.attempts().stream().filter(WriteLoad.Attempt::isAcknowledged).count();

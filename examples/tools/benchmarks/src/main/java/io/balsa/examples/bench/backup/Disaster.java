@@ -8,7 +8,6 @@ import io.balsa.kv.proto.HashKVRequest;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
-import io.balsa.kv.testkit.cluster.ServerProgram;
 import io.balsa.kv.testkit.cluster.WriteLoad;
 import io.balsa.kv.testkit.process.HarnessException;
 import io.balsa.kv.testkit.process.Startup;
@@ -35,8 +34,7 @@ final class Disaster {
 
   Disaster(Storage storage, int members) {
     this.storage = storage;
-    this.clusters =
-        Cluster.of(ServerProgram.balsa().withEnvironment(storage.environment())).size(members);
+    this.clusters = Cluster.of(storage.server()).size(members);
   }
 
   /** Starts 1,000 puts a second through all members, and reports the revision of each acknowledged one. */

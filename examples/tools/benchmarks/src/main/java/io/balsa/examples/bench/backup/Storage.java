@@ -60,8 +60,12 @@ final class Storage implements AutoCloseable {
     }
   }
 
-  /** Returns the variables for members and tools. */
-  Map<String, String> environment() {
+  /** Returns the server, with the credentials for the archive. */
+  ServerProgram server() {
+    return ServerProgram.balsa().withEnvironment(environment());
+  }
+
+  private Map<String, String> environment() {
     Map<String, String> variables = new HashMap<>(CREDENTIALS);
     if (kind == Kind.minio) {
       variables.put("AWS_CA_BUNDLE", dir.resolve("certs/public.crt").toString());

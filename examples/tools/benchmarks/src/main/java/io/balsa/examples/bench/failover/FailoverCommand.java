@@ -80,7 +80,7 @@ public final class FailoverCommand extends BenchCommand {
   @Override
   protected void measure(Report report) {
     atLeast("--warm-up", warmUp, 1);
-    List<String> systems = targets.chosenWithoutTls(report);
+    List<String> systems = targets.chosen(report);
     if (!isQuick()) {
       report.progress("warming up the load generator");
       systems.forEach(system -> strike(Fault.STOP, system));
@@ -118,8 +118,8 @@ public final class FailoverCommand extends BenchCommand {
   }
 
   private Outage strike(Fault fault, String system) {
-    try (Subject subject = Subject.open(system, FLAGS)) {
-      return strike(fault, subject.ownCluster());
+    try (Subject subject = Subject.open(system, Subject.MEMBERS, FLAGS)) {
+      return strike(fault, subject.cluster());
     }
   }
 

@@ -67,11 +67,10 @@ final class ConsistentReads {
   private static Row measure(String system, Route route, Function<ApiServer, Tally> load) {
     try (Subject subject =
             Subject.open(system, route == Route.SINGLE ? 1 : Subject.MEMBERS, List.of());
-        ApiServer api =
-            new ApiServer(subject.ownCluster().dir(), route.urls(subject.ownCluster()))) {
+        ApiServer api = new ApiServer(subject.cluster().dir(), route.urls(subject.cluster()))) {
       api.awaitReady();
       List<Long> pids = new ArrayList<>(List.of(api.pid()));
-      subject.ownCluster().members().forEach(member -> pids.add(member.process().pid()));
+      subject.cluster().members().forEach(member -> pids.add(member.process().pid()));
       return Meter.during(() -> Usage.of(pids), () -> load.apply(api)).with("case", route.title);
     }
   }

@@ -11,7 +11,6 @@ import io.balsa.examples.bench.report.BenchCommand;
 import io.balsa.examples.bench.report.Column;
 import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.Row;
-import io.balsa.kv.testkit.process.HarnessException;
 import io.balsa.kv.testkit.process.Programs;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -145,11 +144,8 @@ public final class FreshCommand extends BenchCommand {
 
   @Override
   protected void measure(Report report) {
-    systems = targets.chosenWithoutTls(report);
-    if (!List.of(Subject.BALSA, Subject.ETCD).containsAll(systems)) {
-      throw new HarnessException(
-          "bench fresh starts its own clusters: --target must be balsa or etcd");
-    }
+    systems = targets.chosen(report);
+
     atLeast("--rounds", rounds, 1);
     atLeast("--nodes", nodes, Lifecycle.CLIENTS);
     atLeast("--lists", lists, 1);

@@ -37,7 +37,6 @@ record FloodWorkload(SimulatedClusters clusters, int clients) implements Workloa
       lists.measure();
       long start = System.nanoTime();
       ClosedLoop.start(flood, clients, number -> listPods(), lists);
-      span.onLoad().run();
       Tally flooded = renew(cluster, connections, span);
       double seconds = (System.nanoTime() - start) / 1e9;
       lists.stop();

@@ -125,7 +125,6 @@ public final class KubernetesCommand extends ComparisonCommand {
     for (int scale : scales) {
       List<Workload> workloads = workloads(report, size.times(scale), clientCount);
       for (Subject subject : open(report, QUOTA_BYTES, ETCD_ENVIRONMENT)) {
-        var unused = subject.ownCluster(); // refuses a running cluster before filling it
         for (Workload workload : workloads) {
           byWorkload
               .computeIfAbsent(workload.name(), name -> new ArrayList<>())

@@ -51,7 +51,7 @@ public final class Lifecycle {
 
   /** Returns a row for each phase. Fails if a call fails or an event is missing. */
   public static List<Row> run(Subject subject, int nodes) {
-    try (Connections connections = subject.connect(subject.endpoints().size())) {
+    try (Connections connections = subject.connect(subject.size())) {
       Lifecycle life = new Lifecycle(subject, connections, nodes);
       life.watch();
       var unused = Usage.whenIdle(subject::usage, START_MAX);

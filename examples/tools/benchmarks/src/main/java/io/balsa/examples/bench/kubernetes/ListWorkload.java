@@ -22,13 +22,12 @@ record ListWorkload(SimulatedClusters clusters, int clients, int pageSize) imple
   @Override
   public Row run(Subject subject, Connections connections, Span span) {
     SimulatedCluster cluster = clusters.of(subject, connections);
-    Meter meter = new Meter(subject);
     Tally tally = new Tally(clients);
     Repetition.start(
         connections,
         clients,
         tally,
         reply -> ObjectList.all(connections.roundRobin(), Resource.POD.prefix(), pageSize, reply));
-    return meter.measure(tally, span).with("nodes", cluster.size().nodes());
+    return Meter.measure(subject, tally, span).with("nodes", cluster.size().nodes());
   }
 }

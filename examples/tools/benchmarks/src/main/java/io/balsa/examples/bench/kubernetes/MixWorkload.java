@@ -30,7 +30,6 @@ record MixWorkload(SimulatedClusters clusters, int clients, int apiServers) impl
   public Row run(Subject subject, Connections connections, Span span) {
     SimulatedCluster cluster = clusters.of(subject, connections);
     long previousRevision = cluster.revision();
-    Meter meter = new Meter(subject);
     Tally tally = new Tally(clients);
     try (WatchCaches caches = new WatchCaches(connections, apiServers)) {
       Calls calls =
@@ -43,12 +42,12 @@ record MixWorkload(SimulatedClusters clusters, int clients, int apiServers) impl
               .thread()
               .schedule(
                   () -> calls.compact(previousRevision, tally), middleNanos, TimeUnit.NANOSECONDS);
-      Row row = meter.measure(tally, span);
+      Row row = Meter.measure(subject, tally, span);
       compaction.cancel(false);
       caches.throwIfFailed();
       Latency events = caches.delays().latency();
       long diskBytes =
-          subject.ownCluster().members().stream()
+          subject.cluster().members().stream()
               .mapToLong(member -> Trees.bytes(member.dataDir()))
               .sum();
       return row.with("nodes", cluster.size().nodes())

@@ -40,14 +40,13 @@ record RestartWorkload(SimulatedClusters clusters, boolean afterWrites) implemen
   @Override
   public Row run(Subject subject, Connections connections, Span span) {
     SimulatedCluster cluster = clusters.of(subject, connections);
-    Meter meter = new Meter(subject);
     Tally tally = new Tally(1);
     Repetition.start(
         connections,
         tally,
         reply -> prepare(cluster, connections, reply),
         reply -> new Start(connections, reply).begin());
-    return meter.measure(tally, span).with("nodes", cluster.size().nodes());
+    return Meter.measure(subject, tally, span).with("nodes", cluster.size().nodes());
   }
 
   private void prepare(SimulatedCluster cluster, Connections connections, StoreCalls.Reply reply) {

@@ -70,7 +70,7 @@ public final class ServiceLoad {
         Meter.during(
             subject::usage,
             () -> {
-              subject.ownCluster().runFor(duration);
+              subject.cluster().runFor(duration);
               return CompletableFuture.supplyAsync(this::nextWindow, connection.thread()).join();
             });
     if (row.figure("errors").orElse(0) > 0) {

@@ -16,9 +16,8 @@ record CallWorkload(
     if (stored != null && !Filler.isFilled(connections, stored)) {
       Filler.fill(connections, stored, valueBytes);
     }
-    Meter meter = new Meter(subject);
     Tally tally = new Tally(clients);
     ClosedLoop.start(connections, clients, requests, tally);
-    return meter.measure(tally, span);
+    return Meter.measure(subject, tally, span);
   }
 }

@@ -37,8 +37,6 @@ final class Catalogue {
     }
     add("delete", 256, 1, deleted, n -> n < deleted.space() ? Request.delete(deleted.at(n)) : null);
     add("lease-grant", 64, 0, null, n -> Request.grant(LEASE_SECONDS));
-    workloads.add(new KeepAliveWorkload(64));
-    workloads.add(new KeepAliveWorkload(256));
     for (int watchers : new int[] {100, 1_000, 10_000}) {
       workloads.add(new WatchWorkload(watchers, VALUE));
     }

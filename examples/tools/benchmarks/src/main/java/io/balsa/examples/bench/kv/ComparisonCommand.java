@@ -1,18 +1,15 @@
 package io.balsa.examples.bench.kv;
 
-import io.balsa.examples.bench.profile.Profiler;
 import io.balsa.examples.bench.report.BenchCommand;
 import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.RoundOptions;
 import io.balsa.examples.bench.report.Row;
+import io.balsa.kv.testkit.cluster.ServerProgram;
 import io.balsa.kv.testkit.process.HarnessException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -46,13 +43,6 @@ public abstract class ComparisonCommand extends BenchCommand {
   private List<String> serverFlags = new ArrayList<>();
 
   @Option(
-      names = "--profile",
-      paramLabel = "DIR",
-      description =
-          "After each case, run two unmeasured rounds, and write the CPU shares of the thread pools and a recording of each member (Flight Recorder or pprof) to this directory.")
-  private @Nullable Path profileDir;
-
-  @Option(
       names = "--conns",
       paramLabel = "N",
       description = "The maximum number of connections (default: 30).")
@@ -67,7 +57,7 @@ public abstract class ComparisonCommand extends BenchCommand {
   /**
    * A workload on one cluster.
    *
-   * @param size what distinguishes it from other cases of the workload, in the names of profiles
+   * @param size what distinguishes it from other cases of the workload
    */
   public record Case(Subject subject, Workload workload, String size) {
     @Override
@@ -86,23 +76,21 @@ public abstract class ComparisonCommand extends BenchCommand {
     return selected;
   }
 
-  /** Starts a cluster of each system, or connects to it, until the end of the benchmark. */
+  /** Starts a cluster of each system, until the end of the benchmark. */
   protected final List<Subject> open(
       Report report, long quotaBytes, Map<String, String> etcdEnvironment) {
     List<String> systems = targets.chosen(report);
     List<String> flags = new ArrayList<>(List.of("--quota-backend-bytes=" + quotaBytes));
     flags.addAll(serverFlags);
-    if (profileDir != null) {
-      if (!List.of(Subject.BALSA, Subject.ETCD).containsAll(systems)) {
-        throw new HarnessException(
-            "--profile needs new clusters without TLS: --target must be balsa or etcd");
-      }
-      flags.add(Profiler.MEMBER_FLAG);
-    }
+
     List<Subject> subjects = new ArrayList<>();
     for (String system : systems) {
       report.progress("starting " + system);
-      Subject subject = Subject.open(system, members, flags, etcdEnvironment);
+      Subject subject =
+          system.equals(Subject.ETCD)
+              ? Subject.open(
+                  system, ServerProgram.etcd().withEnvironment(etcdEnvironment), members, flags)
+              : Subject.open(system, members, flags);
       atEnd(subject::close);
       subjects.add(subject);
     }
@@ -111,49 +99,23 @@ public abstract class ComparisonCommand extends BenchCommand {
 
   /** Runs the cases without measuring them, so that the JIT compiles the measured code. */
   protected final void warmUp(Report report, List<Case> cases) {
-    Span span = new Span(Duration.ZERO, rounds.warmUp(isQuick()), () -> {});
+    Span span = new Span(Duration.ZERO, rounds.warmUp(isQuick()));
     if (!span.measured().isZero()) {
       var unused = report.alternate("warming up", 1, cases, each -> run(each, span));
     }
   }
 
-  /** Returns the medians of each case, and then profiles the cases if {@code --profile} is given. */
+  /** Returns the medians of each case. */
   protected final List<Row> measureCases(Report report, List<Case> cases) {
-    List<Row> rows =
-        report.alternate(
-            "measuring", rounds.count(isQuick()), cases, each -> round(each, () -> {}));
-    if (profileDir != null) {
-      Profiler profiler = new Profiler(profileDir);
-      cases.forEach(each -> profile(report, each, profiler));
-    }
-    return rows;
-  }
-
-  /** A recording takes CPU time itself, so the threads are compared in a separate round. */
-  private void profile(Report report, Case profiled, Profiler profiler) {
-    String name = profiled.toString();
-    report.progress("profiling " + name);
-    var cluster = profiled.subject().ownCluster();
-    Consumer<Runnable> round = onLoad -> round(profiled, onLoad);
-    boolean isEtcd = profiled.subject().name().equals(Subject.ETCD);
-    if (!isEtcd) { // Go doesn't name its threads.
-      profiler.writeThreadShares(name, cluster, round);
-    }
-    Profiler.Format format = isEtcd ? Profiler.Format.PPROF : Profiler.Format.FLIGHT_RECORDER;
-    if (!profiler.record(name, cluster, format, rounds.measured(isQuick()), round)) {
-      report.say(name + ": no recording, because this package has no Flight Recorder");
-    }
-  }
-
-  private Row round(Case each, Runnable onLoad) {
     Duration measured = rounds.measured(isQuick());
-    return run(each, new Span(measured.dividedBy(4), measured, onLoad));
+    Span span = new Span(measured.dividedBy(4), measured);
+    return report.alternate("measuring", rounds.count(isQuick()), cases, each -> run(each, span));
   }
 
   private Row run(Case each, Span span) {
     Subject subject = each.subject();
     Workload workload = each.workload();
-    int count = Math.min(connectionsMax, Math.max(subject.endpoints().size(), workload.clients()));
+    int count = Math.min(connectionsMax, Math.max(subject.size(), workload.clients()));
     try (Connections connections = subject.connect(count)) {
       return new Row()
           .with("workload", workload.name())

@@ -1,12 +1,8 @@
 package io.balsa.examples.bench.kv;
 
-import io.balsa.kv.proto.MaintenanceGrpc;
-import io.balsa.kv.proto.StatusRequest;
-import io.balsa.kv.proto.StatusResponse;
-import io.balsa.kv.testkit.process.HarnessException;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.FreePorts;
 import io.grpc.ManagedChannel;
-import io.grpc.StatusRuntimeException;
-import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
@@ -16,10 +12,6 @@ import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
-import io.netty.handler.ssl.SslContext;
-import io.netty.handler.ssl.SslContextBuilder;
-import io.netty.handler.ssl.SslProvider;
-import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +19,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
-import javax.net.ssl.SSLException;
 
 /**
  * A fixed number of connections, spread evenly over all members. A single thread handles all connections and response
@@ -43,45 +34,31 @@ public final class Connections implements AutoCloseable {
     this.thread = thread;
   }
 
-  /** @param tls whether to encrypt the connections, without checking the members' certificates */
-  public static Connections open(List<InetSocketAddress> endpoints, int count, boolean tls) {
+  public static Connections open(List<ClusterMember> members, int count) {
     boolean epoll = Epoll.isAvailable();
     EventLoopGroup thread =
         new MultiThreadIoEventLoopGroup(
             1, epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
     Connections connections = new Connections(thread);
     for (int i = 0; i < count; i++) {
-      NettyChannelBuilder channel =
-          NettyChannelBuilder.forAddress(endpoints.get(i % endpoints.size()));
+      int port = members.get(i % members.size()).clientPort();
       connections.channels.add(
-          (tls ? channel.sslContext(trustingAnyone()) : channel.usePlaintext())
+          NettyChannelBuilder.forAddress(new InetSocketAddress(FreePorts.HOST, port))
+              .usePlaintext()
               .directExecutor()
               .disableRetry() // gRPC's retry support costs CPU time for every message.
               .eventLoopGroup(thread)
-              .channelFactory(() -> newChannel(epoll, tls), InetSocketAddress.class)
+              .channelFactory(() -> newChannel(epoll), InetSocketAddress.class)
               .maxInboundMessageSize(ANSWER_BYTES_MAX)
               .build());
     }
     return connections;
   }
 
-  private static Channel newChannel(boolean epoll, boolean tls) {
+  private static Channel newChannel(boolean epoll) {
     Channel channel = epoll ? new EpollSocketChannel() : new NioSocketChannel();
-    if (!tls) {
-      channel.pipeline().addFirst(new FrameAligner());
-    }
+    channel.pipeline().addFirst(new FrameAligner());
     return channel;
-  }
-
-  /** Uses the JDK's TLS, because BoringSSL refuses the certificates of etcd's {@code --auto-tls} (P-521 keys). */
-  private static SslContext trustingAnyone() {
-    try {
-      return GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
-          .trustManager(InsecureTrustManagerFactory.INSTANCE)
-          .build();
-    } catch (SSLException e) {
-      throw new HarnessException("can't set up TLS: " + e, e);
-    }
   }
 
   /** Returns the connection of the client with this index. */
@@ -102,24 +79,6 @@ public final class Connections implements AutoCloseable {
   /** Returns the thread that handles all responses. */
   public ScheduledExecutorService thread() {
     return thread.next();
-  }
-
-  /** Returns the endpoint of the reachable member that reports itself as the leader. */
-  static InetSocketAddress leader(List<InetSocketAddress> endpoints, boolean tls) {
-    for (InetSocketAddress endpoint : endpoints) {
-      try (Connections connection = open(List.of(endpoint), 1, tls)) {
-        StatusResponse status =
-            MaintenanceGrpc.newBlockingStub(connection.of(0))
-                .withDeadlineAfter(10, TimeUnit.SECONDS)
-                .status(StatusRequest.getDefaultInstance());
-        if (status.getLeader() == status.getHeader().getMemberId()) {
-          return endpoint;
-        }
-      } catch (StatusRuntimeException e) {
-        continue; // This member is down, but another one may be the leader.
-      }
-    }
-    throw new HarnessException("no member reports itself as the leader");
   }
 
   @Override

@@ -55,7 +55,7 @@ final class GrowingMember {
 
   GrowingMember(Subject subject, int valueBytes, Duration putTime) {
     this.subject = subject;
-    this.cluster = subject.ownCluster();
+    this.cluster = subject.cluster();
     this.valueBytes = valueBytes;
     this.putTime = putTime;
   }

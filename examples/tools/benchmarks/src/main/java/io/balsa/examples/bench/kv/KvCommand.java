@@ -27,12 +27,10 @@ import picocli.CommandLine.Option;
       "  OPS/S      responses per second (watch: events delivered to watchers)",
       "  P50 … P99.9 milliseconds from request to response (watch: from a put to the delivery of"
           + " its event)",
-      "  WRITTEN/OP bytes written to the members' disk per operation",
       ComparisonCommand.COSTS,
       "Workloads: range (linearizable), range-serializable, put, mixed-90-10 (nine linearizable"
           + " ranges per put),",
-      "txn-compare-put, delete, lease-grant, lease-keepalive (a stream per client, at the leader),"
-          + " watch (CLIENTS watchers of",
+      "txn-compare-put, delete, lease-grant, watch (CLIENTS watchers of",
       "one prefix; the writer waits for all of them after each put), range-10k and range-100k"
           + " (number of keys per range),",
       "page-500 (500 of 100,000 keys)."
@@ -51,7 +49,6 @@ public final class KvCommand extends ComparisonCommand {
           Column.number("serverMicros", "CPU/OP", 1),
           Column.number("generatorMicros", "GEN/OP", 1),
           Column.number("residentMebibytes", "RSS MB", 0),
-          Column.number("writtenBytes", "WRITTEN/OP", 0),
           Column.number("errors", "ERR", 0),
           Column.ratio("toPerSecond", "×OPS", "perSecond"),
           Column.ratio("toServerMicros", "×CPU", "serverMicros"),

@@ -4,23 +4,16 @@ import io.balsa.examples.bench.measure.Usage;
 import io.balsa.examples.bench.report.Row;
 import io.balsa.kv.testkit.process.HarnessException;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** Measures the cost of operations. Must be created before the load starts, because the constructor syncs the disk. */
+/** Measures the cost of operations.  */
 public final class Meter {
   private static final long ANSWER_SECONDS_MAX = 60;
   private static final double NANOS_PER_SECOND = 1e9;
   private static final double MIB = 1 << 20;
 
-  private final Subject subject;
-  private final OptionalLong writtenBefore;
-
-  public Meter(Subject subject) {
-    this.subject = subject;
-    this.writtenBefore = subject.writtenBytes();
-  }
+  private Meter() {}
 
   /**
    * Measures running clients for the given span, stops them, and returns the figures. Fails if a client doesn't stop
@@ -29,9 +22,9 @@ public final class Meter {
    * <p>Then waits until the members are idle, for at most twice the span. Their CPU time therefore includes the work that
    * they have deferred, such as compactions, and this work doesn't slow down the next system.
    */
-  public Row measure(Tally tally, Span span) {
+  public static Row measure(Subject subject, Tally tally, Span span) {
     Optional<Usage> before = subject.usage();
-    span.onLoad().run();
+
     tally.pass(span.rampUp());
     long ownBefore = Usage.ownCpuMicros();
     long start = System.nanoTime();
@@ -45,16 +38,13 @@ public final class Meter {
       throw new HarnessException(subject.name() + ": no call succeeded; " + tally.firstError());
     }
     Optional<Usage> after = Usage.whenIdle(subject::usage, span.measured().multipliedBy(2));
-    OptionalLong writtenAfter = subject.writtenBytes();
+
     Row row =
         tally.row(seconds).with("generatorMicros", (double) ownCpuMicros / tally.latency().count());
     if (before.isPresent() && after.isPresent()) {
       row.with(costs(before.get().cpuMicros(), after.get(), tally.allDone()));
     }
-    if (writtenBefore.isPresent() && writtenAfter.isPresent()) {
-      long written = writtenAfter.getAsLong() - writtenBefore.getAsLong();
-      row.with("writtenBytes", (double) written / tally.allDone());
-    }
+
     return row;
   }
 

@@ -24,11 +24,9 @@ public final class PeakLoad {
               workload("put", 1),
               workload("watch", WATCHERS))) {
         if (!warmUp.isZero()) {
-          var unused =
-              workload.run(subject, connections, new Span(Duration.ZERO, warmUp, () -> {}));
+          var unused = workload.run(subject, connections, new Span(Duration.ZERO, warmUp));
         }
-        Row row =
-            workload.run(subject, connections, new Span(measured.dividedBy(4), measured, () -> {}));
+        Row row = workload.run(subject, connections, new Span(measured.dividedBy(4), measured));
         String unit = workload.name().equals("watch") ? " watchers" : " in flight";
         rows.add(
             row.with("case", workload.name() + ", " + workload.clients() + unit)
@@ -41,8 +39,7 @@ public final class PeakLoad {
   /** Measures only puts, without a warm-up. */
   public static Row puts(Subject subject, Duration measured) {
     try (Connections connections = subject.connect(CONNECTIONS)) {
-      return workload("put", CLIENTS)
-          .run(subject, connections, new Span(Duration.ZERO, measured, () -> {}));
+      return workload("put", CLIENTS).run(subject, connections, new Span(Duration.ZERO, measured));
     }
   }
 

@@ -48,7 +48,7 @@ public final class QuietLoad {
 
   /** Measures new members. Their CPU time includes their start. */
   public static Row measure(Subject subject, Duration duration) {
-    try (Connections connections = subject.connect(subject.endpoints().size())) {
+    try (Connections connections = subject.connect(subject.size())) {
       QuietLoad load = new QuietLoad(connections, duration);
       Row row = Meter.during(subject::usage, load::run);
       subject.usage().ifPresent(usage -> row.with(Meter.costs(0, usage, load.calls)));

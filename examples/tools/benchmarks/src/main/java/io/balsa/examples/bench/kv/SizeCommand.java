@@ -74,7 +74,7 @@ public final class SizeCommand extends BenchCommand {
       atLeast("each of --keys", sizes.get(i), i == 0 ? 1 : sizes.get(i - 1) + 1);
     }
     atLeast("--bytes", valueBytes, 1);
-    List<String> systems = targets.chosenWithoutTls(report);
+    List<String> systems = targets.chosen(report);
     report.begin(COLUMNS);
     report
         .alternateCases(

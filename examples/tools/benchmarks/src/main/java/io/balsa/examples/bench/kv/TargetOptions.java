@@ -12,21 +12,14 @@ public final class TargetOptions {
   @Option(
       names = "--target",
       paramLabel = "T",
-      description =
-          "balsa, etcd, or (kv only) balsa-tls, etcd-tls, or HOST:PORT,HOST:PORT,… of a running cluster; may be repeated"
-              + " (default: balsa, and etcd if installed).")
+      description = "balsa or etcd; may be repeated (default: balsa, and etcd if installed).")
   private List<String> targets = new ArrayList<>();
-
-  /** Like {@link #chosen}, for a benchmark that can't encrypt its connections. */
-  public List<String> chosenWithoutTls(Report report) {
-    if (targets.stream().anyMatch(Subject::usesTls)) {
-      throw new HarnessException("only bench kv supports targets with TLS");
-    }
-    return chosen(report);
-  }
 
   /** Returns the selected targets. The default is Balsa, and also etcd if etcd is installed. */
   public List<String> chosen(Report report) {
+    if (!List.of(Subject.BALSA, Subject.ETCD).containsAll(targets)) {
+      throw new HarnessException("--target must be balsa or etcd");
+    }
     if (!targets.isEmpty()) {
       return targets;
     }

@@ -36,7 +36,6 @@ record WatchWorkload(int clients, int valueBytes) implements Workload {
 
   @Override
   public Row run(Subject subject, Connections connections, Span span) {
-    Meter meter = new Meter(subject);
     Tally tally = new Tally(1);
     FanOut fanOut = new FanOut(tally, connections.roundRobin(), clients, Keys.value(valueBytes));
     List<ClientCall<WatchRequest, Integer>> streams = new ArrayList<>();
@@ -48,7 +47,7 @@ record WatchWorkload(int clients, int valueBytes) implements Workload {
     try {
       fanOut.awaitCreated();
       fanOut.write();
-      Row row = meter.measure(tally, span);
+      Row row = Meter.measure(subject, tally, span);
       fanOut.throwIfFailed();
       return row;
     } finally {

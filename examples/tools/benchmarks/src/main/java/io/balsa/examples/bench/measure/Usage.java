@@ -27,8 +27,6 @@ public record Usage(long cpuMicros, long residentBytes) {
   /** The index of utime among the fields of {@code /proc/PID/stat} after the process name. The next field is stime. */
   private static final int UTIME = 11;
 
-  private static final int CHILDREN_UTIME = 13;
-
   /** Returns the total usage of the processes, or empty if one of them has exited or the system isn't Linux. */
   public static Optional<Usage> of(List<Long> pids) {
     try {
@@ -63,29 +61,11 @@ public record Usage(long cpuMicros, long residentBytes) {
     return system.getProcessCpuTime() / 1_000;
   }
 
-  /** The CPU time of all child processes of this JVM that have exited; 0 if the system isn't Linux. */
-  public static long exitedChildrenCpuMicros() {
-    try {
-      return MICROS_PER_TICK * ticks(Path.of("/proc/self"), CHILDREN_UTIME);
-    } catch (IOException e) {
-      return 0;
-    }
-  }
-
-  /** Returns the sum of a field of {@code stat}, which contains a time in user mode, and the next, in kernel mode. */
-  private static long ticks(Path process, int field) throws IOException {
+  private static Usage read(Path process) throws IOException {
     String stat = Files.readString(process.resolve("stat"));
     String[] rest = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
-    return Long.parseLong(rest[field]) + Long.parseLong(rest[field + 1]);
-  }
-
-  private static Usage read(Path process) throws IOException {
-    return new Usage(cpuMicros(process), field(process.resolve("status"), "VmRSS:") * KIB);
-  }
-
-  /** @param task the directory of a process or thread in {@code /proc} */
-  static long cpuMicros(Path task) throws IOException {
-    return ticks(task, UTIME) * MICROS_PER_TICK;
+    long ticks = Long.parseLong(rest[UTIME]) + Long.parseLong(rest[UTIME + 1]);
+    return new Usage(ticks * MICROS_PER_TICK, field(process.resolve("status"), "VmRSS:") * KIB);
   }
 
   private static long field(Path file, String name) throws IOException {

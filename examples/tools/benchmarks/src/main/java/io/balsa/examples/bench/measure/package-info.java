@@ -1,4 +1,4 @@
-/** Measures time, CPU, memory, bytes written and flushes. */
+/** Measures latency, CPU time and memory. */
 @NullMarked
 package io.balsa.examples.bench.measure;
 

@@ -57,12 +57,11 @@ public final class Report {
     append(new Row().with("bench", bench).with("at", now).with(row).toJson() + "\n");
   }
 
-  /** Adds the rows of one case, each with its ratios to the row of etcd with the same encryption. */
+  /** Adds the rows of one case, each with its ratios to the row of etcd . */
   public void compare(List<Row> systems) {
     for (Row row : systems) {
-      String rival = row.text("system").endsWith("-tls") ? "etcd-tls" : "etcd";
       for (Row other : systems) {
-        if (!other.equals(row) && other.text("system").equals(rival)) {
+        if (!other.equals(row) && other.text("system").equals("etcd")) {
           columns.forEach(column -> row.with(column.name(), row.ratio(other, column.ratioOf())));
         }
       }

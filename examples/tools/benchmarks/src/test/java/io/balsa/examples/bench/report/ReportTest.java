@@ -57,17 +57,16 @@ class ReportTest {
   }
 
   @Test
-  void systemsAreComparedWithEtcdOfTheSameEncryption() {
+  void systemsAreComparedWithEtcd() {
     StringWriter output = new StringWriter();
     Report report =
         new Report("kv", new PrintWriter(output), new PrintWriter(new StringWriter()), null);
     report.begin(COLUMNS);
 
-    report.compare(
-        List.of(rate("balsa", 6), rate("balsa-tls", 1), rate("etcd", 4), rate("etcd-tls", 2)));
+    report.compare(List.of(rate("balsa", 6), rate("etcd", 4)));
 
     assertThat(output.toString().lines().skip(2).map(line -> line.replaceAll(" +", " ")))
-        .containsExactly("balsa 6.0 1.50", "balsa-tls 1.0 0.50", "etcd 4.0 -", "etcd-tls 2.0 -");
+        .containsExactly("balsa 6.0 1.50", "etcd 4.0 -");
   }
 
   private static Row rate(String system, long perSecond) {

@@ -1,4 +1,0 @@
-@NullMarked
-package io.balsa.examples.bench.profile;
-
-import org.jspecify.annotations.NullMarked;
