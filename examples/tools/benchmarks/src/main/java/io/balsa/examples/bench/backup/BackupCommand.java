@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
     },
     footerHeading = "%nFigures:%n",
     footer = {
-      "  PUTS/S     acknowledged puts; those to a killed member fail (target: at least 750)",
+      "  PUTS/S     acknowledged puts, after a warm-up of 30 s before a disaster (target: at least 750)",
       "  LOST S     age of the oldest acknowledged put that the restore lacks (target: at most 2)",
       "  RESTORE S  seconds to restore the members in turn, and to start them",
       "  CPU µS     CPU time of all members per put; ×CPU is the ratio (target: at most 1.1)",
@@ -41,6 +41,7 @@ import picocli.CommandLine.Option;
 public final class BackupCommand extends BenchCommand {
   private static final List<String> DISASTERS = List.of("crash", "leader-kills", "outage");
   private static final List<String> LOADS = List.of("steady", "peak");
+  private static final Duration WARM_UP = Duration.ofSeconds(30);
   private static final Column CASE = Column.text("case", "CASE", 12);
   private static final Column RATE = Column.number("perSecond", "PUTS/S", 0);
   private static final List<Column> DISASTER_COLUMNS =
@@ -124,7 +125,8 @@ public final class BackupCommand extends BenchCommand {
     try (Storage storage = new Storage(store)) {
       Row row =
           new Disaster(storage, isQuick() ? 1 : Subject.MEMBERS)
-              .after(cluster -> prelude(name, cluster, storage));
+              .after(
+                  isQuick() ? Duration.ZERO : WARM_UP, cluster -> prelude(name, cluster, storage));
       report.add(row.with("case", name));
       expect(row.figure("lostSeconds").orElseThrow() <= 2, "LOST S of " + name);
       expect(row.figure("perSecond").orElseThrow() >= 750, "PUTS/S of " + name);

@@ -73,19 +73,25 @@ final class Disaster {
         });
   }
 
-  /** Runs the prelude under load, and then the disaster. Fails if the restored cluster has another history. */
-  Row after(Consumer<Cluster> prelude) {
+  /**
+   * Runs the prelude under load, and then the disaster. Fails if the restored cluster has another history.
+   *
+   * @param warmUp the duration of the load before the rate is measured. New members can't take the full load while they compile
+   */
+  Row after(Duration warmUp, Consumer<Cluster> prelude) {
     Row row = new Row();
     long revision;
     int hash;
     try (Cluster lost = clusters.build()) {
       start(lost);
       awaitArchived(lost);
-      long start = System.nanoTime();
+      long start;
       long killed;
       try (WriteLoad load =
           load(lost, put -> acknowledged.add(new Acknowledgement(put, System.nanoTime())))) {
-        var unused = load.awaitAcknowledged(start, Startup.PATIENCE);
+        var unused = load.awaitAcknowledged(System.nanoTime(), Startup.PATIENCE);
+        lost.runFor(warmUp);
+        start = System.nanoTime();
         awaitArchived(lost);
         prelude.accept(lost);
         unused = load.awaitAcknowledged(System.nanoTime(), Startup.PATIENCE);
@@ -100,7 +106,8 @@ final class Disaster {
               .mapToLong(Acknowledgement::nanos)
               .sorted()
               .toArray();
-      row.with("perSecond", acknowledged.size() * 1e9 / (killed - start))
+      long measured = acknowledged.stream().filter(put -> put.nanos - start >= 0).count();
+      row.with("perSecond", measured * 1e9 / (killed - start))
           .with("lostPuts", missing.length)
           .with("lostSeconds", missing.length == 0 ? 0 : (killed - missing[0]) / 1e9);
       // Only now is the revision known. The old members hash it, without access to the archive.
