@@ -3,7 +3,6 @@ package io.balsa.examples.bench;
 import io.balsa.examples.bench.backup.BackupCommand;
 import io.balsa.examples.bench.failover.FailoverCommand;
 import io.balsa.examples.bench.fresh.FreshCommand;
-import io.balsa.examples.bench.kubernetes.KubernetesCommand;
 import io.balsa.examples.bench.kv.KvCommand;
 import io.balsa.examples.bench.kv.SizeCommand;
 import io.balsa.examples.bench.publish.PublishCommand;
@@ -29,7 +28,6 @@ import picocli.CommandLine.HelpCommand;
       RaftCommand.class,
       KvCommand.class,
       FreshCommand.class,
-      KubernetesCommand.class,
       FailoverCommand.class,
       SizeCommand.class,
       BackupCommand.class,

@@ -20,7 +20,7 @@ class BenchProcessIT {
   @TempDir Path temporary;
 
   @ParameterizedTest
-  @ValueSource(strings = {"raft", "kv", "fresh", "kubernetes", "failover", "size", "backup"})
+  @ValueSource(strings = {"raft", "kv", "fresh", "failover", "size", "backup"})
   void helpExplainsFigures(String command) {
     StringWriter help = new StringWriter();
 

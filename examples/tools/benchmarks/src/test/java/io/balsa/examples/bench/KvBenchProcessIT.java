@@ -60,33 +60,4 @@ class KvBenchProcessIT {
         .hasSize(2)
         .anyMatch(line -> line.get("calls").getAsInt() > 0);
   }
-
-  @Test
-  void kubernetesRunsEveryWorkload() throws IOException {
-    List<JsonObject> lines =
-        QuickBench.run(
-            temporary,
-            "kubernetes",
-            "--target=balsa",
-            "--members=1",
-            "--nodes=40",
-            "--clients=8",
-            "--seconds=0.3",
-            "--warm-up=0");
-
-    assertThat(lines)
-        .extracting(line -> line.get("workload").getAsString())
-        .containsExactly(
-            "mix",
-            "list-500",
-            "list-10000",
-            "list-stream",
-            "api-server-start",
-            "writes+start",
-            "renewals+lists");
-    assertThat(lines)
-        .allMatch(
-            line -> QuickBench.positive(line, "perSecond") && line.get("errors").getAsLong() == 0);
-    assertThat(lines.get(0)).matches(line -> QuickBench.positive(line, "eventP99Millis"));
-  }
 }

@@ -2,7 +2,7 @@ package io.balsa.examples.bench.fresh;
 
 import io.balsa.examples.bench.kubernetes.Lifecycle;
 import io.balsa.examples.bench.kubernetes.ServiceLoad;
-import io.balsa.examples.bench.kv.ComparisonCommand;
+import io.balsa.examples.bench.kv.Meter;
 import io.balsa.examples.bench.kv.PeakLoad;
 import io.balsa.examples.bench.kv.QuietLoad;
 import io.balsa.examples.bench.kv.Subject;
@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
     footer = {
       "  OPS/S      calls or complete lists per second",
       "  P50, P99   milliseconds per call or list",
-      ComparisonCommand.COSTS,
+      Meter.COSTS,
       "Workloads:",
       "  lifecycle  Kubernetes' calls create, update, read and delete nodes and pods, in phases. The last rows have",
       "             the geometric means of the phases, and the memory at the end",
@@ -145,7 +145,6 @@ public final class FreshCommand extends BenchCommand {
   @Override
   protected void measure(Report report) {
     systems = targets.chosen(report);
-
     atLeast("--rounds", rounds, 1);
     atLeast("--nodes", nodes, Lifecycle.CLIENTS);
     atLeast("--lists", lists, 1);

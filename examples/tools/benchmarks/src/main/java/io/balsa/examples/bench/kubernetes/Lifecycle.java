@@ -5,6 +5,7 @@ import io.balsa.examples.bench.kv.Connections;
 import io.balsa.examples.bench.kv.Meter;
 import io.balsa.examples.bench.kv.Subject;
 import io.balsa.examples.bench.kv.Tally;
+import io.balsa.examples.bench.kv.WatchStream;
 import io.balsa.examples.bench.measure.Usage;
 import io.balsa.examples.bench.report.Row;
 import io.balsa.kv.api.KeySpan;
@@ -12,11 +13,15 @@ import io.balsa.kv.testkit.process.Await;
 import io.balsa.kv.testkit.process.HarnessException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
+import java.util.PrimitiveIterator;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ObjIntConsumer;
+import java.util.stream.IntStream;
 
 /**
  * The life of a Kubernetes cluster in an empty store, one phase after the other. The calls are those of versions before
@@ -28,6 +33,9 @@ public final class Lifecycle {
 
   private static final int PODS_PER_NODE = 10;
   private static final int RENEWALS_PER_NODE = 10;
+  private static final int EVENTS_PER_LEASE = 1_000;
+  private static final long EVENT_SECONDS = 3_600;
+  private static final int PAGE_SIZE = 500;
   private static final int LISTS = 12;
   private static final int LIST_CLIENTS = 4;
   private static final Duration START_MAX = Duration.ofSeconds(3);
@@ -36,7 +44,8 @@ public final class Lifecycle {
   private final Subject subject;
   private final Connections connections;
   private final StoreCalls calls;
-  private final SimulatedCluster cluster;
+  private final int nodes;
+  private final Map<Resource, ObjectTable> tables = new EnumMap<>(Resource.class);
   private final SplittableRandom random = new SplittableRandom(5);
   private final List<Row> rows = new ArrayList<>();
   private final AtomicLong missingEvents = new AtomicLong();
@@ -46,7 +55,7 @@ public final class Lifecycle {
     this.subject = subject;
     this.connections = connections;
     this.calls = new StoreCalls(connections.roundRobin(), true);
-    this.cluster = new SimulatedCluster(new ClusterSize(nodes, PODS_PER_NODE * nodes));
+    this.nodes = nodes;
   }
 
   /** Returns a row for each phase. Fails if a call fails or an event is missing. */
@@ -55,25 +64,25 @@ public final class Lifecycle {
       Lifecycle life = new Lifecycle(subject, connections, nodes);
       life.watch();
       var unused = Usage.whenIdle(subject::usage, START_MAX);
-      life.runPhases(nodes, life.cluster.size().pods());
+      life.runPhases(PODS_PER_NODE * nodes);
       life.awaitEvents();
       return life.rows;
     }
   }
 
-  private void runPhases(int nodes, int pods) {
+  private void runPhases(int pods) {
     phase("create nodes", nodes, CLIENTS, (reply, i) -> put(Resource.NODE, 0, reply));
     phase("create node leases", nodes, CLIENTS, (reply, i) -> put(Resource.LEASE, 0, reply));
     for (String name : List.of("create pods", "bind pods", "status of pods")) {
       phase(name, pods, CLIENTS, (reply, i) -> put(Resource.POD, 0, reply));
     }
-    long[] leases = new long[pods / SimulatedCluster.EVENTS_PER_LEASE + 1];
+    long[] leases = new long[pods / EVENTS_PER_LEASE + 1];
     repeat(
         leases.length,
         1,
         (reply, i) ->
             calls.grant(
-                SimulatedCluster.EVENT_SECONDS,
+                EVENT_SECONDS,
                 (error, lease) -> {
                   leases[i] = lease;
                   reply.ended(error, lease);
@@ -82,27 +91,27 @@ public final class Lifecycle {
         "create events",
         pods,
         CLIENTS,
-        (reply, i) -> put(Resource.EVENT, leases[i / SimulatedCluster.EVENTS_PER_LEASE], reply));
+        (reply, i) -> put(Resource.EVENT, leases[i / EVENTS_PER_LEASE], reply));
     phase(
         "renew node leases",
         RENEWALS_PER_NODE * nodes,
         CLIENTS,
         (reply, i) -> put(Resource.LEASE, 0, reply));
     phase("get pods", pods, CLIENTS, this::getPod);
-    listPods("list pods in pages", CallMix.PAGE_SIZE);
+    listPods("list pods in pages", PAGE_SIZE);
     listPods("list pods as a stream", ObjectList.STREAM);
-    repeat(1, 1, (reply, i) -> calls.compact(cluster.table(Resource.LEASE).revision(0), reply));
+    repeat(1, 1, (reply, i) -> calls.compact(table(Resource.LEASE).revision(0), reply));
     phase("delete pods", pods, CLIENTS, this::deletePod);
   }
 
   private void watch() {
     for (Resource resource : Resource.values()) {
-      var unused =
-          new ResourceWatch(
+      var request = KeySpan.ofPrefix(resource.prefix()).watch().setStartRevision(1);
+      new WatchStream(
               connections.of(resource.ordinal()),
-              KeySpan.ofPrefix(resource.prefix()).watch().setStartRevision(1).setPrevKv(true),
-              message -> missingEvents.addAndGet(-message.revisions().length),
-              failure -> watchFailure = failure);
+              events -> missingEvents.addAndGet(-events),
+              failure -> watchFailure = failure)
+          .create(request.setPrevKv(true).setProgressNotify(true));
     }
   }
 
@@ -114,20 +123,29 @@ public final class Lifecycle {
   }
 
   private void put(Resource resource, long lease, StoreCalls.Reply reply) {
-    int bytes =
-        switch (resource) {
-          case NODE -> 6_000;
-          case LEASE -> 400;
-          case POD -> 4_000;
-          case EVENT -> 800;
-        };
-    int from = random.nextInt(TEXT.size() - bytes);
+    int from = random.nextInt(TEXT.size() - resource.bytes);
+    ObjectTable table = table(resource);
+    int index = table.take();
     missingEvents.incrementAndGet();
-    cluster.put(resource, TEXT.substring(from, from + bytes), lease, calls, reply);
+    calls.put(
+        resource.key(index),
+        TEXT.substring(from, from + resource.bytes),
+        table.revision(index),
+        lease,
+        (error, written) -> {
+          table.release(index, written);
+          reply.ended(error, written);
+        });
+  }
+
+  private ObjectTable table(Resource resource) {
+    boolean isPerNode = resource == Resource.NODE || resource == Resource.LEASE;
+    return tables.computeIfAbsent(
+        resource, key -> new ObjectTable(isPerNode ? nodes : PODS_PER_NODE * nodes));
   }
 
   private void getPod(StoreCalls.Reply reply, int pod) {
-    long written = cluster.table(Resource.POD).revision(pod);
+    long written = table(Resource.POD).revision(pod);
     calls.get(
         Resource.POD.key(pod),
         (error, read) -> reply.ended(read == written ? "" : "can't read a pod: " + error, read));
@@ -135,7 +153,7 @@ public final class Lifecycle {
 
   private void deletePod(StoreCalls.Reply reply, int pod) {
     missingEvents.incrementAndGet();
-    calls.delete(Resource.POD.key(pod), cluster.table(Resource.POD).revision(pod), reply);
+    calls.delete(Resource.POD.key(pod), table(Resource.POD).revision(pod), reply);
   }
 
   private void listPods(String name, int pageSize) {
@@ -150,29 +168,37 @@ public final class Lifecycle {
   private void phase(
       String name, int count, int clients, ObjIntConsumer<StoreCalls.Reply> operation) {
     Row row = Meter.during(subject::usage, () -> repeat(count, clients, operation));
-    rows.add(row.with("case", name).with("nodes", cluster.size().nodes()));
+    rows.add(row.with("case", name).with("nodes", nodes));
   }
 
   private Tally repeat(int count, int clients, ObjIntConsumer<StoreCalls.Reply> operation) {
     Tally tally = new Tally(clients);
     tally.measure();
-    int[] started = {0};
-    Repetition.start(
-        connections,
-        clients,
-        tally,
-        reply -> {
-          if (started[0] < count) {
-            operation.accept(reply, started[0]++);
-          } else {
-            tally.clientEnded();
-          }
-        });
+    PrimitiveIterator.OfInt numbers = IntStream.range(0, count).iterator();
+    for (int client = 0; client < clients; client++) {
+      connections.thread().execute(() -> next(numbers, operation, tally));
+    }
     tally.awaitIdle(Subject.PATIENCE.toSeconds(), TimeUnit.SECONDS);
     if (tally.errors() > 0) {
       throw new HarnessException(subject.name() + ": " + tally.firstError());
     }
     return tally;
+  }
+
+  /** Starts a client's next operation, and the following one when that has ended. */
+  private static void next(
+      PrimitiveIterator.OfInt numbers, ObjIntConsumer<StoreCalls.Reply> operation, Tally tally) {
+    if (tally.isOver() || !numbers.hasNext()) {
+      tally.clientEnded();
+      return;
+    }
+    long start = System.nanoTime();
+    operation.accept(
+        (error, value) -> {
+          tally.ended(error, start);
+          next(numbers, operation, tally);
+        },
+        numbers.nextInt());
   }
 
   /** Returns text that compresses like unencrypted objects: field names repeat, IDs don't. */

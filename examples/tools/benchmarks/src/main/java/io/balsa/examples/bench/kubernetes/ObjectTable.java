@@ -30,10 +30,6 @@ final class ObjectTable {
     return next;
   }
 
-  boolean hasIdle() {
-    return !idle.isEmpty();
-  }
-
   void release(int index, long revision) {
     revisions[index] = revision;
     idle.add(index);
@@ -41,9 +37,5 @@ final class ObjectTable {
 
   long revision(int index) {
     return revisions[index];
-  }
-
-  void set(int index, long revision) {
-    revisions[index] = revision;
   }
 }

@@ -85,11 +85,6 @@ final class StoreCalls {
     call(KVGrpc.getTxnMethod(), txn.build(), onResponse, knownRevision, reply);
   }
 
-  /** Reads a key without an object. The response tells an API server which revision its cache needs for a GET. */
-  void checkRevision(Resource resource, Reply reply) {
-    get(resource.prefix(), reply);
-  }
-
   /** Reads an object. The reply contains its revision, or 0 if it doesn't exist. */
   void get(ByteString key, Reply reply) {
     call(

@@ -1,4 +1,4 @@
-/** The calls that the API servers of a Kubernetes cluster make to their store: {@code bench kubernetes}. */
+/** The calls that the API servers of a Kubernetes cluster make to their store: {@code bench fresh}. */
 @NullMarked
 package io.balsa.examples.bench.kubernetes;
 

@@ -3,7 +3,6 @@ package io.balsa.examples.bench.kv;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.proto.KVGrpc;
 import io.balsa.kv.proto.PutRequest;
-import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.testkit.process.HarnessException;
@@ -11,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
 
 /** Fills a store before a measurement, with many puts per transaction. */
-public final class Filler {
+final class Filler {
   /** etcd's {@code --max-txn-ops}. */
   private static final int PUTS_PER_TXN = 128;
 
@@ -67,20 +66,10 @@ public final class Filler {
   }
 
   static boolean isFilled(Connections connections, Keys keys) {
-    var all = RangeRequest.newBuilder().setKey(keys.at(0)).setRangeEnd(keys.at(keys.space()));
-    return count(connections, all.setCountOnly(true)) == keys.space();
-  }
-
-  private static long count(Connections connections, RangeRequest.Builder range) {
-    return KVGrpc.newBlockingStub(connections.of(0))
-        .withDeadlineAfter(MINUTES_MAX, TimeUnit.MINUTES)
-        .range(range.setSerializable(true).build())
-        .getCount();
-  }
-
-  /** Puts keys with the prefix, numbered from 0, with values that can't be compressed together. */
-  public static void fillDifferent(Connections connections, int prefix, int count, int valueBytes) {
-    fill(connections, new Keys(prefix, count), 0, valueBytes, Keys.differentValues(valueBytes));
+    var all = keys.span(0, keys.space()).range().setCountOnly(true).setSerializable(true);
+    var kv =
+        KVGrpc.newBlockingStub(connections.of(0)).withDeadlineAfter(MINUTES_MAX, TimeUnit.MINUTES);
+    return kv.range(all.build()).getCount() == keys.space();
   }
 
   private static TxnRequest puts(Keys keys, long from, long to, LongFunction<ByteString> values) {

@@ -1,8 +1,8 @@
 package io.balsa.examples.bench.kv;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.proto.CompactionRequest;
-import io.balsa.kv.proto.DeleteRangeRequest;
 import io.balsa.kv.proto.HashKVRequest;
 import io.balsa.kv.proto.KVGrpc;
 import io.balsa.kv.proto.MaintenanceGrpc;
@@ -112,8 +112,7 @@ final class GrowingMember {
     int pageKeys = Math.max(1, PAGE_BYTES / valueBytes);
     for (int first = 0; first < end; first += pageKeys) {
       int count = Math.min(pageKeys, end - first);
-      var page =
-          RangeRequest.newBuilder().setKey(keys.at(first)).setRangeEnd(keys.at(first + count));
+      var page = keys.span(first, first + count).range();
       expect("keys", kv.range(page.build()).getKvsCount(), count);
     }
   }
@@ -145,11 +144,10 @@ final class GrowingMember {
 
   /** etcd reports a timeout after 7 s and continues the deletion, so a linearizable read waits for its end. */
   private void deleteAll(KVGrpc.KVBlockingStub kv) {
-    ByteString first = keys.at(0);
-    ByteString end = keys.at(keys.space());
-    var all = DeleteRangeRequest.newBuilder().setKey(first).setRangeEnd(end).build();
+    KeySpan span = keys.span(0, keys.space());
+    var all = span.delete().build();
     if (!isAvailable(() -> expect("keys", kv.deleteRange(all).getDeleted(), keys.space()))) {
-      var rest = RangeRequest.newBuilder().setKey(first).setRangeEnd(end).setLimit(1).build();
+      var rest = span.range().setLimit(1).build();
       cluster.await(() -> isAvailable(() -> expect("keys", kv.range(rest).getCount(), 0)));
     }
   }

@@ -1,6 +1,7 @@
 package io.balsa.examples.bench.kv;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.api.KeySpan;
 import java.nio.ByteBuffer;
 import java.util.SplittableRandom;
 import java.util.function.LongFunction;
@@ -32,6 +33,11 @@ public final class Keys {
     byte[] key =
         ByteBuffer.allocate(Long.BYTES).putLong(((long) prefix << PREFIX_SHIFT) + number).array();
     return com.google.protobuf.UnsafeByteOperations.unsafeWrap(key);
+  }
+
+  /** Returns the keys from number {@code from} (inclusive) to {@code to} (exclusive). */
+  KeySpan span(long from, long to) {
+    return new KeySpan(at(from), at(to));
   }
 
   int space() {

@@ -1,15 +1,20 @@
 package io.balsa.examples.bench.kv;
 
+import io.balsa.examples.bench.report.BenchCommand;
 import io.balsa.examples.bench.report.Column;
 import io.balsa.examples.bench.report.Report;
+import io.balsa.examples.bench.report.RoundOptions;
+import io.balsa.examples.bench.report.Row;
 import io.balsa.kv.testkit.process.HarnessException;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code bench kv}: throughput, latency and cost of the store, compared with etcd. */
@@ -27,7 +32,7 @@ import picocli.CommandLine.Option;
       "  OPS/S      responses per second (watch: events delivered to watchers)",
       "  P50 … P99.9 milliseconds from request to response (watch: from a put to the delivery of"
           + " its event)",
-      ComparisonCommand.COSTS,
+      Meter.COSTS,
       "Workloads: range (linearizable), range-serializable, put, mixed-90-10 (nine linearizable"
           + " ranges per put),",
       "txn-compare-put, delete, lease-grant, watch (CLIENTS watchers of",
@@ -35,7 +40,7 @@ import picocli.CommandLine.Option;
           + " (number of keys per range),",
       "page-500 (500 of 100,000 keys)."
     })
-public final class KvCommand extends ComparisonCommand {
+public final class KvCommand extends BenchCommand {
   private static final List<Column> COLUMNS =
       List.of(
           Column.text("workload", "WORKLOAD", 18),
@@ -58,6 +63,35 @@ public final class KvCommand extends ComparisonCommand {
   private static final int WARM_UP_CLIENTS_MAX = 256;
   private static final long QUOTA_BYTES = 8L << 30;
 
+  @Mixin private TargetOptions targets = new TargetOptions();
+
+  @Mixin private RoundOptions rounds = new RoundOptions();
+
+  @Option(
+      names = "--only",
+      paramLabel = "NAME",
+      split = ",",
+      description = "Comma-separated workloads to run.")
+  private List<String> only = List.of();
+
+  @Option(
+      names = "--server-flag",
+      paramLabel = "FLAG",
+      description = "A flag for every member of both systems; may be repeated.")
+  private List<String> serverFlags = new ArrayList<>();
+
+  @Option(
+      names = "--conns",
+      paramLabel = "N",
+      description = "The maximum number of connections (default: 30).")
+  private int connectionsMax = 30;
+
+  @Option(
+      names = "--members",
+      paramLabel = "N",
+      description = "The size of new clusters (default: 3).")
+  private int members = Subject.MEMBERS;
+
   @Option(
       names = "--clients",
       paramLabel = "N",
@@ -71,21 +105,63 @@ public final class KvCommand extends ComparisonCommand {
 
   @Override
   protected void measure(Report report) {
-    List<Workload> workloads = withChosenClients(select(Catalogue.all()));
-    List<Subject> subjects = open(report, QUOTA_BYTES, Map.of());
+    List<Workload> workloads = withChosenClients(selected());
+    List<Subject> subjects = open(report);
     report.begin(COLUMNS);
+    Span warmUp = new Span(Duration.ZERO, rounds.warmUp(isQuick()));
+    Span span = new Span(rounds.measured(isQuick()).dividedBy(4), rounds.measured(isQuick()));
     Set<String> warm = new HashSet<>();
     for (Workload workload : workloads) {
-      if (warm.add(workload.name())) {
-        warmUp(report, cases(subjects, busiest(workload.name())));
+      String name = workload.name();
+      if (warm.add(name) && !warmUp.measured().isZero()) {
+        var unused =
+            report.alternate(
+                "warming up " + name, 1, subjects, each -> run(each, busiest(name), warmUp));
       }
-      report.compare(measureCases(report, cases(subjects, workload)));
+      report.compare(
+          report.alternate(
+              name + ", " + workload.clients() + " clients",
+              rounds.count(isQuick()),
+              subjects,
+              each -> run(each, workload, span)));
     }
   }
 
-  private static List<Case> cases(List<Subject> subjects, Workload workload) {
-    String size = workload.clients() + "-clients-" + workload.valueBytes() + "-bytes";
-    return subjects.stream().map(subject -> new Case(subject, workload, size)).toList();
+  /** Starts a cluster of each system, which runs until the end of the benchmark. */
+  private List<Subject> open(Report report) {
+    List<String> flags = new ArrayList<>(List.of("--quota-backend-bytes=" + QUOTA_BYTES));
+    flags.addAll(serverFlags);
+    List<Subject> subjects = new ArrayList<>();
+    for (String system : targets.chosen(report)) {
+      report.progress("starting " + system);
+      Subject subject = Subject.open(system, members, flags);
+      atEnd(subject::close);
+      subjects.add(subject);
+    }
+    return subjects;
+  }
+
+  private Row run(Subject subject, Workload workload, Span span) {
+    int count = Math.min(connectionsMax, Math.max(subject.size(), workload.clients()));
+    try (Connections connections = subject.connect(count)) {
+      return new Row()
+          .with("workload", workload.name())
+          .with("clients", workload.clients())
+          .with("valueBytes", workload.valueBytes())
+          .with("system", subject.name())
+          .with(workload.run(subject, connections, span));
+    }
+  }
+
+  private List<Workload> selected() {
+    List<Workload> selected =
+        Catalogue.all().stream()
+            .filter(each -> only.isEmpty() || only.contains(each.name()))
+            .toList();
+    if (selected.isEmpty()) {
+      throw new HarnessException("unknown workload; see bench kv --help");
+    }
+    return selected;
   }
 
   private List<Workload> withChosenClients(List<Workload> workloads) {

@@ -9,6 +9,16 @@ import java.util.function.Supplier;
 
 /** Measures the cost of operations.  */
 public final class Meter {
+  /** The help for the figures that this class adds to all workloads. */
+  public static final String COSTS =
+      """
+        CPU/OP     CPU microseconds of all members per operation; depends least on other processes
+        GEN/OP     CPU microseconds of the load generator per operation; it competes with the members for the CPU
+        RSS MB     resident memory of all members
+        ERR        failed calls
+        ×OPS, ×CPU, ×P50, ×P99 Balsa divided by etcd; higher is better for OPS, lower for the others
+      """;
+
   private static final long ANSWER_SECONDS_MAX = 60;
   private static final double NANOS_PER_SECOND = 1e9;
   private static final double MIB = 1 << 20;
@@ -24,7 +34,6 @@ public final class Meter {
    */
   public static Row measure(Subject subject, Tally tally, Span span) {
     Optional<Usage> before = subject.usage();
-
     tally.pass(span.rampUp());
     long ownBefore = Usage.ownCpuMicros();
     long start = System.nanoTime();
@@ -38,13 +47,11 @@ public final class Meter {
       throw new HarnessException(subject.name() + ": no call succeeded; " + tally.firstError());
     }
     Optional<Usage> after = Usage.whenIdle(subject::usage, span.measured().multipliedBy(2));
-
     Row row =
         tally.row(seconds).with("generatorMicros", (double) ownCpuMicros / tally.latency().count());
     if (before.isPresent() && after.isPresent()) {
       row.with(costs(before.get().cpuMicros(), after.get(), tally.allDone()));
     }
-
     return row;
   }
 

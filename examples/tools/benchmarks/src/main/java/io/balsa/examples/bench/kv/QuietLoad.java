@@ -2,16 +2,15 @@ package io.balsa.examples.bench.kv;
 
 import com.google.protobuf.ByteString;
 import io.balsa.examples.bench.report.Row;
-import io.balsa.kv.proto.WatchCreateRequest;
-import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.testkit.process.Await;
-import io.balsa.kv.testkit.process.HarnessException;
 import io.grpc.ManagedChannel;
 import java.time.Duration;
-import java.util.concurrent.CountDownLatch;
+import java.util.List;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /**
  * The load of a small cluster: 50 puts and 200 linearizable ranges a second, evenly spaced, and 20 watches, each of a
@@ -31,10 +30,9 @@ public final class QuietLoad {
   private final Supplier<ManagedChannel> channels;
   private final int calls;
   private final Tally tally;
-  private final CountDownLatch created = new CountDownLatch(WATCHES);
 
   /** Each key has exactly one watch, so each put causes one event. */
-  private final CountDownLatch missingEvents;
+  private final AtomicInteger missingEvents;
 
   private int started;
 
@@ -43,7 +41,7 @@ public final class QuietLoad {
     this.channels = connections.roundRobin();
     this.calls = Math.toIntExact(Math.max(1, duration.dividedBy(INTERVAL)));
     this.tally = new Tally(calls);
-    this.missingEvents = new CountDownLatch((calls + CALLS_PER_PUT - 1) / CALLS_PER_PUT);
+    this.missingEvents = new AtomicInteger((calls + CALLS_PER_PUT - 1) / CALLS_PER_PUT);
   }
 
   /** Measures new members. Their CPU time includes their start. */
@@ -57,12 +55,10 @@ public final class QuietLoad {
     }
   }
 
-  /** Returns when all calls have ended and all events have arrived. The watches end with the connections. */
+  /** Returns when all calls have ended and all events have arrived.   */
   private Tally run() {
-    for (int i = 0; i < WATCHES; i++) {
-      watch(i);
-    }
-    await(created, "watches couldn't be created");
+    List<WatchStream> watches = IntStream.range(0, WATCHES).mapToObj(this::watch).toList();
+    watches.forEach(WatchStream::awaitCreated);
     tally.measure();
     ScheduledFuture<?> timer =
         connections
@@ -72,47 +68,26 @@ public final class QuietLoad {
       tally.awaitIdle(
           INTERVAL.multipliedBy(calls).toSeconds() + WAIT_SECONDS_MAX, TimeUnit.SECONDS);
       if (tally.errors() == 0) {
-        await(missingEvents, "events didn't arrive");
+        Await.until(
+            "all events have arrived",
+            Duration.ofSeconds(WAIT_SECONDS_MAX),
+            () -> missingEvents.get() <= 0);
       }
     } finally {
       tally.stop();
       timer.cancel(false);
+      watches.forEach(WatchStream::close);
     }
     return tally;
   }
 
-  private void watch(int number) {
+  private WatchStream watch(int number) {
     long first = (long) number * KEYS_PER_WATCH;
-    WatchCreateRequest.Builder range =
-        WatchCreateRequest.newBuilder()
-            .setKey(keys.at(first))
-            .setRangeEnd(keys.at(first + KEYS_PER_WATCH));
-    AsyncCall.start(
-        connections.of(number),
-        WatchWorkload.WATCH,
-        WatchRequest.newBuilder().setCreateRequest(range).build(),
-        events -> {
-          if (events == EventCount.CREATED) {
-            created.countDown();
-          } else if (events == EventCount.CANCELED) {
-            tally.failed("a watch was canceled");
-          } else {
-            for (int event = 0; event < events; event++) {
-              missingEvents.countDown();
-            }
-          }
-        },
-        status -> {
-          if (!tally.isStopped()) {
-            tally.failed("a watch has ended: " + status);
-          }
-        });
-  }
-
-  private static void await(CountDownLatch latch, String problem) {
-    if (!Await.opens(latch, Duration.ofSeconds(WAIT_SECONDS_MAX))) {
-      throw new HarnessException(latch.getCount() + " " + problem);
-    }
+    var stream =
+        new WatchStream(
+            connections.of(number), events -> missingEvents.addAndGet(-events), tally::failed);
+    stream.create(keys.span(first, first + KEYS_PER_WATCH).watch());
+    return stream;
   }
 
   private void call() {

@@ -71,6 +71,11 @@ public record Subject(String name, Cluster cluster) implements AutoCloseable {
   }
 
   @Override
+  public String toString() {
+    return name;
+  }
+
+  @Override
   public void close() {
     cluster.close();
   }

@@ -2,19 +2,11 @@ package io.balsa.examples.bench.kv;
 
 import com.google.protobuf.ByteString;
 import io.balsa.examples.bench.report.Row;
-import io.balsa.kv.proto.WatchCreateRequest;
-import io.balsa.kv.proto.WatchGrpc;
-import io.balsa.kv.proto.WatchRequest;
-import io.balsa.kv.testkit.process.Await;
 import io.balsa.kv.testkit.process.HarnessException;
-import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
-import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
 import java.util.function.Supplier;
 
 /**
@@ -23,9 +15,7 @@ import java.util.function.Supplier;
  * event to one watcher. Its latency is measured from the start of the put.
  */
 record WatchWorkload(int clients, int valueBytes) implements Workload {
-  static final MethodDescriptor<WatchRequest, Integer> WATCH =
-      AsyncCall.decoding(WatchGrpc.getWatchMethod(), EventCount::decode);
-  private static final long CREATE_SECONDS_MAX = 60;
+
   private static final int PREFIX = 9;
   private static final int KEYS = 1_000;
 
@@ -38,20 +28,20 @@ record WatchWorkload(int clients, int valueBytes) implements Workload {
   public Row run(Subject subject, Connections connections, Span span) {
     Tally tally = new Tally(1);
     FanOut fanOut = new FanOut(tally, connections.roundRobin(), clients, Keys.value(valueBytes));
-    List<ClientCall<WatchRequest, Integer>> streams = new ArrayList<>();
+    List<WatchStream> streams = new ArrayList<>();
     int streamCount = Math.min(connections.count(), clients);
     for (int stream = 0; stream < streamCount; stream++) {
       int watchers = clients / streamCount + (stream < clients % streamCount ? 1 : 0);
       streams.add(fanOut.watch(connections.of(stream), watchers));
     }
     try {
-      fanOut.awaitCreated();
+      streams.forEach(WatchStream::awaitCreated);
       fanOut.write();
       Row row = Meter.measure(subject, tally, span);
       fanOut.throwIfFailed();
       return row;
     } finally {
-      streams.forEach(stream -> stream.cancel("the round is over", null));
+      streams.forEach(WatchStream::close);
     }
   }
 
@@ -62,7 +52,6 @@ record WatchWorkload(int clients, int valueBytes) implements Workload {
     private final int watchers;
     private final ByteString value;
     private final Keys keys = new Keys(PREFIX, KEYS);
-    private final CountDownLatch created;
     private volatile String failure = "";
     private long started;
     private int missing;
@@ -72,30 +61,14 @@ record WatchWorkload(int clients, int valueBytes) implements Workload {
       this.writer = writer;
       this.watchers = watchers;
       this.value = value;
-      this.created = new CountDownLatch(watchers);
     }
 
-    ClientCall<WatchRequest, Integer> watch(ManagedChannel channel, int count) {
-      ClientCall<WatchRequest, Integer> call =
-          AsyncCall.open(channel, WATCH, this::received, this::streamEnded);
-      WatchRequest create =
-          WatchRequest.newBuilder()
-              .setCreateRequest(
-                  WatchCreateRequest.newBuilder()
-                      .setKey(keys.at(0))
-                      .setRangeEnd(keys.at(keys.space())))
-              .build();
+    WatchStream watch(ManagedChannel channel, int count) {
+      WatchStream stream = new WatchStream(channel, this::received, this::fail);
       for (int i = 0; i < count; i++) {
-        call.sendMessage(create);
+        stream.create(keys.span(0, keys.space()).watch());
       }
-      return call;
-    }
-
-    void awaitCreated() {
-      if (!Await.opens(created, Duration.ofSeconds(CREATE_SECONDS_MAX))) {
-        throw new HarnessException(
-            created.getCount() + " watchers couldn't be created; " + failure);
-      }
+      return stream;
     }
 
     /** Puts the next value. Called when all watchers have received the previous one. */
@@ -138,23 +111,11 @@ record WatchWorkload(int clients, int valueBytes) implements Workload {
     }
 
     private void received(int events) {
-      if (events == EventCount.CREATED) {
-        created.countDown();
-      } else if (events == EventCount.CANCELED) {
-        fail("a watcher was canceled");
-      } else {
-        long nanos = System.nanoTime() - started;
-        for (int i = 0; i < events; i++) {
-          tally.done(nanos);
-        }
-        arrived(events);
+      long nanos = System.nanoTime() - started;
+      for (int i = 0; i < events; i++) {
+        tally.done(nanos);
       }
-    }
-
-    private void streamEnded(Status status) {
-      if (!tally.isStopped()) {
-        fail(status.toString());
-      }
+      arrived(events);
     }
   }
 }

@@ -40,7 +40,6 @@ record Pair(Row balsa, Row etcd) {
               "%s keys of %s B: %s in %s"
                   .formatted(count(balsa, "keys"), count(balsa, "valueBytes"), step(), unit());
           case "quiet" -> "first " + count(balsa, "seconds") + " s: 250 calls a second";
-          case "mix" -> "calls of Kubernetes 1.38, " + count(balsa, "nodes") + " nodes";
           case "watch" -> "watch, " + count(balsa, "clients") + " watchers";
           case "kill" -> "leader killed (SIGKILL)";
           case "stop" -> "leader stopped (SIGTERM)";

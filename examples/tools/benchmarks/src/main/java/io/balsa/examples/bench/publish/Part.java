@@ -10,7 +10,6 @@ enum Part {
   LIFECYCLE("fresh --only lifecycle", 3, ""),
   READS("fresh --only reads", 3, "--through single,all --lists 100"),
   QUIET("fresh --only quiet", 1, "--seconds 60"),
-  KUBERNETES("kubernetes --only mix --nodes 1000", 3, "--warm-up 8 --seconds 2"),
   KV("kv --only put,range,watch --clients 1,100", 3, "--warm-up 4 --seconds 1.5"),
   WARM("fresh --only warm", 1, "--warm-up 40"),
   FAILOVER("failover --faults kill,stop --warm-up 15", 3, ""),
