@@ -6,18 +6,17 @@ import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.Routing;
 import io.balsa.kv.testkit.cluster.ServerProgram;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** Members reach each other only through their links. Otherwise, tests would pass because their faults have no effect. */
 @EnabledOnOs(OS.LINUX)
 final class RoutingProcessIT {
-  @ParameterizedTest
-  @EnumSource(names = {"BY_HOST_NAME", "BY_SOCKET_OWNER"})
-  void leaderStepsDownWhileItsLinkIsCut(Routing routing) {
-    try (Cluster cluster = Cluster.of(ServerProgram.balsa()).size(2).routing(routing).start()) {
+  @Test
+  void leaderStepsDownWhileItsLinkIsCut() {
+    try (Cluster cluster =
+        Cluster.of(ServerProgram.balsa()).size(2).routing(Routing.BY_HOST_NAME).start()) {
       cluster.awaitLeader();
 
       cluster.links().separate(List.of("n1"), List.of("n2"));

@@ -4,7 +4,6 @@ import io.balsa.kv.testkit.link.Links;
 import io.balsa.kv.testkit.process.FreePorts;
 import io.balsa.kv.testkit.process.Trees;
 import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
@@ -12,7 +11,7 @@ import java.util.concurrent.ThreadLocalRandom;
 /**
  * The way in which members reach each other. All members must know each other by the same URLs, because member IDs are
  * derived from the URLs. To give each pair its own {@linkplain Links link}, a proxy must therefore identify the sender
- * by other means. Both means need Linux, and members in separate processes.
+ * by other means. This needs Linux, and members in separate processes.
  */
 public enum Routing {
   /** Without links. */
@@ -20,22 +19,15 @@ public enum Routing {
 
   /**
    * Each member has a hosts file, which resolves the name of every other member to the address of their link: {@code
-   * 127.NET.FROM.TO}. Supports all faults of links, but only servers on a JVM.
+   * 127.NET.FROM.TO}. Only for servers on a JVM.
    */
-  BY_HOST_NAME,
-
-  /** Each member has one proxy, which looks up the process that has connected. Supports any server, but no resets or stalls. */
-  BY_SOCKET_OWNER;
+  BY_HOST_NAME;
 
   /** Opens the proxies, and makes the members advertise them. */
   void open(Links links, List<ClusterMember> members) {
     int net = ThreadLocalRandom.current().nextInt(64, 250); // Parallel runs rarely conflict.
-    for (ClusterMember member : members) {
-      switch (this) {
-        case DIRECT -> {}
-        case BY_HOST_NAME -> openFrom(member, net, links, members);
-        case BY_SOCKET_OWNER -> openTo(member, links, members);
-      }
+    if (this == BY_HOST_NAME) {
+      members.forEach(member -> openFrom(member, net, links, members));
     }
   }
 
@@ -52,22 +44,6 @@ public enum Routing {
     }
     Path file = Trees.replace(from.dir().resolve("hosts"), hosts.toString());
     from.route(new Route(hostName(from), from.peerPort(), List.of("-Djdk.net.hosts.file=" + file)));
-  }
-
-  private static void openTo(ClusterMember to, Links links, List<ClusterMember> members) {
-    SocketOwner.requireSupport();
-    var proxy = new InetSocketAddress(FreePorts.HOST, FreePorts.take());
-    links.openShared(to.name(), proxy, peer(to), connection -> sender(connection, members));
-    to.route(Route.toPort(proxy.getPort()));
-  }
-
-  private static String sender(Socket connection, List<ClusterMember> members) {
-    String socket = SocketOwner.remoteSocket(connection);
-    return members.stream()
-        .filter(member -> member.isRunning() && SocketOwner.owns(member.process().pid(), socket))
-        .map(ClusterMember::name)
-        .findFirst()
-        .orElse("unknown");
   }
 
   static String hostName(ClusterMember member) {

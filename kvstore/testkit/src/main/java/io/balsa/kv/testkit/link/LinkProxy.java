@@ -8,10 +8,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Function;
 
 /**
- * A proxy through which other members reach one port of a member. While the target is down, the proxy doesn't
+ * A proxy through which one member reaches one port of another. While the target is down, the proxy doesn't
  * listen, so that new connections are refused. Runs its own threads until closed.
  */
 final class LinkProxy implements AutoCloseable {
@@ -21,7 +20,8 @@ final class LinkProxy implements AutoCloseable {
 
   private final InetSocketAddress listen;
   private final InetSocketAddress target;
-  private final Function<Socket, Wires> wires;
+  private final DirectedLink toTarget;
+  private final DirectedLink fromTarget;
   private final Set<ProxiedConnection> connections = ConcurrentHashMap.newKeySet();
 
   /** Any thread may close this socket. The acceptor thread then opens a new one. */
@@ -29,15 +29,16 @@ final class LinkProxy implements AutoCloseable {
 
   private volatile boolean closed;
 
-  /** The two directions between the member that has opened a connection and the target. */
-  record Wires(DirectedLink toTarget, DirectedLink fromTarget) {}
-
-  /** @param wires returns the link that an accepted connection uses */
-  LinkProxy(InetSocketAddress listen, InetSocketAddress target, Function<Socket, Wires> wires)
+  LinkProxy(
+      InetSocketAddress listen,
+      InetSocketAddress target,
+      DirectedLink toTarget,
+      DirectedLink fromTarget)
       throws IOException {
     this.listen = listen;
     this.target = target;
-    this.wires = wires;
+    this.toTarget = toTarget;
+    this.fromTarget = fromTarget;
     this.server = bind();
     Thread acceptor = new Thread(this::accept, "link-" + listen);
     acceptor.setDaemon(true);
@@ -89,11 +90,9 @@ final class LinkProxy implements AutoCloseable {
   }
 
   private void open(Socket client) {
-    Wires link = wires.apply(client);
     ProxiedConnection[] self = new ProxiedConnection[1];
     ProxiedConnection connection =
-        new ProxiedConnection(
-            client, link.toTarget(), link.fromTarget(), () -> connections.remove(self[0]));
+        new ProxiedConnection(client, toTarget, fromTarget, () -> connections.remove(self[0]));
     self[0] = connection;
     connections.add(connection);
     try {

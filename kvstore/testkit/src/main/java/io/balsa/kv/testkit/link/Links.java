@@ -3,13 +3,11 @@ package io.balsa.kv.testkit.link;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
 
 /** All links of a cluster. Each ordered pair of members has its own conditions and proxies. Thread-safe. */
 public final class Links implements AutoCloseable {
@@ -19,38 +17,13 @@ public final class Links implements AutoCloseable {
 
   private final Map<Direction, DirectedLink> wires = new LinkedHashMap<>();
   private final Map<Direction, List<LinkProxy>> proxies = new LinkedHashMap<>();
-  private final List<LinkProxy> sharedProxies = new ArrayList<>();
 
   /** Opens a proxy at {@code listen}, an unused address, through which {@code from} reaches a port of {@code to}. */
   public synchronized void open(
       String from, String to, InetSocketAddress listen, InetSocketAddress target) {
-    LinkProxy.Wires wires = wires(from, to);
-    proxies
-        .computeIfAbsent(new Direction(from, to), direction -> new ArrayList<>())
-        .add(openProxy(to, listen, target, connection -> wires));
-  }
-
-  /**
-   * Opens a proxy at {@code listen}, through which all other members reach a port of {@code to}.
-   *
-   * @param sender returns the name of the member that has opened a connection
-   */
-  public synchronized void openShared(
-      String to,
-      InetSocketAddress listen,
-      InetSocketAddress target,
-      Function<Socket, String> sender) {
-    sharedProxies.add(
-        openProxy(to, listen, target, connection -> wires(sender.apply(connection), to)));
-  }
-
-  private static LinkProxy openProxy(
-      String to,
-      InetSocketAddress listen,
-      InetSocketAddress target,
-      Function<Socket, LinkProxy.Wires> wires) {
     try {
-      return new LinkProxy(listen, target, wires);
+      LinkProxy proxy = new LinkProxy(listen, target, wire(from, to), wire(to, from));
+      proxies.computeIfAbsent(new Direction(from, to), direction -> new ArrayList<>()).add(proxy);
     } catch (IOException e) {
       throw new UncheckedIOException("can't listen on " + listen + " for links to " + to, e);
     }
@@ -106,8 +79,6 @@ public final class Links implements AutoCloseable {
     heal();
     proxies.values().forEach(linkProxies -> linkProxies.forEach(Links::close));
     proxies.clear();
-    sharedProxies.forEach(Links::close);
-    sharedProxies.clear();
   }
 
   private static void close(LinkProxy proxy) {
@@ -116,10 +87,6 @@ public final class Links implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException("can't close the proxy of a link", e);
     }
-  }
-
-  private LinkProxy.Wires wires(String from, String to) {
-    return new LinkProxy.Wires(wire(from, to), wire(to, from));
   }
 
   private synchronized DirectedLink wire(String from, String to) {
