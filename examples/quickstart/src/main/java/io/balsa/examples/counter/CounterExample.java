@@ -15,16 +15,11 @@ import picocli.CommandLine.Parameters;
 /** The command line of {@code examples/bin/counter}. */
 @Command(
     name = "counter",
-    description = {
-      "A counter replicated on three nodes.",
-      "Without NAME: runs all three nodes in this process, and stops and restarts one of them.",
-      "With NAME: runs that node in the foreground. Type numbers to add them."
-    },
+    description = "Runs one of the three nodes of a replicated counter. Type numbers to add them.",
     mixinStandardHelpOptions = true)
 public final class CounterExample implements Callable<Integer> {
 
   @Parameters(
-      arity = "0..1",
       paramLabel = "NAME",
       description = "n1, n2 or n3. They listen on ports 7001, 7002 and 7003.")
   private String name = "";
@@ -56,14 +51,7 @@ public final class CounterExample implements Callable<Integer> {
   @Override
   public Integer call() {
     try {
-      if (name.isEmpty()) {
-        if (certificates != null) {
-          throw new HarnessException("--certificates needs the NAME of a node");
-        }
-        new CounterTour(System.out).run();
-      } else {
-        new CounterNode(System.out).run(name, Optional.ofNullable(certificates), bootstraps);
-      }
+      new CounterNode(System.out).run(name, Optional.ofNullable(certificates), bootstraps);
       return 0;
     } catch (HarnessException | InvalidConfigException | StorageException e) {
       System.err.println("counter: " + e.getMessage());

@@ -1,4 +1,4 @@
-/** {@code examples/bin/counter}: a replicated counter on three nodes, in one process or in three. */
+/** {@code examples/bin/counter}: a replicated counter on three nodes. */
 @NullMarked
 package io.balsa.examples.counter;
 
