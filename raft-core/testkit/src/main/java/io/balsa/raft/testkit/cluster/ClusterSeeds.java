@@ -1,42 +1,21 @@
 package io.balsa.raft.testkit.cluster;
 
-import io.balsa.raft.testkit.invariant.PropertyViolation;
 import io.balsa.raft.testkit.simulator.RunScope;
-import io.balsa.raft.testkit.simulator.SimulationFailure;
 import io.balsa.raft.testkit.simulator.WorldRunner;
 import io.balsa.raft.testkit.world.World;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedSet;
 
 /** Runs the seeds of the simulation of whole clusters, for batches, the shrinker and the search for planted bugs. */
 public final class ClusterSeeds extends WorldRunner {
   @Override
   protected Optional<Finding> run(World world, RunScope scope) {
     int clients = Math.min(2, scope.clientsMax());
-    try {
-      world.runAndClose(
-          () -> new ClusterRun(new Datacenter(world), clients).run(scope.faults().toNanos()));
-      return Optional.empty();
-    } catch (RuntimeException | Error e) {
-      SortedSet<String> enabled = world.switches().enabled();
-      StringWriter events = new StringWriter();
-      events.append(world.trace().render()).append("enabled: " + String.join(",", enabled) + "\n");
-      e.printStackTrace(new PrintWriter(events));
-      String report =
-          "seed " + world.seed() + ": " + (e instanceof PropertyViolation ? e.getMessage() : e);
-      return Optional.of(
-          new Finding(
-              world.seed(),
-              scope,
-              SimulationFailure.property(e),
-              report,
-              events.toString(),
-              enabled,
-              clients));
-    }
+    return findFailure(
+        world,
+        scope,
+        clients,
+        () -> new ClusterRun(new Datacenter(world), clients).run(scope.faults().toNanos()));
   }
 
   @Override

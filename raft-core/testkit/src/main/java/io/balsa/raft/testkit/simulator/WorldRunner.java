@@ -1,7 +1,11 @@
 package io.balsa.raft.testkit.simulator;
 
+import io.balsa.raft.testkit.invariant.PropertyViolation;
 import io.balsa.raft.testkit.world.World;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.util.Optional;
+import java.util.SortedSet;
 
 /** Runs each seed in a new {@link World}. */
 public abstract class WorldRunner implements SeedRunner {
@@ -9,6 +13,31 @@ public abstract class WorldRunner implements SeedRunner {
 
   /** Runs the simulation, and returns its failure, if any. */
   protected abstract Optional<Finding> run(World world, RunScope scope);
+
+  /** Runs a simulation whose failures need no further explanation than its events and the exception. */
+  protected static Optional<Finding> findFailure(
+      World world, RunScope scope, int clients, Runnable simulation) {
+    try {
+      world.runAndClose(simulation);
+      return Optional.empty();
+    } catch (RuntimeException | Error e) {
+      SortedSet<String> enabled = world.switches().enabled();
+      StringWriter events = new StringWriter();
+      events.append(world.trace().render()).append("enabled: " + String.join(",", enabled) + "\n");
+      e.printStackTrace(new PrintWriter(events));
+      String report =
+          "seed " + world.seed() + ": " + (e instanceof PropertyViolation ? e.getMessage() : e);
+      return Optional.of(
+          new Finding(
+              world.seed(),
+              scope,
+              SimulationFailure.property(e),
+              report,
+              events.toString(),
+              enabled,
+              clients));
+    }
+  }
 
   @Override
   public final Result run(long seed, RunScope scope, Tracing tracing) {
