@@ -2,7 +2,7 @@ package io.balsa.examples.chaos;
 
 import io.balsa.examples.chaos.client.MemberCalls;
 import io.balsa.examples.chaos.history.Recorder;
-import io.balsa.examples.chaos.model.KvRequest;
+import io.balsa.examples.chaos.model.Ops;
 import io.balsa.examples.chaos.workload.Client;
 import io.balsa.examples.chaos.workload.Workload;
 import io.balsa.kv.testkit.process.Await;
@@ -46,7 +46,7 @@ final class ClientThreads {
       Await.until(
           "the first writes succeed",
           Duration.ofSeconds(60),
-          () -> client.call(KvRequest.put(key, client.uniqueValue() + text)).isPresent());
+          () -> client.call(Ops.put(key, client.uniqueValue() + text)).isPresent());
     }
   }
 

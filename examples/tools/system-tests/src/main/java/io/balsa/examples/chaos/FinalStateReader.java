@@ -1,7 +1,6 @@
 package io.balsa.examples.chaos;
 
 import io.balsa.examples.chaos.checker.FinalState;
-import io.balsa.examples.chaos.client.KvWire;
 import io.balsa.examples.chaos.client.MemberCalls;
 import io.balsa.examples.chaos.model.Version;
 import io.balsa.kv.api.KeySpan;
@@ -53,7 +52,7 @@ public final class FinalStateReader {
                   .getHash());
       Map<String, Version> keys = new TreeMap<>();
       for (KeyValue kv : all.getKvsList()) {
-        keys.put(kv.getKey().toStringUtf8(), KvWire.version(kv));
+        keys.put(kv.getKey().toStringUtf8(), Version.of(kv));
       }
       states.add(new FinalState(member.member().name(), all.getHeader().getRevision(), hash, keys));
     }

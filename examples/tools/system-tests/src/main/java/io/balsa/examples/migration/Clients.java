@@ -1,7 +1,7 @@
 package io.balsa.examples.migration;
 
+import com.google.protobuf.ByteString;
 import io.balsa.examples.chaos.client.Failures;
-import io.balsa.examples.chaos.client.KvWire;
 import io.balsa.examples.chaos.client.MemberCalls;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.testkit.cluster.ClusterMember;
@@ -75,7 +75,10 @@ final class Clients implements AutoCloseable {
         prefix(writer) + writer + "/" + ThreadLocalRandom.current().nextInt(KEYS_PER_WRITER);
     String value = writer + "-" + number;
     PutRequest request =
-        PutRequest.newBuilder().setKey(KvWire.bytes(key)).setValue(KvWire.bytes(value)).build();
+        PutRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8(key))
+            .setValue(ByteString.copyFromUtf8(value))
+            .build();
     for (int turn = number; ; turn++) {
       List<MemberCalls> members = hasMoved ? balsa : etcd;
       MemberCalls member = members.get(turn % members.size());

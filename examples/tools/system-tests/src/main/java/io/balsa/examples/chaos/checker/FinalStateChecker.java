@@ -17,11 +17,7 @@ public final class FinalStateChecker {
 
   public static Verdict check(List<FinalState> members, EventHistory eventHistory) {
     Findings findings = new Findings("final-state");
-    Replay replay = new Replay();
-    eventHistory
-        .revisions()
-        .values()
-        .forEach(replay::advance); // KvChecker reports inconsistent events.
+    Replay replay = eventHistory.finalState();
     for (FinalState member : members) {
       findings.checked();
       if (member.revision() != replay.revision()) {

@@ -48,19 +48,7 @@ public final class Findings {
             + " characters more)";
   }
 
-  String check() {
-    return check;
-  }
-
-  synchronized long checkedCount() {
-    return checked;
-  }
-
-  synchronized List<String> messages() {
-    return List.copyOf(messages);
-  }
-
-  synchronized long count() {
-    return count;
+  synchronized Verdict verdict() {
+    return new Verdict(check, checked, messages, count, "");
   }
 }

@@ -4,18 +4,23 @@ import io.balsa.examples.chaos.history.Completion;
 import io.balsa.examples.chaos.history.Operation;
 import io.balsa.examples.chaos.model.KvEvent;
 import io.balsa.examples.chaos.model.KvRequest;
-import io.balsa.examples.chaos.model.KvResponse;
 import io.balsa.examples.chaos.model.Replay;
 import io.balsa.examples.chaos.model.Version;
 import io.balsa.examples.chaos.watch.EventHistory;
+import io.balsa.kv.proto.ResponseOp;
+import io.balsa.kv.proto.TxnResponse;
+import io.balsa.kv.simulator.history.MessageText;
 import io.balsa.kv.simulator.keys.RequestMatching;
+import io.balsa.kv.state.RequestModel;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks strict serializability. No search is needed, because every response contains its revision, and the event
@@ -67,9 +72,7 @@ public final class KvChecker {
   private void compareWithReplay() {
     NavigableMap<Long, List<Operation>> byRevision = new TreeMap<>();
     for (Operation operation : answered) {
-      byRevision
-          .computeIfAbsent(response(operation).revision(), r -> new ArrayList<>())
-          .add(operation);
+      byRevision.computeIfAbsent(revision(operation), r -> new ArrayList<>()).add(operation);
     }
     Replay replay = new Replay();
     checkReads(replay, byRevision.getOrDefault(replay.revision(), List.of()));
@@ -103,21 +106,16 @@ public final class KvChecker {
   }
 
   private void checkChange(Replay before, List<Operation> atRevision, List<KvEvent> events) {
-    List<Operation> changes =
-        atRevision.stream().filter(o -> Evaluation.changed(request(o), response(o))).toList();
+    List<Operation> changes = atRevision.stream().filter(KvChecker::hasChanged).toList();
     if (changes.size() > 1) {
       findings.violated("several changes share one revision: " + changes);
     }
     if (changes.isEmpty() && events.stream().noneMatch(KvChecker::hasNoRequest)) {
       List<Operation> possible =
-          unknown.stream().filter(o -> Evaluation.explains(before, request(o), events)).toList();
+          unknown.stream().filter(o -> events(before.evaluate(request(o))).equals(events)).toList();
       claims.add(before.revision() + 1, possible);
     }
-    for (Operation change : changes) {
-      findings.checked();
-      Evaluation.findError(before, request(change), response(change), events)
-          .ifPresent(error -> findings.violated(change + " " + error));
-    }
+    changes.forEach(change -> compareWithModel(before, change, events));
   }
 
   /**
@@ -131,12 +129,46 @@ public final class KvChecker {
 
   private void checkReads(Replay state, List<Operation> atRevision) {
     for (Operation read : atRevision) {
-      if (!Evaluation.changed(request(read), response(read))) {
-        findings.checked();
-        Evaluation.findError(state, request(read), response(read), List.of())
-            .ifPresent(error -> findings.violated(read + " " + error));
+      if (!hasChanged(read)) {
+        compareWithModel(state, read, List.of());
       }
     }
+  }
+
+  private void compareWithModel(Replay before, Operation operation, List<KvEvent> events) {
+    findings.checked();
+    RequestModel.Outcome expected = before.evaluate(request(operation));
+    if (!(expected.result() instanceof TxnResponse result)
+        || !results(result).equals(results(response(operation)))) {
+      findings.violated(operation + " should have been " + MessageText.of(expected.result()));
+    } else if (!events(expected).equals(events)) {
+      findings.violated(
+          operation + " should have changed " + events(expected) + " but changed " + events);
+    }
+  }
+
+  private static List<KvEvent> events(RequestModel.Outcome outcome) {
+    return outcome.events().stream().map(KvEvent::of).toList();
+  }
+
+  /** Returns the response without its headers, which differ between members. */
+  private static TxnResponse results(TxnResponse response) {
+    TxnResponse.Builder bare = response.toBuilder().clearHeader();
+    for (ResponseOp.Builder result : bare.getResponsesBuilderList()) {
+      switch (result.getResponseCase()) {
+        case RESPONSE_PUT -> result.getResponsePutBuilder().clearHeader();
+        case RESPONSE_RANGE -> result.getResponseRangeBuilder().clearHeader();
+        default -> result.getResponseDeleteRangeBuilder().clearHeader();
+      }
+    }
+    return bare.build();
+  }
+
+  /** Returns whether the response shows that the request has changed the store, which creates a new revision. */
+  private static boolean hasChanged(Operation operation) {
+    return response(operation).getResponsesList().stream()
+        .anyMatch(
+            result -> result.hasResponsePut() || result.getResponseDeleteRange().getDeleted() > 0);
   }
 
   private void compareWithTime() {
@@ -149,12 +181,11 @@ public final class KvChecker {
     long known = 0;
     for (Operation operation : linear) {
       while (ended < byEnd.size() && end(byEnd.get(ended)).order() < operation.order()) {
-        known = Math.max(known, response(byEnd.get(ended)).revision());
+        known = Math.max(known, revision(byEnd.get(ended)));
         ended++;
       }
-      long revision = response(operation).revision();
-      long minimum =
-          Evaluation.changed(request(operation), response(operation)) ? known + 1 : known;
+      long revision = revision(operation);
+      long minimum = hasChanged(operation) ? known + 1 : known;
       if (revision < minimum) {
         findings.violated(
             operation
@@ -202,18 +233,13 @@ public final class KvChecker {
               }
             });
     for (Operation operation : answered) {
-      KvResponse response = response(operation);
-      if (Evaluation.changed(request(operation), response)
-          && !eventHistory.revisions().containsKey(response.revision())) {
+      if (hasChanged(operation) && !eventHistory.revisions().containsKey(revision(operation))) {
         findings.violated(operation + " was acknowledged but is lost");
       }
     }
   }
 
-  private void checkOwner(
-      KvEvent event,
-      @org.jspecify.annotations.Nullable Operation owner,
-      @org.jspecify.annotations.Nullable Long earlier) {
+  private void checkOwner(KvEvent event, @Nullable Operation owner, @Nullable Long earlier) {
     if (owner == null) {
       findings.violated(event + " has no request");
     } else if (owner.is(Completion.Type.FAIL)) {
@@ -240,11 +266,11 @@ public final class KvChecker {
     return operation.completion().orElseThrow();
   }
 
-  private static KvResponse response(Operation operation) {
-    Object response = end(operation).response();
-    if (response instanceof KvResponse kv) {
-      return kv;
-    }
-    throw new IllegalStateException("no response: " + operation);
+  private static TxnResponse response(Operation operation) {
+    return (TxnResponse) Objects.requireNonNull(end(operation).response());
+  }
+
+  private static long revision(Operation operation) {
+    return response(operation).getHeader().getRevision();
   }
 }

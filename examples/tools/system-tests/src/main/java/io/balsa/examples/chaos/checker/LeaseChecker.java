@@ -112,21 +112,8 @@ public final class LeaseChecker {
   }
 
   private void checkSurvivors(Set<Long> deletedAt, long deadlineNanos) {
-    Map<String, Version> remaining = new HashMap<>();
-    eventHistory
-        .revisions()
-        .values()
-        .forEach(
-            events ->
-                events.forEach(
-                    event ->
-                        event
-                            .put()
-                            .ifPresentOrElse(
-                                version -> remaining.put(event.key(), version),
-                                () -> remaining.remove(event.key()))));
     Set<Long> remainingLeases = new HashSet<>();
-    remaining.values().stream()
+    eventHistory.finalState().keys().values().stream()
         .map(Version::lease)
         .filter(lease -> lease != 0)
         .forEach(remainingLeases::add);

@@ -17,8 +17,7 @@ public record Verdict(
   }
 
   public static Verdict of(Findings findings) {
-    return new Verdict(
-        findings.check(), findings.checkedCount(), findings.messages(), findings.count(), "");
+    return findings.verdict();
   }
 
   /** Creates the result of a skipped check. */

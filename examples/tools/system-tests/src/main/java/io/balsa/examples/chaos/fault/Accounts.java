@@ -1,11 +1,10 @@
 package io.balsa.examples.chaos.fault;
 
 import io.balsa.examples.chaos.checker.Findings;
-import io.balsa.examples.chaos.client.KvWire;
 import io.balsa.examples.chaos.client.MemberCalls;
 import io.balsa.examples.chaos.client.Token;
-import io.balsa.examples.chaos.model.KvRequest;
 import io.balsa.examples.chaos.probe.Intruder;
+import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.proto.AuthDisableRequest;
 import io.balsa.kv.proto.AuthEnableRequest;
 import io.balsa.kv.proto.AuthGrpc.AuthBlockingStub;
@@ -121,8 +120,9 @@ public final class Accounts {
   private static long revision(FaultContext world) {
     return world
         .retries()
-        .call("read", member -> KvWire.call(member, KvRequest.get("k")))
-        .revision();
+        .call("read", member -> member.kv().range(KeySpan.of("k").range().build()))
+        .getHeader()
+        .getRevision();
   }
 
   private static void change(FaultContext world, String what, Function<AuthBlockingStub, ?> call) {

@@ -1,9 +1,12 @@
 package io.balsa.examples.chaos.fault;
 
-import io.balsa.examples.chaos.client.KvWire;
+import com.google.protobuf.ByteString;
 import io.balsa.examples.chaos.client.MemberCalls;
 import io.balsa.examples.chaos.cluster.Supervisor;
+import io.balsa.examples.chaos.model.KvRequest;
+import io.balsa.examples.chaos.model.Ops;
 import io.balsa.kv.proto.HashRequest;
+import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.StatusRequest;
 import io.balsa.kv.proto.StatusResponse;
 import io.balsa.kv.testkit.cluster.Cluster;
@@ -102,11 +105,20 @@ public sealed class FaultContext permits LibraryContext {
   /** Returns whether the member acknowledges a write of the value to the log. The write changes no key. */
   boolean writes(ClusterMember member, byte[] value) {
     try {
-      KvWire.writeToLog(calls(member), value);
+      writeToLog(calls(member), value);
       return true;
     } catch (StatusRuntimeException e) {
       return false;
     }
+  }
+
+  /** Sends a transaction that passes through the log with the value, but changes nothing because its condition is false. */
+  private static void writeToLog(MemberCalls member, byte[] value) {
+    RequestOp.Builder put = Ops.put("never", "").toBuilder();
+    put.getRequestPutBuilder().setValue(ByteString.copyFrom(value));
+    var unused =
+        KvRequest.txn(List.of(Ops.modIs("never", 1)), List.of(put.build()), List.of())
+            .send(member.kv());
   }
 
   /** Waits until the member's client port is open. Returns earlier if the member exits. */
@@ -317,7 +329,7 @@ public sealed class FaultContext permits LibraryContext {
         .onEach(
             "write after all faults were healed",
             member -> {
-              KvWire.writeToLog(member, new byte[0]);
+              writeToLog(member, new byte[0]);
               return true;
             });
   }

@@ -4,12 +4,9 @@ import io.balsa.raft.testkit.checker.Event;
 import io.balsa.raft.testkit.checker.HistoryFile;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /** Converts recorded operations to the linearizability checker's format and writes them. Stateless. */
 public final class HistoryFiles {
@@ -40,12 +37,12 @@ public final class HistoryFiles {
   }
 
   static Event invocation(Operation operation) {
-    return Event.invoke(operation.process(), operation.f(), plain(operation.value()))
+    return Event.invoke(operation.process(), operation.f(), operation.value())
         .at(operation.nanos());
   }
 
   static Event completion(Operation operation, Completion end) {
-    Object value = plain(end.value());
+    Object value = end.value();
     Event event =
         switch (end.type()) {
           case OK -> Event.ok(operation.process(), operation.f(), value);
@@ -54,23 +51,5 @@ public final class HistoryFiles {
         };
     Event timed = event.at(end.nanos());
     return end.error().isEmpty() ? timed : timed.because(end.error());
-  }
-
-  /** Converts keywords to strings for the checker. The strings start with a colon, except for map keys. */
-  private static @Nullable Object plain(@Nullable Object value) {
-    if (value instanceof Keyword keyword) {
-      return keyword.toString();
-    }
-    if (value instanceof List<?> list) {
-      List<@Nullable Object> plain = new ArrayList<>();
-      list.forEach(each -> plain.add(plain(each)));
-      return plain;
-    }
-    if (value instanceof Map<?, ?> map) {
-      Map<String, @Nullable Object> plain = new LinkedHashMap<>();
-      map.forEach((key, each) -> plain.put(((Keyword) key).name(), plain(each)));
-      return plain;
-    }
-    return value;
   }
 }

@@ -1,5 +1,6 @@
 package io.balsa.examples.chaos.model;
 
+import io.balsa.kv.proto.Event;
 import java.util.Optional;
 
 /**
@@ -9,6 +10,15 @@ import java.util.Optional;
  */
 public record KvEvent(
     long revision, String key, Optional<Version> put, Optional<Version> previous) {
+  public static KvEvent of(Event event) {
+    boolean deletes = event.getType() == Event.EventType.DELETE;
+    return new KvEvent(
+        event.getKv().getModRevision(),
+        event.getKv().getKey().toStringUtf8(),
+        deletes ? Optional.empty() : Optional.of(Version.of(event.getKv())),
+        event.hasPrevKv() ? Optional.of(Version.of(event.getPrevKv())) : Optional.empty());
+  }
+
   public boolean isDelete() {
     return put.isEmpty();
   }

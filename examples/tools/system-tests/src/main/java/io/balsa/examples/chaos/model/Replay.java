@@ -1,5 +1,6 @@
 package io.balsa.examples.chaos.model;
 
+import io.balsa.kv.state.RequestModel;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -23,6 +24,14 @@ public final class Replay {
   /** Returns a live view of all existing keys, in order. */
   public Map<String, Version> keys() {
     return keys;
+  }
+
+  /** Returns what the reference model expects of a request in this state. Any lease exists, and no history is needed. */
+  public RequestModel.Outcome evaluate(KvRequest request) {
+    RequestModel.Keys current =
+        (key, end, at) ->
+            get(key.toStringUtf8()).map(found -> found.toKeyValue(key)).stream().toList();
+    return RequestModel.evaluate(request.txn(), current, revision, 0, lease -> true);
   }
 
   /** Applies the events of the next revision, and returns how they contradict the previous state. */

@@ -1,7 +1,4 @@
-/**
- * Requests, responses and a reference model of the store. Independent of the server's code. Values are immutable; a
- * replay is single-threaded.
- */
+/** Requests and events of the store, and the state that follows from them. Values are immutable; a replay is single-threaded. */
 @NullMarked
 package io.balsa.examples.chaos.model;
 

@@ -1,7 +1,6 @@
 package io.balsa.examples.chaos.probe;
 
 import com.google.protobuf.ByteString;
-import io.balsa.examples.chaos.client.KvWire;
 import io.balsa.kv.proto.KVGrpc;
 import io.balsa.kv.proto.MaintenanceGrpc;
 import io.balsa.kv.proto.RangeRequest;
@@ -35,7 +34,7 @@ record Read<Q, R>(
   private static final long DEADLINE_SECONDS = 10;
 
   /** As the key and the end of a range, selects all keys. */
-  private static final ByteString ALL = KvWire.bytes("\0");
+  private static final ByteString ALL = ByteString.copyFromUtf8("\0");
 
   private static final RangeRequest FIRST_KEY =
       RangeRequest.newBuilder().setKey(ALL).setRangeEnd(ALL).setLimit(1).build();

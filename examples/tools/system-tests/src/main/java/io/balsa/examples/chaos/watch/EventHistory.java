@@ -1,6 +1,7 @@
 package io.balsa.examples.chaos.watch;
 
 import io.balsa.examples.chaos.model.KvEvent;
+import io.balsa.examples.chaos.model.Replay;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
@@ -44,6 +45,13 @@ public record EventHistory(
       }
     }
     return new EventHistory(revisions, seen, gaps);
+  }
+
+  /** Returns the state after all events. {@code KvChecker} reports those that contradict each other. */
+  public Replay finalState() {
+    Replay replay = new Replay();
+    revisions.values().forEach(replay::advance);
+    return replay;
   }
 
   public long lastRevision() {

@@ -1,7 +1,7 @@
 package io.balsa.examples.chaos.watch;
 
-import io.balsa.examples.chaos.client.KvWire;
 import io.balsa.examples.chaos.client.MemberCalls;
+import io.balsa.examples.chaos.model.KvEvent;
 import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.proto.WatchResponse;
 import io.balsa.kv.testkit.process.Await;
@@ -87,7 +87,7 @@ public final class WatchCall implements AutoCloseable {
               response.getCreated(),
               response.getCanceled(),
               response.getCompactRevision(),
-              response.getEventsList().stream().map(KvWire::event).toList());
+              response.getEventsList().stream().map(KvEvent::of).toList());
       session.add(recorded);
       if (recorded.cancelled()) {
         ended.countDown();

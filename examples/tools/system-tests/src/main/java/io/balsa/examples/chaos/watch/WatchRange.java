@@ -1,7 +1,6 @@
 package io.balsa.examples.chaos.watch;
 
 import com.google.protobuf.ByteString;
-import io.balsa.examples.chaos.client.KvWire;
 import io.balsa.examples.chaos.model.KvEvent;
 import io.balsa.kv.proto.WatchCreateRequest;
 
@@ -31,8 +30,8 @@ public record WatchRange(
   WatchCreateRequest request(long startRevision) {
     WatchCreateRequest.Builder create =
         WatchCreateRequest.newBuilder()
-            .setKey(KvWire.bytes(from))
-            .setRangeEnd(to.isEmpty() ? ByteString.EMPTY : KvWire.bytes(to))
+            .setKey(ByteString.copyFromUtf8(from))
+            .setRangeEnd(ByteString.copyFromUtf8(to))
             .setStartRevision(startRevision)
             .setPrevKv(prevKv)
             .setProgressNotify(progress);

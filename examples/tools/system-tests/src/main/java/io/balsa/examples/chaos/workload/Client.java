@@ -1,17 +1,18 @@
 package io.balsa.examples.chaos.workload;
 
 import io.balsa.examples.chaos.client.Failures;
-import io.balsa.examples.chaos.client.KvWire;
 import io.balsa.examples.chaos.client.MemberCalls;
 import io.balsa.examples.chaos.history.Completion.Type;
 import io.balsa.examples.chaos.history.Operation;
 import io.balsa.examples.chaos.history.Recorder;
 import io.balsa.examples.chaos.model.KvRequest;
-import io.balsa.examples.chaos.model.KvResponse;
+import io.balsa.kv.proto.RequestOp;
+import io.balsa.kv.proto.TxnResponse;
 import io.grpc.StatusRuntimeException;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -72,42 +73,38 @@ public final class Client {
     return number + "." + values++;
   }
 
+  /** Like {@link #call(KvRequest)}, for a single operation. */
+  public Optional<TxnResponse> call(RequestOp op) {
+    return call(KvRequest.of(op));
+  }
+
   /** Makes the call and records it. Returns the response, or empty if the call failed. */
-  public Optional<KvResponse> call(KvRequest request) {
+  public Optional<TxnResponse> call(KvRequest request) {
     return record(
         KvNotation.f(request),
         KvNotation.value(request),
         request,
         request.isReadOnly(),
-        member -> KvWire.call(member, request),
+        member -> request.send(member.kv()),
         response -> KvNotation.value(request, response));
   }
 
-  /** A call to a member. */
-  @FunctionalInterface
-  interface Call<A> {
-    A to(MemberCalls member);
-  }
-
-  /** Converts a response to its value in the history file. */
-  @FunctionalInterface
-  interface Notation<A> {
-    @Nullable Object of(A response);
-  }
-
-  /** @param harmless whether the request can't change the store, so that a failed call certainly had no effect */
+  /**
+   * @param harmless whether the request can't change the store, so that a failed call certainly had no effect
+   * @param notation converts the response to its value in the history file
+   */
   <A> Optional<A> record(
       String f,
       @Nullable Object value,
       Object request,
       boolean harmless,
-      Call<A> call,
-      Notation<A> notation) {
+      Function<MemberCalls, A> call,
+      Function<A, Object> notation) {
     MemberCalls member = member();
     Operation operation = recorder.begin(number + clients * incarnation, f, value, request);
     try {
-      A response = call.to(member);
-      recorder.end(operation, Type.OK, notation.of(response), response, "");
+      A response = call.apply(member);
+      recorder.end(operation, Type.OK, notation.apply(response), response, "");
       if (random.nextInt(20) == 0) {
         switchMember();
       }

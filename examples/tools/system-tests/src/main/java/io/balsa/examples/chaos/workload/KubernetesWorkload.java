@@ -1,22 +1,21 @@
 package io.balsa.examples.chaos.workload;
 
-import io.balsa.examples.chaos.client.KvWire;
+import com.google.protobuf.ByteString;
 import io.balsa.examples.chaos.client.MemberCalls;
-import io.balsa.examples.chaos.history.Keyword;
-import io.balsa.examples.chaos.model.Compare;
-import io.balsa.examples.chaos.model.KvOp;
 import io.balsa.examples.chaos.model.KvRequest;
-import io.balsa.examples.chaos.model.KvResponse;
-import io.balsa.examples.chaos.model.KvResult;
+import io.balsa.examples.chaos.model.Ops;
 import io.balsa.examples.chaos.model.Version;
 import io.balsa.examples.chaos.watch.WatchCall;
 import io.balsa.examples.chaos.watch.WatchRange;
 import io.balsa.examples.chaos.watch.WatchSession;
 import io.balsa.examples.chaos.workload.ReflectorStep.Listed;
 import io.balsa.examples.chaos.workload.ReflectorStep.Watched;
+import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RangeResponse;
+import io.balsa.kv.proto.RequestOp;
+import io.balsa.kv.proto.TxnResponse;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -106,24 +105,23 @@ public final class KubernetesWorkload implements Workload {
     Map<String, Long> cache = caches.computeIfAbsent(client.number(), n -> new HashMap<>());
     for (int i = 0; i < RETRIES_MAX; i++) {
       long known = cache.getOrDefault(key, 0L);
-      KvOp change =
+      RequestOp change =
           deletes && known != 0
-              ? new KvOp.Delete(key)
-              : new KvOp.Put(key, value(client.uniqueValue(), known), 0);
-      Optional<KvResponse> response =
+              ? Ops.delete(key)
+              : Ops.put(key, value(client.uniqueValue(), known));
+      Optional<TxnResponse> response =
           client.call(
               KvRequest.txn(
-                  List.of(Compare.modIs(key, known)), List.of(change), List.of(new KvOp.Get(key))));
+                  List.of(Ops.modIs(key, known)), List.of(change), List.of(Ops.get(key))));
       if (response.isEmpty()) {
         return;
       }
-      if (response.get().succeeded()) {
-        cache.put(key, change instanceof KvOp.Put ? response.get().revision() : 0L);
+      if (response.get().getSucceeded()) {
+        cache.put(key, change.hasRequestPut() ? response.get().getHeader().getRevision() : 0L);
         return;
       }
-      if (response.get().results().get(0) instanceof KvResult.Got current) {
-        cache.put(key, current.version().map(Version::mod).orElse(0L));
-      }
+      List<KeyValue> current = response.get().getResponses(0).getResponseRange().getKvsList();
+      cache.put(key, current.isEmpty() ? 0L : current.get(0).getModRevision());
     }
   }
 
@@ -133,11 +131,11 @@ public final class KubernetesWorkload implements Workload {
     client
         .record(
             "list",
-            Map.of(Keyword.of("prefix"), prefix),
+            Map.of("prefix", prefix),
             new ReflectorStep.ListObjects(prefix, revisionMin),
             true,
             member -> isStreamed ? stream(member, prefix) : pages(member, prefix),
-            response -> Map.of(Keyword.of("rev"), response.revision()))
+            response -> Map.of("rev", response.revision()))
         .ifPresent(
             listed -> {
               reached.put(client.number(), listed.revision());
@@ -177,14 +175,12 @@ public final class KubernetesWorkload implements Workload {
   }
 
   private static RangeRequest.Builder request(String prefix, String from) {
-    return RangeRequest.newBuilder()
-        .setKey(KvWire.bytes(from))
-        .setRangeEnd(KvWire.bytes(end(prefix)));
+    return KeySpan.ofPrefix(prefix).range().setKey(ByteString.copyFromUtf8(from));
   }
 
   private static void add(RangeResponse page, Map<String, Version> objects) {
     for (KeyValue kv : page.getKvsList()) {
-      objects.put(kv.getKey().toStringUtf8(), KvWire.version(kv));
+      objects.put(kv.getKey().toStringUtf8(), Version.of(kv));
     }
   }
 
@@ -196,11 +192,11 @@ public final class KubernetesWorkload implements Workload {
     var unused =
         client.record(
             "watch",
-            Map.of(Keyword.of("prefix"), prefix, Keyword.of("start"), startRevision),
+            Map.of("prefix", prefix, "start", startRevision),
             new ReflectorStep.Watch(prefix, startRevision),
             true,
             called -> watched(called, session, time, client.clock()),
-            response -> Map.of(Keyword.of("next"), response.session().next()));
+            response -> Map.of("next", response.session().next()));
     reached.put(client.number(), session.next() - 1);
     boolean isCompacted = session.responses().stream().anyMatch(r -> r.compactRevision() > 0);
     if (isCompacted || client.random().nextInt(10) == 0) {

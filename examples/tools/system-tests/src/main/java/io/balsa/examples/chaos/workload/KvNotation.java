@@ -1,115 +1,112 @@
 package io.balsa.examples.chaos.workload;
 
-import io.balsa.examples.chaos.history.Keyword;
-import io.balsa.examples.chaos.model.Compare;
-import io.balsa.examples.chaos.model.KvOp;
 import io.balsa.examples.chaos.model.KvRequest;
-import io.balsa.examples.chaos.model.KvResponse;
-import io.balsa.examples.chaos.model.KvResult;
-import io.balsa.examples.chaos.model.Version;
+import io.balsa.kv.proto.Compare;
+import io.balsa.kv.proto.KeyValue;
+import io.balsa.kv.proto.RequestOp;
+import io.balsa.kv.proto.ResponseOp;
+import io.balsa.kv.proto.TxnResponse;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Converts requests and responses to the history format of the model {@code etcd-kv}. Stateless. */
 final class KvNotation {
-  private static final Keyword ABSENT = Keyword.of("absent");
-
   private KvNotation() {}
 
   static String f(KvRequest request) {
-    return switch (request.form()) {
-      case PUT -> "put";
-      case DELETE -> "delete";
-      case GET -> "get";
-      case SERIALIZABLE_GET -> "serializable-get";
-      case TXN -> "txn";
-    };
+    if (request.isSerializable()) {
+      return "serializable-get";
+    }
+    return request.isSingle() ? name(request.txn().getSuccess(0)) : "txn";
   }
 
-  static Map<Keyword, @Nullable Object> value(KvRequest request) {
-    Map<Keyword, @Nullable Object> value = new LinkedHashMap<>();
-    if (request.form() == KvRequest.Form.TXN) {
-      value.put(Keyword.of("if"), request.compares().stream().map(KvNotation::compare).toList());
-      value.put(Keyword.of("then"), steps(request.then(), List.of()));
-      value.put(Keyword.of("else"), steps(request.otherwise(), List.of()));
-      return value;
-    }
-    KvOp op = request.then().get(0);
-    value.put(Keyword.of("key"), op.key());
-    if (op instanceof KvOp.Put put) {
-      value.put(Keyword.of("value"), put.value());
+  static Map<String, Object> value(KvRequest request) {
+    Map<String, Object> value = new LinkedHashMap<>();
+    if (request.isSingle()) {
+      value.put("key", key(request.txn().getSuccess(0)));
+      request.values().forEach(written -> value.put("value", written));
+    } else {
+      value.put("if", request.txn().getCompareList().stream().map(KvNotation::compare).toList());
+      value.put("then", steps(request.txn().getSuccessList(), List.of()));
+      value.put("else", steps(request.txn().getFailureList(), List.of()));
     }
     return value;
   }
 
-  static Map<Keyword, @Nullable Object> value(KvRequest request, KvResponse response) {
-    Map<Keyword, @Nullable Object> value = value(request);
-    if (request.form() == KvRequest.Form.TXN) {
-      String branch = response.succeeded() ? "then" : "else";
-      value.put(
-          Keyword.of(branch), steps(request.branch(response.succeeded()), response.results()));
-      value.put(Keyword.of("succeeded"), response.succeeded());
-    } else if (response.results().get(0) instanceof KvResult.Deleted deleted) {
-      value.put(Keyword.of("deleted"), deleted.count());
-    } else if (response.results().get(0) instanceof KvResult.Got got) {
-      Optional<Version> found = got.version();
-      value.put(Keyword.of("value"), found.<Object>map(Version::value).orElse(ABSENT));
-      found.ifPresent(
-          version -> {
-            value.put(Keyword.of("mod"), version.mod());
-            value.put(Keyword.of("create"), version.create());
-            value.put(Keyword.of("version"), version.version());
-          });
+  static Map<String, Object> value(KvRequest request, TxnResponse response) {
+    Map<String, Object> value = value(request);
+    List<ResponseOp> results = response.getResponsesList();
+    if (!request.isSingle()) {
+      boolean succeeded = response.getSucceeded();
+      var branch = succeeded ? request.txn().getSuccessList() : request.txn().getFailureList();
+      value.put(succeeded ? "then" : "else", steps(branch, results));
+      value.put("succeeded", succeeded);
+    } else if (results.get(0).hasResponseDeleteRange()) {
+      value.put("deleted", results.get(0).getResponseDeleteRange().getDeleted());
+    } else if (results.get(0).hasResponseRange()) {
+      value.put("value", found(results.get(0)));
+      for (KeyValue kv : results.get(0).getResponseRange().getKvsList()) {
+        value.put("mod", kv.getModRevision());
+        value.put("create", kv.getCreateRevision());
+        value.put("version", kv.getVersion());
+      }
     }
-    value.put(Keyword.of("rev"), response.revision());
+    value.put("rev", response.getHeader().getRevision());
     return value;
   }
 
   private static List<Object> compare(Compare compare) {
-    Keyword target = Keyword.of(compare.target().name().toLowerCase(Locale.ROOT));
-    Keyword relation =
-        Keyword.of(
-            switch (compare.relation()) {
-              case EQUAL -> "=";
-              case NOT_EQUAL -> "not=";
-              case LESS -> "<";
-              case GREATER -> ">";
-            });
-    Object with = compare.target() == Compare.Target.VALUE ? compare.text() : compare.number();
-    return List.of(target, compare.key(), relation, with);
+    String relation =
+        switch (compare.getResult()) {
+          case NOT_EQUAL -> ":not=";
+          case LESS -> ":<";
+          case GREATER -> ":>";
+          default -> ":=";
+        };
+    Object operand =
+        switch (compare.getTarget()) {
+          case MOD -> compare.getModRevision();
+          case CREATE -> compare.getCreateRevision();
+          case VERSION -> compare.getVersion();
+          default -> compare.getValue().toStringUtf8();
+        };
+    String target = ":" + compare.getTarget().name().toLowerCase(Locale.ROOT);
+    return List.of(target, compare.getKey().toStringUtf8(), relation, operand);
   }
 
-  private static List<Object> steps(List<KvOp> ops, List<KvResult> results) {
+  /** @param results empty if the operations haven't run */
+  private static List<Object> steps(List<RequestOp> ops, List<ResponseOp> results) {
     List<Object> steps = new ArrayList<>();
-    for (int i = 0; i < ops.size(); i++) {
-      steps.add(step(ops.get(i), results.isEmpty() ? null : results.get(i)));
+    for (RequestOp op : ops) {
+      List<@Nullable Object> step = new ArrayList<>(List.of(":" + name(op), key(op)));
+      if (op.hasRequestPut()) {
+        step.add(op.getRequestPut().getValue().toStringUtf8());
+      } else if (op.hasRequestRange()) {
+        step.add(results.isEmpty() ? null : found(results.get(steps.size())));
+      }
+      steps.add(step);
     }
     return steps;
   }
 
-  private static List<@Nullable Object> step(KvOp op, @Nullable KvResult result) {
-    List<@Nullable Object> step = new ArrayList<>();
-    if (op instanceof KvOp.Put put) {
-      step.add(Keyword.of("put"));
-      step.add(put.key());
-      step.add(put.value());
-    } else if (op instanceof KvOp.Delete delete) {
-      step.add(Keyword.of("delete"));
-      step.add(delete.key());
-    } else {
-      step.add(Keyword.of("get"));
-      step.add(op.key());
-      step.add(result instanceof KvResult.Got got ? valueOrAbsent(got) : null);
-    }
-    return step;
+  private static String name(RequestOp op) {
+    return op.hasRequestPut() ? "put" : op.hasRequestRange() ? "get" : "delete";
   }
 
-  private static Object valueOrAbsent(KvResult.Got got) {
-    return got.version().<Object>map(Version::value).orElse(ABSENT);
+  private static String key(RequestOp op) {
+    return switch (op.getRequestCase()) {
+      case REQUEST_PUT -> op.getRequestPut().getKey().toStringUtf8();
+      case REQUEST_RANGE -> op.getRequestRange().getKey().toStringUtf8();
+      default -> op.getRequestDeleteRange().getKey().toStringUtf8();
+    };
+  }
+
+  private static String found(ResponseOp result) {
+    List<KeyValue> kvs = result.getResponseRange().getKvsList();
+    return kvs.isEmpty() ? ":absent" : kvs.get(0).getValue().toStringUtf8();
   }
 }

@@ -1,12 +1,11 @@
 package io.balsa.examples.chaos.workload;
 
 import io.balsa.examples.chaos.client.KeepAlive;
-import io.balsa.examples.chaos.history.Keyword;
-import io.balsa.examples.chaos.model.KvRequest;
-import io.balsa.examples.chaos.model.KvResponse;
+import io.balsa.examples.chaos.model.Ops;
 import io.balsa.examples.chaos.workload.LeaseStep.Ttl;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseRevokeRequest;
+import io.balsa.kv.proto.TxnResponse;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -46,7 +45,7 @@ public final class LeaseWorkload implements Workload {
       current.remove(client.number());
       revoke(client, lease);
     } else if (random.nextInt(3) == 0) {
-      client.call(KvRequest.get(key(lease)));
+      client.call(Ops.get(key(lease)));
     } else if (keepAlive(client, lease).filter(ttl -> ttl.ttlSeconds() <= 0).isPresent()) {
       current.remove(client.number());
     }
@@ -54,23 +53,27 @@ public final class LeaseWorkload implements Workload {
 
   private void begin(Client client) {
     long id = ids.getAndIncrement();
-    long ttl = client.random().nextInt(2, 7);
+    if (!grant(client, id, client.random().nextInt(2, 7))) {
+      return;
+    }
+    Optional<TxnResponse> put = client.call(Ops.put(key(id), client.uniqueValue(), id));
+    if (put.isPresent()) {
+      current.put(client.number(), id);
+    }
+  }
+
+  /** Returns whether the lease has certainly been granted. */
+  static boolean grant(Client client, long id, long ttl) {
     LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl).build();
-    Optional<Ttl> granted =
-        client.record(
+    return client
+        .record(
             "grant",
             value(id, ttl),
             new LeaseStep.Grant(id, ttl),
             false,
             member -> new Ttl(member.lease().leaseGrant(request).getTTL()),
-            response -> value(id, response.ttlSeconds()));
-    if (granted.isEmpty()) {
-      return;
-    }
-    Optional<KvResponse> put = client.call(KvRequest.put(key(id), client.uniqueValue(), id));
-    if (put.isPresent()) {
-      current.put(client.number(), id);
-    }
+            response -> value(id, response.ttlSeconds()))
+        .isPresent();
   }
 
   private static Optional<Ttl> keepAlive(Client client, long id) {
@@ -83,25 +86,22 @@ public final class LeaseWorkload implements Workload {
         response -> value(id, response.ttlSeconds()));
   }
 
-  private static void revoke(Client client, long id) {
+  static void revoke(Client client, long id) {
     LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(id).build();
     client.record(
         "revoke",
         value(id, 0),
         new LeaseStep.Revoke(id),
         false,
-        member -> {
-          var unused = member.lease().leaseRevoke(request);
-          return new Ttl(0);
-        },
+        member -> member.lease().leaseRevoke(request),
         response -> value(id, 0));
   }
 
-  private static Map<Keyword, Object> value(long id, long ttl) {
-    Map<Keyword, Object> value = new LinkedHashMap<>();
-    value.put(Keyword.of("lease"), id);
+  private static Map<String, Object> value(long id, long ttl) {
+    Map<String, Object> value = new LinkedHashMap<>();
+    value.put("lease", id);
     if (ttl != 0) {
-      value.put(Keyword.of("ttl"), ttl);
+      value.put("ttl", ttl);
     }
     return value;
   }

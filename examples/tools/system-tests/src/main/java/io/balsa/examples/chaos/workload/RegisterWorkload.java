@@ -1,11 +1,10 @@
 package io.balsa.examples.chaos.workload;
 
-import io.balsa.examples.chaos.model.Compare;
-import io.balsa.examples.chaos.model.KvOp;
 import io.balsa.examples.chaos.model.KvRequest;
-import io.balsa.examples.chaos.model.KvResponse;
-import io.balsa.examples.chaos.model.KvResult;
-import io.balsa.examples.chaos.model.Version;
+import io.balsa.examples.chaos.model.Ops;
+import io.balsa.kv.proto.Compare;
+import io.balsa.kv.proto.KeyValue;
+import io.balsa.kv.proto.TxnResponse;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
@@ -26,28 +25,29 @@ public final class RegisterWorkload implements Workload {
     long generation = steps.incrementAndGet() / STEPS_PER_GENERATION;
     String key = "k" + generation + "." + random.nextInt(KEYS);
     switch (random.nextInt(10)) {
-      case 0, 1, 2 -> client.call(KvRequest.put(key, client.uniqueValue()));
-      case 3, 4, 5 -> client.call(KvRequest.get(key));
-      case 6 -> client.call(KvRequest.serializableGet(key));
-      case 7 -> client.call(KvRequest.delete(key));
+      case 0, 1, 2 -> client.call(Ops.put(key, client.uniqueValue()));
+      case 3, 4, 5 -> client.call(Ops.get(key));
+      case 6 -> client.call(Ops.serializableGet(key));
+      case 7 -> client.call(Ops.delete(key));
       default -> compareAndSet(client, key);
     }
   }
 
   private static void compareAndSet(Client client, String key) {
-    Optional<KvResponse> read = client.call(KvRequest.get(key));
+    Optional<TxnResponse> read = client.call(Ops.get(key));
     if (read.isEmpty()) {
       return;
     }
-    Optional<Version> current = ((KvResult.Got) read.get().results().get(0)).version();
+    List<KeyValue> found = read.get().getResponses(0).getResponseRange().getKvsList();
+    KeyValue current = found.isEmpty() ? KeyValue.getDefaultInstance() : found.get(0);
     Compare unchanged =
-        current.isEmpty() || client.random().nextBoolean()
-            ? Compare.modIs(key, current.map(Version::mod).orElse(0L))
-            : Compare.valueIs(key, current.get().value());
+        found.isEmpty() || client.random().nextBoolean()
+            ? Ops.modIs(key, current.getModRevision())
+            : Ops.valueIs(key, current.getValue().toStringUtf8());
     client.call(
         KvRequest.txn(
             List.of(unchanged),
-            List.of(new KvOp.Put(key, client.uniqueValue(), 0)),
-            List.of(new KvOp.Get(key))));
+            List.of(Ops.put(key, client.uniqueValue())),
+            List.of(Ops.get(key))));
   }
 }

@@ -1,8 +1,13 @@
 package io.balsa.examples.chaos.workload;
 
-import io.balsa.examples.chaos.model.Compare;
-import io.balsa.examples.chaos.model.KvOp;
 import io.balsa.examples.chaos.model.KvRequest;
+import io.balsa.examples.chaos.model.Ops;
+import io.balsa.kv.proto.Compare;
+import io.balsa.kv.proto.Compare.CompareResult;
+import io.balsa.kv.proto.Compare.CompareTarget;
+import io.balsa.kv.proto.RequestOp;
+import io.balsa.kv.proto.TxnRequest;
+import io.balsa.kv.proto.TxnResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -38,45 +43,38 @@ public final class TxnWorkload implements Workload {
             compares,
             ops(client, generation, random.nextInt(1, 4)),
             ops(client, generation, random.nextInt(3)));
-    client
-        .call(request)
-        .ifPresent(
-            response ->
-                request
-                    .branch(response.succeeded())
-                    .forEach(
-                        op -> {
-                          if (op instanceof KvOp.Put) {
-                            recentMods.put(op.key(), response.revision());
-                          }
-                        }));
+    client.call(request).ifPresent(response -> remember(request.txn(), response));
+  }
+
+  private void remember(TxnRequest txn, TxnResponse response) {
+    for (RequestOp op : response.getSucceeded() ? txn.getSuccessList() : txn.getFailureList()) {
+      if (op.hasRequestPut()) {
+        recentMods.put(
+            op.getRequestPut().getKey().toStringUtf8(), response.getHeader().getRevision());
+      }
+    }
   }
 
   private Compare compare(SplittableRandom random, String key) {
-    Compare.Relation relation =
-        Compare.Relation.values()[random.nextInt(Compare.Relation.values().length)];
+    CompareResult relation = CompareResult.forNumber(random.nextInt(4));
     long recent = recentMods.getOrDefault(key, 0L);
-    return switch (random.nextInt(4)) {
-      case 0 -> new Compare(Compare.Target.MOD, key, relation, recent, "");
-      case 1 -> new Compare(Compare.Target.CREATE, key, relation, recent, "");
-      case 2 -> new Compare(Compare.Target.VERSION, key, relation, random.nextInt(6), "");
-      default ->
-          new Compare(
-              Compare.Target.VALUE,
-              key,
-              relation,
-              0,
-              random.nextInt(12) + "." + random.nextInt(99));
-    };
+    Compare.Builder compare =
+        switch (random.nextInt(4)) {
+          case 0 -> Ops.modIs(key, recent).toBuilder();
+          case 1 -> Ops.compare(key, CompareTarget.CREATE).setCreateRevision(recent);
+          case 2 -> Ops.compare(key, CompareTarget.VERSION).setVersion(random.nextInt(6));
+          default -> Ops.valueIs(key, random.nextInt(12) + "." + random.nextInt(99)).toBuilder();
+        };
+    return compare.setResult(relation).build();
   }
 
-  private static List<KvOp> ops(Client client, long generation, int count) {
-    List<KvOp> ops = new ArrayList<>();
+  private static List<RequestOp> ops(Client client, long generation, int count) {
+    List<RequestOp> ops = new ArrayList<>();
     for (String key : someKeys(client.random(), generation, count)) {
       switch (client.random().nextInt(5)) {
-        case 0 -> ops.add(new KvOp.Delete(key));
-        case 1, 2 -> ops.add(new KvOp.Get(key));
-        default -> ops.add(new KvOp.Put(key, client.uniqueValue(), 0));
+        case 0 -> ops.add(Ops.delete(key));
+        case 1, 2 -> ops.add(Ops.get(key));
+        default -> ops.add(Ops.put(key, client.uniqueValue()));
       }
     }
     return ops;

@@ -1,8 +1,9 @@
 package io.balsa.examples.chaos.workload;
 
-import io.balsa.examples.chaos.model.KvOp;
 import io.balsa.examples.chaos.model.KvRequest;
+import io.balsa.examples.chaos.model.Ops;
 import io.balsa.examples.chaos.watch.WatchRange;
+import io.balsa.kv.proto.RequestOp;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -15,9 +16,9 @@ public final class WatchWorkload implements Workload {
   public void step(Client client) {
     SplittableRandom random = client.random();
     switch (random.nextInt(6)) {
-      case 0 -> client.call(KvRequest.get(key(random)));
-      case 1 -> client.call(KvRequest.delete(key(random)));
-      case 2, 3 -> client.call(KvRequest.put(key(random), client.uniqueValue()));
+      case 0 -> client.call(Ops.get(key(random)));
+      case 1 -> client.call(Ops.delete(key(random)));
+      case 2, 3 -> client.call(Ops.put(key(random), client.uniqueValue()));
       default -> client.call(KvRequest.txn(List.of(), changes(client), List.of()));
     }
   }
@@ -26,17 +27,14 @@ public final class WatchWorkload implements Workload {
     return String.format("k%02d", random.nextInt(KEYS));
   }
 
-  private static List<KvOp> changes(Client client) {
+  private static List<RequestOp> changes(Client client) {
     SplittableRandom random = client.random();
-    List<KvOp> changes = new ArrayList<>();
+    List<RequestOp> changes = new ArrayList<>();
     int first = random.nextInt(KEYS);
     int count = random.nextInt(2, 7);
     for (int i = 0; i < count; i++) {
       String key = String.format("k%02d", (first + i) % KEYS);
-      changes.add(
-          random.nextInt(3) == 0
-              ? new KvOp.Delete(key)
-              : new KvOp.Put(key, client.uniqueValue(), 0));
+      changes.add(random.nextInt(3) == 0 ? Ops.delete(key) : Ops.put(key, client.uniqueValue()));
     }
     return changes;
   }

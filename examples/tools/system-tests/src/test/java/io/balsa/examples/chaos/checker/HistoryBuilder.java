@@ -1,14 +1,21 @@
 package io.balsa.examples.chaos.checker;
 
+import com.google.protobuf.ByteString;
 import io.balsa.examples.chaos.history.Completion.Type;
 import io.balsa.examples.chaos.history.Operation;
 import io.balsa.examples.chaos.history.Recorder;
 import io.balsa.examples.chaos.model.KvEvent;
 import io.balsa.examples.chaos.model.KvRequest;
-import io.balsa.examples.chaos.model.KvResponse;
-import io.balsa.examples.chaos.model.KvResult;
+import io.balsa.examples.chaos.model.Ops;
 import io.balsa.examples.chaos.model.Version;
 import io.balsa.examples.chaos.watch.EventHistory;
+import io.balsa.kv.proto.DeleteRangeResponse;
+import io.balsa.kv.proto.PutResponse;
+import io.balsa.kv.proto.RangeResponse;
+import io.balsa.kv.proto.RequestOp;
+import io.balsa.kv.proto.ResponseHeader;
+import io.balsa.kv.proto.ResponseOp;
+import io.balsa.kv.proto.TxnResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
@@ -22,8 +29,8 @@ final class HistoryBuilder {
   private final NavigableMap<Long, Long> seen = new TreeMap<>();
   private int process;
 
-  Operation begin(KvRequest request) {
-    return recorder.begin(process++, "call", request.toString(), request);
+  Operation begin(RequestOp op) {
+    return begin(KvRequest.of(op));
   }
 
   Operation begin(Object request) {
@@ -40,22 +47,42 @@ final class HistoryBuilder {
 
   /** Adds an acknowledged put and its event. */
   void put(String key, String value, long revision) {
-    Operation put = begin(KvRequest.put(key, value));
+    Operation put = begin(Ops.put(key, value));
     end(put, done(revision));
     happened(revision, put(key, value, revision, revision, 1, Optional.empty()));
   }
 
   /** Adds a successful read. */
   void read(String key, long revision, Optional<Version> version) {
-    end(begin(KvRequest.get(key)), got(revision, version));
+    end(begin(Ops.get(key)), got(revision, version));
   }
 
-  static KvResponse done(long revision) {
-    return new KvResponse(true, revision, List.of(new KvResult.Done()));
+  static TxnResponse done(long revision) {
+    return response(
+        revision, ResponseOp.newBuilder().setResponsePut(PutResponse.getDefaultInstance()));
   }
 
-  static KvResponse got(long revision, Optional<Version> version) {
-    return new KvResponse(true, revision, List.of(new KvResult.Got(version)));
+  static TxnResponse deleted(long revision) {
+    return response(
+        revision,
+        ResponseOp.newBuilder()
+            .setResponseDeleteRange(DeleteRangeResponse.newBuilder().setDeleted(1)));
+  }
+
+  /** Returns the response to a read of the key "a". */
+  static TxnResponse got(long revision, Optional<Version> version) {
+    RangeResponse.Builder range = RangeResponse.newBuilder();
+    version.ifPresent(
+        found -> range.addKvs(found.toKeyValue(ByteString.copyFromUtf8("a"))).setCount(1));
+    return response(revision, ResponseOp.newBuilder().setResponseRange(range));
+  }
+
+  private static TxnResponse response(long revision, ResponseOp.Builder result) {
+    return TxnResponse.newBuilder()
+        .setHeader(ResponseHeader.newBuilder().setRevision(revision))
+        .setSucceeded(true)
+        .addResponses(result)
+        .build();
   }
 
   static Version version(String value, long create, long mod, long version) {

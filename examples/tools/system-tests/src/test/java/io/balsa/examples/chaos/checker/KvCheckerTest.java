@@ -4,11 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.examples.chaos.history.Completion.Type;
 import io.balsa.examples.chaos.history.Operation;
-import io.balsa.examples.chaos.model.Compare;
-import io.balsa.examples.chaos.model.KvOp;
 import io.balsa.examples.chaos.model.KvRequest;
-import io.balsa.examples.chaos.model.KvResponse;
-import io.balsa.examples.chaos.model.KvResult;
+import io.balsa.examples.chaos.model.Ops;
 import io.balsa.examples.chaos.model.Version;
 import java.util.List;
 import java.util.Optional;
@@ -25,8 +22,8 @@ final class KvCheckerTest {
     story.read("a", 1, Optional.empty());
     story.put("a", "v1", 2);
     story.read("a", 2, Optional.of(FIRST));
-    Operation deleted = story.begin(KvRequest.delete("a"));
-    story.end(deleted, new KvResponse(true, 3, List.of(new KvResult.Deleted(1))));
+    Operation deleted = story.begin(Ops.delete("a"));
+    story.end(deleted, HistoryBuilder.deleted(3));
     story.happened(3, HistoryBuilder.delete("a", 3, FIRST));
     story.read("a", 3, Optional.empty());
     assertThat(story.kv().violations()).isEmpty();
@@ -35,7 +32,7 @@ final class KvCheckerTest {
 
   @Test
   void acceptsReadOfStateAtInvocation() {
-    Operation read = story.begin(KvRequest.get("a"));
+    Operation read = story.begin(Ops.get("a"));
     story.put("a", "v1", 2);
     story.end(read, HistoryBuilder.got(1, Optional.empty()));
     assertThat(story.kv().violations()).isEmpty();
@@ -51,9 +48,9 @@ final class KvCheckerTest {
   @Test
   void acceptsStaleSerializableReadButNotWrongValue() {
     story.put("a", "v1", 2);
-    story.end(story.begin(KvRequest.serializableGet("a")), HistoryBuilder.got(1, Optional.empty()));
+    story.end(story.begin(Ops.serializableGet("a")), HistoryBuilder.got(1, Optional.empty()));
     assertThat(story.kv().violations()).isEmpty();
-    story.end(story.begin(KvRequest.serializableGet("a")), HistoryBuilder.got(2, Optional.empty()));
+    story.end(story.begin(Ops.serializableGet("a")), HistoryBuilder.got(2, Optional.empty()));
     assertThat(story.kv().violations()).singleElement().asString().contains("should have been");
   }
 
@@ -67,14 +64,14 @@ final class KvCheckerTest {
   @Test
   void detectsLostWrite() {
     story.put("a", "v1", 2);
-    story.end(story.begin(KvRequest.put("a", "v2")), HistoryBuilder.done(3));
+    story.end(story.begin(Ops.put("a", "v2")), HistoryBuilder.done(3));
     assertThat(story.kv().violations()).anyMatch(text -> text.contains("is lost"));
   }
 
   @Test
   void acceptsUnknownWriteLateOrNever() {
-    Operation late = story.begin(KvRequest.put("a", "v1"));
-    Operation never = story.begin(KvRequest.put("a", "v9"));
+    Operation late = story.begin(Ops.put("a", "v1"));
+    Operation never = story.begin(Ops.put("a", "v9"));
     story.end(late, Type.INFO);
     story.end(never, Type.INFO);
     story.put("b", "v2", 2);
@@ -84,7 +81,7 @@ final class KvCheckerTest {
 
   @Test
   void detectsRejectedWriteThatHappened() {
-    story.end(story.begin(KvRequest.put("a", "v1")), Type.FAIL);
+    story.end(story.begin(Ops.put("a", "v1")), Type.FAIL);
     story.happened(2, HistoryBuilder.put("a", "v1", 2, 2, 1, Optional.empty()));
     assertThat(story.kv().violations()).anyMatch(text -> text.contains("was rejected"));
   }
@@ -122,21 +119,24 @@ final class KvCheckerTest {
     story.put("a", "v1", 2);
     KvRequest cas =
         KvRequest.txn(
-            List.of(Compare.valueIs("a", "v0")),
-            List.of(new KvOp.Put("a", "v2", 0)),
-            List.of(new KvOp.Get("a")));
+            List.of(Ops.valueIs("a", "v0")), List.of(Ops.put("a", "v2")), List.of(Ops.get("a")));
     story.end(
-        story.begin(cas), new KvResponse(false, 2, List.of(new KvResult.Got(Optional.of(FIRST)))));
+        story.begin(cas),
+        HistoryBuilder.got(2, Optional.of(FIRST)).toBuilder().setSucceeded(false).build());
     assertThat(story.kv().violations()).isEmpty();
-    story.end(story.begin(cas), new KvResponse(true, 3, List.of(new KvResult.Done())));
+    story.end(story.begin(cas), HistoryBuilder.done(3));
     story.happened(3, HistoryBuilder.put("a", "v2", 2, 3, 2, Optional.of(FIRST)));
-    assertThat(story.kv().violations()).anyMatch(text -> text.contains("succeeded=false"));
+    assertThat(story.kv().violations())
+        .anyMatch(
+            text ->
+                text.contains(
+                    "should have been {header { revision: 2 } responses { response_range"));
   }
 
   @Test
   void detectsUnknownDeleteThatHappenedTwice() {
     story.put("a", "v1", 2);
-    story.end(story.begin(KvRequest.delete("a")), Type.INFO);
+    story.end(story.begin(Ops.delete("a")), Type.INFO);
     story.happened(3, HistoryBuilder.delete("a", 3, FIRST));
     assertThat(story.kv().violations()).isEmpty();
     story.put("a", "v2", 4);
@@ -147,10 +147,9 @@ final class KvCheckerTest {
   @Test
   void matchesUnknownDeletesWithRevisions() {
     story.put("a", "v1", 2);
-    KvRequest both =
-        KvRequest.txn(List.of(), List.of(new KvOp.Delete("a"), new KvOp.Delete("b")), List.of());
+    KvRequest both = KvRequest.txn(List.of(), List.of(Ops.delete("a"), Ops.delete("b")), List.of());
     story.end(story.begin(both), Type.INFO);
-    story.end(story.begin(KvRequest.delete("a")), Type.INFO);
+    story.end(story.begin(Ops.delete("a")), Type.INFO);
     story.happened(3, HistoryBuilder.delete("a", 3, FIRST));
     story.put("b", "v2", 4);
     story.happened(5, HistoryBuilder.delete("b", 5, HistoryBuilder.version("v2", 4, 4, 1)));
@@ -160,7 +159,7 @@ final class KvCheckerTest {
   @Test
   void detectsChangesWithSameRevision() {
     story.put("a", "v1", 2);
-    story.end(story.begin(KvRequest.put("a", "v2")), HistoryBuilder.done(2));
+    story.end(story.begin(Ops.put("a", "v2")), HistoryBuilder.done(2));
     assertThat(story.kv().violations()).anyMatch(text -> text.contains("one revision"));
   }
 }

@@ -18,9 +18,9 @@ import org.junit.jupiter.api.io.TempDir;
 final class HistoryFilesTest {
   @TempDir private Path dir;
 
-  private static Map<Keyword, Object> key(String name) {
-    Map<Keyword, Object> value = new LinkedHashMap<>();
-    value.put(Keyword.of("key"), name);
+  private static Map<String, Object> key(String name) {
+    Map<String, Object> value = new LinkedHashMap<>();
+    value.put("key", name);
     return value;
   }
 
@@ -28,9 +28,9 @@ final class HistoryFilesTest {
   void writesEventsInOrderAsEdnAndJson() throws IOException {
     Recorder recorder = new Recorder();
     Operation first = recorder.begin(0, "get", key("a\"b"), "");
-    Operation second = recorder.begin(1, "txn", Arrays.asList(Keyword.of("get"), "k", null), "");
+    Operation second = recorder.begin(1, "txn", Arrays.asList(":get", "k", null), "");
     recorder.end(second, Type.INFO, List.of(), null, "no response");
-    recorder.end(first, Type.OK, Keyword.of("absent"), "", "");
+    recorder.end(first, Type.OK, ":absent", "", "");
     HistoryFiles.write(dir, "h", recorder.operations());
     assertThat(Files.readAllLines(dir.resolve("h.edn")).stream().map(HistoryFilesTest::withoutTime))
         .containsExactly(
