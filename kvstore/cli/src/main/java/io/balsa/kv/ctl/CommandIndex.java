@@ -19,11 +19,9 @@ import io.balsa.kv.ctl.help.OptionsCommand;
 import io.balsa.kv.ctl.help.VersionCommand;
 import io.balsa.kv.ctl.keys.CompactionCommand;
 import io.balsa.kv.ctl.keys.DelCommand;
-import io.balsa.kv.ctl.keys.DiffCommand;
 import io.balsa.kv.ctl.keys.GetCommand;
 import io.balsa.kv.ctl.keys.MakeMirrorCommand;
 import io.balsa.kv.ctl.keys.PutCommand;
-import io.balsa.kv.ctl.keys.TreeCommand;
 import io.balsa.kv.ctl.keys.TxnCommand;
 import io.balsa.kv.ctl.keys.WatchCommand;
 import io.balsa.kv.ctl.lease.ElectCommand;
@@ -51,8 +49,6 @@ final class CommandIndex {
           "txn",
           "watch",
           "compaction",
-          "diff",
-          "tree",
           "audit",
           "undo",
           "lease",
@@ -124,8 +120,6 @@ final class CommandIndex {
       case "txn" -> TxnCommand.class;
       case "watch" -> WatchCommand.class;
       case "compaction" -> CompactionCommand.class;
-      case "diff" -> DiffCommand.class;
-      case "tree" -> TreeCommand.class;
       case "undo" -> UndoCommand.class;
       case "lease" -> LeaseCommand.class;
       case "lock" -> LockCommand.class;

@@ -34,7 +34,7 @@ final class BalsaCtlTest {
     "get a --limit=x,1",
     "log dump dir --none-such,1",
     "get a -w none-such,4",
-    "diff 1 2 -w table,4",
+    "top -w table,4",
     "get,128",
     "user passwd,128",
     "get a --endpoints=127.0.0.1:1,1"

@@ -2,7 +2,6 @@ package io.balsa.kv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.gson.JsonParser;
 import io.balsa.kv.ctl.Ctl;
 import io.balsa.kv.ctl.output.QuotedText;
 import io.balsa.kv.testkit.cluster.Cluster;
@@ -72,47 +71,8 @@ final class BalsactlTest {
     }
   }
 
-  @Test
-  void diffShowsDeletedKeysAndRefusesCompactedRevisions() {
-    ctl("put /diff/a 1");
-    ctl("put /diff/b 2");
-    long revision = revision();
-    ctl("del /diff/a");
-    ctl("put /diff/b 2");
-    ctl("put /diff/b \"\\x00\\xff\"");
-    ctl("put /other 1");
-    assertThat(ctl("diff " + revision + " 0 /diff/").out())
-        .startsWith(
-            "- /diff/a = \"1\"\n~ /diff/b = \"2\" -> \"\\x00\\xff\"\n0 added, 1 changed, 1 deleted");
-    var json =
-        JsonParser.parseString(ctl("diff " + revision + " 0 /diff/ -w json").out())
-            .getAsJsonArray();
-    assertThat(json).hasSize(2);
-    assertThat(json.get(0).getAsJsonObject().has("after")).isFalse();
-    assertThat(ctl("diff 100000 0").err()).contains("future revision");
-  }
-
   private static long revision() {
     return ctl("get none -w json").json().getAsJsonObject("header").get("revision").getAsLong();
-  }
-
-  @Test
-  void treeSkipsFoldersAndLimitsEntries() {
-    for (String key : List.of("/t/a", "/t/a/1", "/t/a/2/x", "/t/b", "/t/c", "/t/d")) {
-      ctl("put " + key + " v");
-    }
-    assertThat(ctl("tree /t/ --limit=3").out())
-        .isEqualTo(
-            """
-            /t/ (6 keys)
-            ├── a
-            ├── a/ (2 keys)
-            │   ├── 1
-            │   └── 2/ (1 key)
-            ├── b
-            └── … (2 keys)
-            """);
-    assertThat(ctl("tree /t/ --depth=1 --separator=/2").out()).contains("├── a/2 (1 key)\n");
   }
 
   @Test

@@ -106,16 +106,6 @@ public final class Printer {
         });
   }
 
-  /** Prints an element of a list that may not fit into memory: as text, or as part of a JSON array. */
-  public void printElement(boolean isFirst, String simple, Object json) {
-    write(format == Format.json ? (isFirst ? "[" : ",") + json(json).stripTrailing() : simple);
-  }
-
-  /** Ends the list of {@link #printElement}. Only the text has a summary. */
-  public void endList(boolean isEmpty, String summary) {
-    write(format == Format.json ? (isEmpty ? "[]\n" : "]\n") : summary);
-  }
-
   public CtlException unsupported() {
     return new CtlException(
         CtlException.UNSUPPORTED, "this command doesn't support the output format " + format);

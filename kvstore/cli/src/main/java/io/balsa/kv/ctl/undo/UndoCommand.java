@@ -11,7 +11,6 @@ import io.balsa.kv.ctl.backup.ArchiveOptions;
 import io.balsa.kv.ctl.backup.MomentConverter;
 import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.ctl.client.LineInput;
-import io.balsa.kv.ctl.keys.KeyMerge;
 import io.balsa.kv.ctl.output.ByteText;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.output.MessageJson;

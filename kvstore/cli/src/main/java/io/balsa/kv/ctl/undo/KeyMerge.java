@@ -1,4 +1,4 @@
-package io.balsa.kv.ctl.keys;
+package io.balsa.kv.ctl.undo;
 
 import com.google.common.collect.Iterators;
 import com.google.common.collect.PeekingIterator;
@@ -11,11 +11,11 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /** Joins the keys of several revisions. Stateless. */
-public final class KeyMerge {
+final class KeyMerge {
   private KeyMerge() {}
 
   /** Calls the action for each key with its state in each of the sequences, which must be ordered by key. */
-  public static void forEach(
+  static void forEach(
       List<Iterator<KeyValue>> sequences, Consumer<List<Optional<KeyValue>>> action) {
     var cursors =
         sequences.stream().map(keys -> Iterators.<KeyValue>peekingIterator(keys)).toList();
