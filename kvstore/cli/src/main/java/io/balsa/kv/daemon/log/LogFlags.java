@@ -61,8 +61,7 @@ public final class LogFlags {
       throw new UsageException(
           "--log-outputs: default and systemd/journal can't be combined with other outputs");
     }
-    return new LogSettings(
-        level(flags), format(flags), streams, files, rotation(flags, files.size()));
+    return new LogSettings(level(flags), format(flags), streams, files, rotation(flags, files));
   }
 
   /** Returns the journal if stderr is connected to it, otherwise stderr. Only the journal interprets priorities. */
@@ -103,12 +102,17 @@ public final class LogFlags {
     };
   }
 
-  private static Optional<Rotation> rotation(Flags flags, int files) {
+  private static Optional<Rotation> rotation(Flags flags, List<Path> files) {
     if (!flags.isOn("enable-log-rotation")) {
       return Optional.empty();
     }
-    if (files != 1) {
+    if (files.size() != 1) {
       throw new UsageException("--enable-log-rotation requires exactly one file in --log-outputs");
+    }
+    // Logback reads these characters as parts of its patterns and of regular expressions.
+    if (files.get(0).toString().matches(".*[]%(){}+*?^$|\\[].*")) {
+      throw new UsageException(
+          "--enable-log-rotation requires a path without %()[]{}+*?^$|: change --log-outputs");
     }
     @Nullable RotationJson json;
     try {

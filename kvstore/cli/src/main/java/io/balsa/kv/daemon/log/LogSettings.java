@@ -29,7 +29,7 @@ public record LogSettings(
   /**
    * Limits the log files. For {@code daysMax} and {@code backupsMax}, 0 means no limit.
    *
-   * @param localTime whether the names of old files contain the local time instead of UTC
+   * @param localTime whether the names of old files contain the local date instead of that in UTC
    */
   public record Rotation(
       long bytesMax, int daysMax, int backupsMax, boolean localTime, boolean compress) {}

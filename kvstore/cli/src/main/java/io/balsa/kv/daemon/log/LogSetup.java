@@ -14,15 +14,20 @@ import ch.qos.logback.core.LayoutBase;
 import ch.qos.logback.core.OutputStreamAppender;
 import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 import ch.qos.logback.core.rolling.RollingFileAppender;
-import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
+import ch.qos.logback.core.rolling.SizeAndTimeBasedRollingPolicy;
 import ch.qos.logback.core.spi.ContextAwareBase;
-import ch.qos.logback.core.util.Duration;
 import ch.qos.logback.core.util.FileSize;
 import io.balsa.kv.daemon.log.LogSettings.Format;
 import io.balsa.kv.daemon.log.LogSettings.Rotation;
 import io.balsa.kv.daemon.log.LogSettings.Stream;
+import java.io.File;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -137,22 +142,49 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
     return output;
   }
 
+  /** Starts a new file each day and when a file is full. Old files have names like {@code etcd-2026-01-31.0.log}. */
   private static FileAppender<String> rotating(
       Path file, Rotation rotation, LoggerContext context) {
     RollingFileAppender<String> output = new RollingFileAppender<>();
     output.setFile(file.toString());
-    SizeBasedTriggeringPolicy<String> trigger = new SizeBasedTriggeringPolicy<>();
-    trigger.setContext(context);
-    trigger.setMaxFileSize(new FileSize(rotation.bytesMax()));
-    trigger.setCheckIncrement(Duration.buildByMilliseconds(100));
-    trigger.start();
-    BackupPolicy backups = new BackupPolicy(file, rotation);
-    backups.setContext(context);
-    backups.setParent(output);
-    backups.start();
-    output.setTriggeringPolicy(trigger);
-    output.setRollingPolicy(backups);
+    String stamp = rotation.localTime() ? "-%d{yyyy-MM-dd}.%i" : "-%d{yyyy-MM-dd,UTC}.%i";
+    SizeAndTimeBasedRollingPolicy<String> policy =
+        new SizeAndTimeBasedRollingPolicy<>() {
+          @Override
+          public void rollover() {
+            if (rotation.backupsMax() > 0) {
+              keepNewestBackups(file, rotation.backupsMax() - 1);
+            }
+            super.rollover();
+          }
+        };
+    policy.setContext(context);
+    policy.setParent(output);
+    policy.setFileNamePattern(
+        file.toString().replaceFirst("(\\.\\w+)?$", stamp + "$1")
+            + (rotation.compress() ? ".gz" : ""));
+    policy.setMaxFileSize(new FileSize(rotation.bytesMax()));
+    policy.setMaxHistory(rotation.daysMax());
+    policy.start();
+    output.setRollingPolicy(policy);
     return output;
+  }
+
+  /** Logback limits only the age and the total size of old files, not their number. */
+  private static void keepNewestBackups(Path file, int count) {
+    String stem = file.toFile().getName().replaceFirst("\\.\\w+$", "");
+    Pattern backup =
+        Pattern.compile(Pattern.quote(stem) + "-(\\d{4}-\\d\\d-\\d\\d)\\.(\\d+)(\\.\\w+)?(\\.gz)?");
+    File folder = file.toFile().getAbsoluteFile().getParentFile();
+    Arrays.stream(Objects.requireNonNullElse(folder.list(), new String[0]))
+        .map(backup::matcher)
+        .filter(Matcher::matches)
+        .sorted(
+            Comparator.comparing((Matcher name) -> name.group(1))
+                .thenComparingLong(name -> Long.parseLong(name.group(2)))
+                .reversed())
+        .skip(count)
+        .forEach(name -> new File(folder, name.group()).delete());
   }
 
   private static void start(

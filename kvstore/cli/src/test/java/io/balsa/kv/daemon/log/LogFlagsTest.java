@@ -36,6 +36,13 @@ final class LogFlagsTest {
                 Optional.of(new LogSettings.Rotation(5 << 20, 0, 3, false, true))));
   }
 
+  @Test
+  void rotationRefusesPathThatLooksLikePattern(@TempDir Path parent) {
+    assertThatThrownBy(
+            () -> log("--enable-log-rotation", "--log-outputs=" + parent.resolve("a%d.log")))
+        .hasMessageContaining("requires a path without");
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

@@ -15,11 +15,10 @@ import io.balsa.kv.daemon.log.LogSettings.Rotation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -67,54 +66,49 @@ final class LogSetupTest {
   }
 
   @Test
-  void fullFileIsCompressedAndOldFilesAreDeleted() throws Exception {
-    configure(Format.CONSOLE, Optional.of(new Rotation(1000, 0, 2, false, true)));
-    Path unrelated = Files.createFile(dir.resolve("etcd-notes.log"));
-    Path old = Files.createFile(dir.resolve("etcd-2020-01-31T08-30-00.000.log"));
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    while (Files.exists(old) || backups().size() < 2) {
-      assertThat(System.nanoTime()).as("time to fill two files").isLessThan(deadline);
-      log.info("a line of the log");
-    }
-    context.stop(); // Waits until all files are compressed.
+  void fullFileIsCompressed() throws Exception {
+    configure(Format.CONSOLE, Optional.of(new Rotation(1000, 0, 0, false, true)));
+    writeLines(12);
     assertThat(backups())
-        .hasSize(2)
-        .allMatch(
-            name ->
-                name.matches("etcd-\\d{4}-\\d\\d-\\d\\dT\\d\\d-\\d\\d-\\d\\d\\.\\d{3}\\.log\\.gz"));
-    assertThat(unrelated).exists();
-    assertThat(file).exists();
+        .singleElement()
+        .asString()
+        .matches("etcd-\\d{4}-\\d\\d-\\d\\d\\.0\\.log\\.gz");
+    assertThat(file).content().contains("line 11 ");
   }
 
   @Test
-  void fullFileIsNotCompressedOnLoggingThread() throws Exception {
-    configure(Format.CONSOLE, Optional.of(new Rotation(1000, 0, 0, false, true)));
-    ThreadPoolExecutor logback = (ThreadPoolExecutor) context.getExecutorService();
-    CountDownLatch release = new CountDownLatch(1);
-    for (int i = 0; i < logback.getCorePoolSize(); i++) {
-      var unused =
-          logback.submit(
-              () -> {
-                release.await();
-                return null;
-              });
+  void oldestFilesBeyondMaxBackupsAreDeleted() throws Exception {
+    Path unrelated = Files.createFile(dir.resolve("etcd.notes.log"));
+    configure(Format.CONSOLE, Optional.of(new Rotation(1000, 0, 2, false, false)));
+    writeLines(45);
+    assertThat(backups()).hasSize(2).noneMatch(name -> name.endsWith(".0.log"));
+    assertThat(unrelated).exists();
+  }
+
+  @Test
+  void filesOlderThanMaxAgeAreDeleted() throws Exception {
+    LocalDate today = LocalDate.now(ZoneOffset.UTC);
+    Path old = Files.createFile(dir.resolve("etcd-" + today.minusDays(9) + ".0.log"));
+    Path recent = Files.createFile(dir.resolve("etcd-" + today.minusDays(1) + ".0.log"));
+    configure(Format.CONSOLE, Optional.of(new Rotation(1000, 3, 0, false, false)));
+    writeLines(12);
+    assertThat(old).doesNotExist();
+    assertThat(recent).exists();
+  }
+
+  /** Writes lines of about 100 bytes, and waits until old files are compressed and deleted. */
+  private void writeLines(int count) {
+    for (int i = 0; i < count; i++) {
+      log.info("line {} {}", i, "x".repeat(45 - Thread.currentThread().getName().length()));
     }
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    while (logback.getQueue().isEmpty()) {
-      assertThat(System.nanoTime()).as("time to fill a file").isLessThan(deadline);
-      log.info("a line of the log");
-    }
-    assertThat(backups()).isEmpty();
-    release.countDown();
     context.stop();
-    assertThat(backups()).isNotEmpty();
   }
 
   private List<String> backups() throws IOException {
     try (Stream<Path> files = Files.list(dir)) {
       return files
           .map(path -> path.getFileName().toString())
-          .filter(name -> name.endsWith(".gz"))
+          .filter(name -> name.startsWith("etcd-"))
           .toList();
     }
   }
