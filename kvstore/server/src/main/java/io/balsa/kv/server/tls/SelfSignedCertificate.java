@@ -3,6 +3,7 @@ package io.balsa.kv.server.tls;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.server.config.TlsFlags.KeyFiles;
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.transport.netty.tls.CertificateEncoder;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

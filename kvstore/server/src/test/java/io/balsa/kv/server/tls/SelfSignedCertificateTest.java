@@ -3,6 +3,7 @@ package io.balsa.kv.server.tls;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.kv.server.config.TlsFlags.KeyFiles;
+import io.balsa.raft.transport.netty.tls.CertificateEncoder;
 import io.balsa.raft.transport.netty.tls.CertificateNames;
 import io.balsa.raft.transport.netty.tls.ReloadingTls;
 import io.balsa.raft.transport.netty.tls.TlsSettings;

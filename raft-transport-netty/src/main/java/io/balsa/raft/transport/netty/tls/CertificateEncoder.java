@@ -1,9 +1,10 @@
-package io.balsa.kv.server.tls;
+package io.balsa.raft.transport.netty.tls;
 
+import static io.balsa.raft.transport.netty.tls.Der.BIT_STRING;
+import static io.balsa.raft.transport.netty.tls.Der.OCTET_STRING;
+import static io.balsa.raft.transport.netty.tls.Der.SEQUENCE;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import com.google.common.primitives.Bytes;
-import com.google.common.primitives.Ints;
 import io.netty.util.NetUtil;
 import java.math.BigInteger;
 import java.security.GeneralSecurityException;
@@ -14,23 +15,19 @@ import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.HexFormat;
 import java.util.regex.Pattern;
 import javax.security.auth.x500.X500Principal;
 
 /** Encodes a self-signed X.509 certificate in DER (RFC 5280 §4.1). The JDK can sign it, but has no API to build it. */
-final class CertificateEncoder {
+public final class CertificateEncoder {
   // ASN.1 tags.
   private static final int BOOLEAN = 0x01;
   private static final int INTEGER = 0x02;
-  private static final int BIT_STRING = 0x03;
-  private static final int OCTET_STRING = 0x04;
   private static final int OBJECT_IDENTIFIER = 0x06;
   private static final int UTC_TIME = 0x17;
   private static final int GENERALIZED_TIME = 0x18;
-  private static final int SEQUENCE = 0x30;
   private static final int DNS_NAME = 0x82;
   private static final int IP_ADDRESS = 0x87;
   private static final int VERSION = 0xa0;
@@ -43,8 +40,8 @@ final class CertificateEncoder {
   private static final byte[] SERVER_AUTH = oid("2b06010505070301");
   private static final byte[] CLIENT_AUTH = oid("2b06010505070302");
 
-  private static final byte[] TRUE = der(BOOLEAN, new byte[] {-1});
-  private static final byte[] VERSION_3 = der(VERSION, der(INTEGER, new byte[] {2}));
+  private static final byte[] TRUE = Der.encode(BOOLEAN, new byte[] {-1});
+  private static final byte[] VERSION_3 = Der.encode(VERSION, Der.encode(INTEGER, new byte[] {2}));
   private static final int SERIAL_BITS = 128;
 
   /** The host names that may appear in a certificate. */
@@ -59,49 +56,53 @@ final class CertificateEncoder {
    * @param keys EC keys
    * @param hosts names and IP addresses; names with invalid characters are omitted
    */
-  static byte[] encode(KeyPair keys, Collection<String> hosts, Instant notBefore, Instant notAfter)
+  public static byte[] encode(
+      KeyPair keys, Collection<String> hosts, Instant notBefore, Instant notAfter)
       throws GeneralSecurityException {
-    byte[] algorithm = der(SEQUENCE, ECDSA_WITH_SHA256);
+    byte[] algorithm = Der.encode(SEQUENCE, ECDSA_WITH_SHA256);
     byte[] name = new X500Principal("O=etcd").getEncoded();
     byte[] content =
-        der(
+        Der.encode(
             SEQUENCE,
             VERSION_3,
-            der(INTEGER, new BigInteger(SERIAL_BITS, new SecureRandom()).toByteArray()),
+            Der.encode(INTEGER, new BigInteger(SERIAL_BITS, new SecureRandom()).toByteArray()),
             algorithm,
             name,
-            der(SEQUENCE, time(notBefore), time(notAfter)),
+            Der.encode(SEQUENCE, time(notBefore), time(notAfter)),
             name,
             keys.getPublic().getEncoded(),
-            der(EXTENSIONS, extensions(hosts)));
+            Der.encode(EXTENSIONS, extensions(hosts)));
     Signature signature = Signature.getInstance("SHA256withECDSA");
     signature.initSign(keys.getPrivate());
     signature.update(content);
     byte[] unusedBits = {0};
-    return der(SEQUENCE, content, algorithm, der(BIT_STRING, unusedBits, signature.sign()));
+    return Der.encode(
+        SEQUENCE, content, algorithm, Der.encode(BIT_STRING, unusedBits, signature.sign()));
   }
 
   private static byte[] extensions(Collection<String> hosts) {
     byte[][] names = hosts.stream().map(CertificateEncoder::generalName).toArray(byte[][]::new);
     byte[] isCritical = TRUE;
     byte[] isAuthority = TRUE;
-    return der(
+    return Der.encode(
         SEQUENCE,
-        der(SEQUENCE, SUBJECT_ALT_NAME, extensionValue(names)),
-        der(SEQUENCE, EXTENDED_KEY_USAGE, extensionValue(SERVER_AUTH, CLIENT_AUTH)),
-        der(SEQUENCE, BASIC_CONSTRAINTS, isCritical, extensionValue(isAuthority)));
+        Der.encode(SEQUENCE, SUBJECT_ALT_NAME, extensionValue(names)),
+        Der.encode(SEQUENCE, EXTENDED_KEY_USAGE, extensionValue(SERVER_AUTH, CLIENT_AUTH)),
+        Der.encode(SEQUENCE, BASIC_CONSTRAINTS, isCritical, extensionValue(isAuthority)));
   }
 
   private static byte[] extensionValue(byte[]... fields) {
-    return der(OCTET_STRING, der(SEQUENCE, fields));
+    return Der.encode(OCTET_STRING, Der.encode(SEQUENCE, fields));
   }
 
   private static byte[] generalName(String host) {
     byte[] address = NetUtil.createByteArrayFromIpAddressString(host);
     if (address != null) {
-      return der(IP_ADDRESS, address);
+      return Der.encode(IP_ADDRESS, address);
     }
-    return HOST_NAME.matcher(host).matches() ? der(DNS_NAME, host.getBytes(US_ASCII)) : new byte[0];
+    return HOST_NAME.matcher(host).matches()
+        ? Der.encode(DNS_NAME, host.getBytes(US_ASCII))
+        : new byte[0];
   }
 
   /** Years before 2050 must have two digits (§4.1.2.5). */
@@ -109,22 +110,11 @@ final class CertificateEncoder {
     OffsetDateTime time = instant.atOffset(ZoneOffset.UTC);
     String text = DateTimeFormatter.ofPattern("uuuuMMddHHmmss'Z'").format(time);
     return time.getYear() < 2050
-        ? der(UTC_TIME, text.substring(2).getBytes(US_ASCII))
-        : der(GENERALIZED_TIME, text.getBytes(US_ASCII));
+        ? Der.encode(UTC_TIME, text.substring(2).getBytes(US_ASCII))
+        : Der.encode(GENERALIZED_TIME, text.getBytes(US_ASCII));
   }
 
   private static byte[] oid(String hex) {
-    return der(OBJECT_IDENTIFIER, HexFormat.of().parseHex(hex));
-  }
-
-  /** Returns the tag, the length in its shortest form, and the concatenated parts. */
-  private static byte[] der(int tag, byte[]... parts) {
-    byte[] value = Bytes.concat(parts);
-    if (value.length < 0x80) {
-      return Bytes.concat(new byte[] {(byte) tag, (byte) value.length}, value);
-    }
-    int zeroBytes = Integer.numberOfLeadingZeros(value.length) / Byte.SIZE;
-    byte[] length = Arrays.copyOfRange(Ints.toByteArray(value.length), zeroBytes, Integer.BYTES);
-    return Bytes.concat(new byte[] {(byte) tag, (byte) (0x80 | length.length)}, length, value);
+    return Der.encode(OBJECT_IDENTIFIER, HexFormat.of().parseHex(hex));
   }
 }
