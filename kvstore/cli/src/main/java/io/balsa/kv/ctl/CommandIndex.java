@@ -1,5 +1,6 @@
 package io.balsa.kv.ctl;
 
+import com.google.common.collect.ImmutableMap;
 import io.balsa.kv.ctl.access.AuthCommand;
 import io.balsa.kv.ctl.access.RoleCommand;
 import io.balsa.kv.ctl.access.UserCommand;
@@ -32,78 +33,70 @@ import io.balsa.kv.ctl.snapshot.HashKvCommand;
 import io.balsa.kv.ctl.snapshot.SnapshotCommand;
 import io.balsa.kv.ctl.undo.UndoCommand;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import picocli.CommandLine.Command;
 import picocli.CommandLine.HelpCommand;
 
 /**
- * The commands of {@code balsactl}. Each run loads only the command that it needs, because inspecting the annotations of all
+ * The commands of {@code balsactl}. Each run registers only the command that it needs, because inspecting the annotations of all
  * commands would take longer than most requests. Stateless.
  */
 final class CommandIndex {
   /** In the order in which the help lists them. */
-  static final List<String> NAMES =
-      List.of(
-          "get",
-          "put",
-          "del",
-          "txn",
-          "watch",
-          "compaction",
-          "audit",
-          "undo",
-          "lease",
-          "lock",
-          "elect",
-          "top",
-          "endpoint",
-          "member",
-          "move-leader",
-          "alarm",
-          "defrag",
-          "snapshot",
-          "backup",
-          "user",
-          "role",
-          "auth",
-          "check",
-          "make-mirror",
-          "standby",
-          "upgrade",
-          "downgrade",
-          "log",
-          "completion",
-          "options",
-          "version",
-          "help");
+  private static final Map<String, Class<?>> OF_BALSACTL =
+      ImmutableMap.<String, Class<?>>builder()
+          .put("get", GetCommand.class)
+          .put("put", PutCommand.class)
+          .put("del", DelCommand.class)
+          .put("txn", TxnCommand.class)
+          .put("watch", WatchCommand.class)
+          .put("compaction", CompactionCommand.class)
+          .put("audit", AuditCommand.class)
+          .put("undo", UndoCommand.class)
+          .put("lease", LeaseCommand.class)
+          .put("lock", LockCommand.class)
+          .put("elect", ElectCommand.class)
+          .put("top", TopCommand.class)
+          .put("endpoint", EndpointCommand.class)
+          .put("member", MemberCommand.class)
+          .put("move-leader", MoveLeaderCommand.class)
+          .put("alarm", AlarmCommand.class)
+          .put("defrag", DefragCommand.class)
+          .put("snapshot", SnapshotCommand.class)
+          .put("backup", BackupCommand.class)
+          .put("user", UserCommand.class)
+          .put("role", RoleCommand.class)
+          .put("auth", AuthCommand.class)
+          .put("check", CheckCommand.class)
+          .put("make-mirror", MakeMirrorCommand.class)
+          .put("standby", StandbyCommand.class)
+          .put("upgrade", UpgradeCommand.class)
+          .put("downgrade", DowngradeCommand.class)
+          .put("log", LogCommand.class)
+          .put("completion", CompletionCommand.class)
+          .put("options", OptionsCommand.class)
+          .put("version", VersionCommand.class)
+          .put("help", HelpCommand.class)
+          .buildOrThrow();
+
+  private static final Map<String, Class<?>> ONLY_IN_ETCDUTL =
+      Map.of("hashkv", HashKvCommand.class, "migrate", StorageFormatCommand.class);
+
+  static final List<String> NAMES = List.copyOf(OF_BALSACTL.keySet());
 
   private static final List<String> OF_ETCDUTL =
       List.of("snapshot", "hashkv", "defrag", "migrate", "completion", "version", "help");
-
-  /** The commands that consist of further commands. */
-  private static final Set<String> FAMILIES =
-      Set.of(
-          "lease",
-          "endpoint",
-          "member",
-          "alarm",
-          "snapshot",
-          "backup",
-          "user",
-          "role",
-          "auth",
-          "check",
-          "standby",
-          "upgrade",
-          "downgrade",
-          "log");
 
   /** The commands that describe all others. */
   private static final Set<String> DESCRIPTIONS = Set.of("completion", "help");
 
   private CommandIndex() {}
 
-  static boolean isFamily(String name) {
-    return FAMILIES.contains(name);
+  /** Returns whether a word names a command that consists of further commands. */
+  static boolean isFamily(String word) {
+    return NAMES.contains(word) && type(word).getAnnotation(Command.class).subcommands().length > 0;
   }
 
   /** Returns the names of the commands that a run needs to know. */
@@ -113,42 +106,6 @@ final class CommandIndex {
   }
 
   static Class<?> type(String name) {
-    return switch (name) {
-      case "get" -> GetCommand.class;
-      case "put" -> PutCommand.class;
-      case "del" -> DelCommand.class;
-      case "txn" -> TxnCommand.class;
-      case "watch" -> WatchCommand.class;
-      case "compaction" -> CompactionCommand.class;
-      case "undo" -> UndoCommand.class;
-      case "lease" -> LeaseCommand.class;
-      case "lock" -> LockCommand.class;
-      case "elect" -> ElectCommand.class;
-      case "top" -> TopCommand.class;
-      case "endpoint" -> EndpointCommand.class;
-      case "member" -> MemberCommand.class;
-      case "move-leader" -> MoveLeaderCommand.class;
-      case "alarm" -> AlarmCommand.class;
-      case "defrag" -> DefragCommand.class;
-      case "snapshot" -> SnapshotCommand.class;
-      case "backup" -> BackupCommand.class;
-      case "user" -> UserCommand.class;
-      case "role" -> RoleCommand.class;
-      case "auth" -> AuthCommand.class;
-      case "check" -> CheckCommand.class;
-      case "audit" -> AuditCommand.class;
-      case "make-mirror" -> MakeMirrorCommand.class;
-      case "migrate" -> StorageFormatCommand.class;
-      case "standby" -> StandbyCommand.class;
-      case "hashkv" -> HashKvCommand.class;
-      case "upgrade" -> UpgradeCommand.class;
-      case "downgrade" -> DowngradeCommand.class;
-      case "log" -> LogCommand.class;
-      case "completion" -> CompletionCommand.class;
-      case "options" -> OptionsCommand.class;
-      case "version" -> VersionCommand.class;
-      case "help" -> HelpCommand.class;
-      default -> throw new IllegalArgumentException(name);
-    };
+    return Objects.requireNonNull(OF_BALSACTL.getOrDefault(name, ONLY_IN_ETCDUTL.get(name)), name);
   }
 }
