@@ -12,6 +12,7 @@ import io.balsa.kv.proto.AuthRoleGrantPermissionRequest;
 import io.balsa.kv.proto.AuthRoleListRequest;
 import io.balsa.kv.proto.AuthRoleRevokePermissionRequest;
 import io.balsa.kv.proto.Permission;
+import java.util.Locale;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.HelpCommand;
@@ -104,11 +105,7 @@ public final class RoleCommand {
                     .setPerm(
                         Permission.newBuilder()
                             .setPermType(
-                                switch (access) {
-                                  case read -> Permission.Type.READ;
-                                  case write -> Permission.Type.WRITE;
-                                  case readwrite -> Permission.Type.READWRITE;
-                                })
+                                Permission.Type.valueOf(access.name().toUpperCase(Locale.ROOT)))
                             .setKey(span.key())
                             .setRangeEnd(span.end()))
                     .build());

@@ -4,6 +4,8 @@ import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.ctl.client.RangeOptions;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.proto.RangeRequest;
+import io.balsa.kv.proto.RangeRequest.SortOrder;
+import io.balsa.kv.proto.RangeRequest.SortTarget;
 import java.util.Optional;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -18,29 +20,17 @@ final class GetArguments {
   }
 
   private enum Order {
-    NONE(RangeRequest.SortOrder.NONE),
-    ASCEND(RangeRequest.SortOrder.ASCEND),
-    DESCEND(RangeRequest.SortOrder.DESCEND);
-
-    private final RangeRequest.SortOrder requested;
-
-    Order(RangeRequest.SortOrder requested) {
-      this.requested = requested;
-    }
+    NONE,
+    ASCEND,
+    DESCEND
   }
 
   private enum Target {
-    KEY(RangeRequest.SortTarget.KEY),
-    CREATE(RangeRequest.SortTarget.CREATE),
-    MODIFY(RangeRequest.SortTarget.MOD),
-    VALUE(RangeRequest.SortTarget.VALUE),
-    VERSION(RangeRequest.SortTarget.VERSION);
-
-    private final RangeRequest.SortTarget requested;
-
-    Target(RangeRequest.SortTarget requested) {
-      this.requested = requested;
-    }
+    KEY,
+    CREATE,
+    MODIFY,
+    VALUE,
+    VERSION
   }
 
   @Parameters(index = "0", paramLabel = "KEY", description = "Key, or start of a range.")
@@ -123,8 +113,8 @@ final class GetArguments {
     return span.range()
         .setRevision(Math.max(0, revision))
         .setLimit(limit)
-        .setSortOrder(order.requested)
-        .setSortTarget(target.requested)
+        .setSortOrder(SortOrder.valueOf(order.name()))
+        .setSortTarget(target == Target.MODIFY ? SortTarget.MOD : SortTarget.valueOf(target.name()))
         .setKeysOnly(isKeysOnly)
         .setCountOnly(isCountOnly)
         .setSerializable(consistency == Consistency.s)

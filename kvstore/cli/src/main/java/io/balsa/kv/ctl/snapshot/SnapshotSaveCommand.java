@@ -55,13 +55,11 @@ import picocli.CommandLine.Spec;
 })
 final class SnapshotSaveCommand implements Callable<Integer> {
   private enum Format {
-    balsa(SnapshotRequest.Format.BALSA),
-    etcd(SnapshotRequest.Format.ETCD);
+    balsa,
+    etcd;
 
-    private final SnapshotRequest.Format requested;
-
-    Format(SnapshotRequest.Format requested) {
-      this.requested = requested;
+    SnapshotRequest.Format requested() {
+      return this == etcd ? SnapshotRequest.Format.ETCD : SnapshotRequest.Format.BALSA;
     }
 
     /** Determines the format from the first bytes of a snapshot. */
@@ -111,7 +109,7 @@ final class SnapshotSaveCommand implements Callable<Integer> {
   private Saved save(String member) throws IOException {
     Format byDefault = Program.of(command).isEtcdTool() ? Format.etcd : Format.balsa;
     SnapshotRequest request =
-        SnapshotRequest.newBuilder().setFormat(format.orElse(byDefault).requested).build();
+        SnapshotRequest.newBuilder().setFormat(format.orElse(byDefault).requested()).build();
     // If the download fails, closing the client ends the call, and the member deletes its snapshot.
     try (StoreClient store = client.storeAt(member);
         SnapshotDownload download = SnapshotDownload.to(file)) {
