@@ -8,6 +8,7 @@ import io.balsa.kv.proto.DeleteRangeResponse;
 import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.PutResponse;
 import io.balsa.kv.proto.RangeResponse;
+import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.ResponseOp;
 import io.balsa.kv.proto.TxnResponse;
 import io.balsa.kv.proto.WatchResponse;
@@ -20,26 +21,72 @@ public final class Replies {
 
   public static Reply of(RangeResponse response) {
     return Reply.of(response, response.getHeader())
-        .simple(text -> simple(text, response))
-        .fields(text -> fields(text, response));
+        .simple(text -> response.getKvsList().forEach(text::keyValue))
+        .fields(
+            text -> {
+              response.getKvsList().forEach(kv -> text.keyValue("", kv));
+              text.value("More", response.getMore());
+              text.value("Count", response.getCount());
+            });
   }
 
   static Reply of(PutResponse response) {
     return Reply.of(response, response.getHeader())
-        .simple(text -> simple(text, response))
-        .fields(text -> fields(text, response));
+        .simple(
+            text -> {
+              text.line("OK");
+              if (response.hasPrevKv()) {
+                text.keyValue(response.getPrevKv());
+              }
+            })
+        .fields(
+            text -> {
+              if (response.hasPrevKv()) {
+                text.keyValue("Prev", response.getPrevKv());
+              }
+            });
   }
 
   static Reply of(DeleteRangeResponse response) {
     return Reply.of(response, response.getHeader())
-        .simple(text -> simple(text, response))
-        .fields(text -> fields(text, response));
+        .simple(
+            text -> {
+              text.line(Long.toString(response.getDeleted()));
+              response.getPrevKvsList().forEach(text::keyValue);
+            })
+        .fields(
+            text -> {
+              text.value("Deleted", response.getDeleted());
+              response.getPrevKvsList().forEach(kv -> text.keyValue("Prev", kv));
+            });
   }
 
   static Reply of(TxnResponse response) {
     return Reply.of(response, response.getHeader())
-        .simple(text -> simple(text, response))
-        .fields(text -> fields(text, response));
+        .simple(
+            text -> {
+              text.line(response.getSucceeded() ? "SUCCESS" : "FAILURE");
+              for (ResponseOp operation : response.getResponsesList()) {
+                text.line("");
+                of(operation).appendTo(text);
+              }
+            })
+        .fields(
+            text -> {
+              text.value("Succeeded", response.getSucceeded());
+              response.getResponsesList().forEach(operation -> of(operation).appendTo(text));
+            });
+  }
+
+  private static Reply of(ResponseOp operation) {
+    return switch (operation.getResponseCase()) {
+      case RESPONSE_RANGE -> of(operation.getResponseRange());
+      case RESPONSE_PUT -> of(operation.getResponsePut());
+      case RESPONSE_DELETE_RANGE -> of(operation.getResponseDeleteRange());
+      case RESPONSE_TXN -> of(operation.getResponseTxn());
+      case RESPONSE_NOT_SET ->
+          Reply.of(operation, ResponseHeader.getDefaultInstance()).line("unknown response");
+    };
   }
 
   static Reply of(WatchResponse response) {
@@ -57,78 +104,6 @@ public final class Replies {
         .json(json)
         .simple(text -> response.getEventsList().forEach(event -> simple(text, event)))
         .fields(text -> response.getEventsList().forEach(event -> fields(text, event)));
-  }
-
-  private static void simple(SimpleText text, RangeResponse response) {
-    response.getKvsList().forEach(text::keyValue);
-  }
-
-  private static void fields(FieldText text, RangeResponse response) {
-    response.getKvsList().forEach(kv -> text.keyValue("", kv));
-    text.value("More", response.getMore());
-    text.value("Count", response.getCount());
-  }
-
-  private static void simple(SimpleText text, PutResponse response) {
-    text.line("OK");
-    if (response.hasPrevKv()) {
-      text.keyValue(response.getPrevKv());
-    }
-  }
-
-  private static void fields(FieldText text, PutResponse response) {
-    if (response.hasPrevKv()) {
-      text.keyValue("Prev", response.getPrevKv());
-    }
-  }
-
-  private static void simple(SimpleText text, DeleteRangeResponse response) {
-    text.line(Long.toString(response.getDeleted()));
-    response.getPrevKvsList().forEach(text::keyValue);
-  }
-
-  private static void fields(FieldText text, DeleteRangeResponse response) {
-    text.value("Deleted", response.getDeleted());
-    response.getPrevKvsList().forEach(kv -> text.keyValue("Prev", kv));
-  }
-
-  private static void simple(SimpleText text, TxnResponse response) {
-    text.line(response.getSucceeded() ? "SUCCESS" : "FAILURE");
-    for (ResponseOp operation : response.getResponsesList()) {
-      text.line("");
-      switch (operation.getResponseCase()) {
-        case RESPONSE_RANGE -> simple(text, operation.getResponseRange());
-        case RESPONSE_PUT -> simple(text, operation.getResponsePut());
-        case RESPONSE_DELETE_RANGE -> simple(text, operation.getResponseDeleteRange());
-        case RESPONSE_TXN -> simple(text, operation.getResponseTxn());
-        case RESPONSE_NOT_SET -> text.line("unknown response");
-      }
-    }
-  }
-
-  private static void fields(FieldText text, TxnResponse response) {
-    text.value("Succeeded", response.getSucceeded());
-    for (ResponseOp operation : response.getResponsesList()) {
-      switch (operation.getResponseCase()) {
-        case RESPONSE_RANGE -> {
-          text.header(operation.getResponseRange().getHeader());
-          fields(text, operation.getResponseRange());
-        }
-        case RESPONSE_PUT -> {
-          text.header(operation.getResponsePut().getHeader());
-          fields(text, operation.getResponsePut());
-        }
-        case RESPONSE_DELETE_RANGE -> {
-          text.header(operation.getResponseDeleteRange().getHeader());
-          fields(text, operation.getResponseDeleteRange());
-        }
-        case RESPONSE_TXN -> {
-          text.header(operation.getResponseTxn().getHeader());
-          fields(text, operation.getResponseTxn());
-        }
-        case RESPONSE_NOT_SET -> text.value("Unknown", "\"\"");
-      }
-    }
   }
 
   private static void simple(SimpleText text, Event event) {

@@ -38,8 +38,8 @@ public final class Printer {
   public void print(Reply reply) {
     write(
         switch (format) {
-          case simple -> reply.simple(isHex);
-          case fields -> reply.fields(isHex);
+          case simple -> reply.appendTo(new SimpleText(isHex)).toString();
+          case fields -> reply.appendTo(new FieldText(isHex)).toString();
           case json -> json(reply.json(isHex));
           case protobuf -> ByteText.decode(reply.protobuf());
           case table -> throw unsupported();

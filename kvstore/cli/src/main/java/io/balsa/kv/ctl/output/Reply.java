@@ -53,17 +53,17 @@ public final class Reply {
     return this;
   }
 
-  String simple(boolean isHex) {
-    SimpleText text = new SimpleText(isHex);
+  /** Appends this reply in the format "simple", and returns the whole text. */
+  public SimpleText appendTo(SimpleText text) {
     simple.accept(text);
-    return text.toString();
+    return text;
   }
 
-  String fields(boolean isHex) {
-    FieldText text = new FieldText(isHex);
+  /** Appends this reply in the format "fields", and returns the whole text. */
+  public FieldText appendTo(FieldText text) {
     text.header(header);
     fields.accept(text);
-    return text.toString();
+    return text;
   }
 
   Object json(boolean isHex) {
