@@ -2,6 +2,7 @@ package io.balsa.kv.ctl.migrate;
 
 import io.balsa.kv.backup.FollowedBatch;
 import io.balsa.kv.client.WatchQueue;
+import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.proto.WatchResponse;
 import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.FollowedChanges;
@@ -66,7 +67,7 @@ final class ClusterFollower {
   /**
    * Checks the source, and changes neither cluster. Closing the source ends the watch.
    *
-   * @throws MigrationException unless the source continues the history of the standby cluster
+   * @throws CtlException unless the source continues the history of the standby cluster
    */
   ClusterFollower(SourceCluster source, StandbyCluster standby, PrintWriter out)
       throws IOException, InterruptedException {
@@ -77,11 +78,11 @@ final class ClusterFollower {
     long followedId = start.getStandby().getClusterId();
     long id = source.status().getHeader().getClusterId();
     if (id == standby.member().status().getHeader().getClusterId()) {
-      throw new MigrationException(
+      throw new CtlException(
           "--from-cluster and --endpoints name the same cluster: set --from-cluster to the source");
     }
     if (followedId != 0 && followedId != id) {
-      throw new MigrationException(
+      throw new CtlException(
           "the standby cluster follows cluster %x, but the source is cluster %x: %s"
               .formatted(followedId, id, DataComparison.ADVICE));
     }
@@ -89,7 +90,7 @@ final class ClusterFollower {
     applied = start.getHeader().getRevision();
     sourceRevision = source.revision();
     if (applied > sourceRevision) {
-      throw new MigrationException(
+      throw new CtlException(
           "the standby cluster has revision %d, but the source only %d: %s"
               .formatted(applied, sourceRevision, DataComparison.ADVICE));
     }
@@ -97,7 +98,7 @@ final class ClusterFollower {
     compacted = source.compacted(1);
     checkGap(compacted);
     if (!DataComparison.proveEqual(source, standby, applied) && followedId != id) {
-      throw new MigrationException(
+      throw new CtlException(
           "the data can't be compared, because revision %d is compacted: %s"
               .formatted(applied, DataComparison.ADVICE));
     }
@@ -184,21 +185,21 @@ final class ClusterFollower {
     }
   }
 
-  private void checkGap(long compacted) throws MigrationException {
+  private void checkGap(long compacted) {
     if (compacted > applied + 1) {
-      throw new MigrationException(
+      throw new CtlException(
           "the source has compacted revision %d, but the standby cluster has only revision %d: restore it again from a new snapshot"
               .formatted(compacted, applied));
     }
   }
 
-  private void checkWatch(WatchResponse response) throws MigrationException {
+  private void checkWatch(WatchResponse response) {
     checkGap(response.getCompactRevision());
     if (response.getCanceled() && !response.getCreated()) { // The users have changed.
       throw Status.UNAUTHENTICATED.withDescription(response.getCancelReason()).asRuntimeException();
     }
     if (response.getCanceled()) {
-      throw new MigrationException("the source refused the watch: " + response.getCancelReason());
+      throw new CtlException("the source refused the watch: " + response.getCancelReason());
     }
   }
 

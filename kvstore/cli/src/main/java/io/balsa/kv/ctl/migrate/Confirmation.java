@@ -1,6 +1,7 @@
 package io.balsa.kv.ctl.migrate;
 
 import io.balsa.kv.ctl.client.LineInput;
+import io.balsa.kv.ctl.output.CtlException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Optional;
@@ -38,13 +39,13 @@ final class Confirmation {
     }
   }
 
-  /** @throws MigrationException if the input has ended without a confirmation */
-  boolean isGiven() throws MigrationException {
+  /** @throws CtlException if the input has ended without a confirmation */
+  boolean isGiven() {
     if (answer.isEmpty() || !answer.get().isDone()) {
       return false;
     }
     if (!answer.get().join()) {
-      throw new MigrationException(
+      throw new CtlException(
           "the standard input ended without a confirmation: the source still accepts writes, and"
               + " the standby cluster none");
     }

@@ -3,6 +3,7 @@ package io.balsa.kv.ctl.migrate;
 import com.google.common.collect.Iterators;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.client.StoreErrors;
+import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.proto.HashKVResponse;
 import io.grpc.StatusRuntimeException;
 
@@ -16,10 +17,9 @@ final class DataComparison {
   /**
    * Returns true if the data at a revision is equal, and false if a cluster has compacted that revision.
    *
-   * @throws MigrationException if the data differs
+   * @throws CtlException if the data differs
    */
-  static boolean proveEqual(SourceCluster source, StandbyCluster standby, long revision)
-      throws MigrationException {
+  static boolean proveEqual(SourceCluster source, StandbyCluster standby, long revision) {
     try {
       if (hasEqualHistory(source, standby, revision)
           || Iterators.elementsEqual(source.keys(revision), standby.keys(revision))) {
@@ -36,7 +36,7 @@ final class DataComparison {
 
   /** Compares the checksums. Returns false if they don't cover the same revisions. */
   private static boolean hasEqualHistory(
-      SourceCluster source, StandbyCluster standby, long revision) throws MigrationException {
+      SourceCluster source, StandbyCluster standby, long revision) {
     try {
       HashKVResponse theirs = source.hash(revision);
       HashKVResponse ours = standby.hash(revision);
@@ -53,8 +53,8 @@ final class DataComparison {
     }
   }
 
-  private static MigrationException difference(long revision) {
-    return new MigrationException(
+  private static CtlException difference(long revision) {
+    return new CtlException(
         "the data of the clusters differs at revision %d: %s".formatted(revision, ADVICE));
   }
 }

@@ -126,8 +126,7 @@ final class Migration {
             + " there");
   }
 
-  private void compare(SourceCluster source, StandbyCluster standby, long revision)
-      throws MigrationException {
+  private void compare(SourceCluster source, StandbyCluster standby, long revision) {
     say(
         DataComparison.proveEqual(source, standby, revision)
             ? "Both clusters have the same data at revision %d"

@@ -3,6 +3,7 @@ package io.balsa.kv.ctl.migrate;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.client.StoreErrors;
+import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.FollowedChanges;
 import io.balsa.kv.proto.standby.StandbyGrpc;
@@ -16,17 +17,17 @@ final class StandbyCluster extends ClusterCalls {
   }
 
   /** Returns the revision and the position, and changes nothing. */
-  CommandDone state() throws MigrationException {
+  CommandDone state() {
     return send(FollowedChanges.getDefaultInstance());
   }
 
   /** Applies changes. Repeating a call has no effect. */
-  CommandDone send(FollowedChanges changes) throws MigrationException {
+  CommandDone send(FollowedChanges changes) {
     try {
       return StandbyGrpc.newBlockingStub(member().channel()).follow(changes);
     } catch (StatusRuntimeException e) {
       if (StoreErrors.is(e, KvError.REQUEST_TOO_LARGE)) {
-        throw new MigrationException(
+        throw new CtlException(
             "a change of %d bytes is larger than the standby cluster accepts: restart its members with a higher --max-request-bytes"
                 .formatted(changes.getSerializedSize()));
       }

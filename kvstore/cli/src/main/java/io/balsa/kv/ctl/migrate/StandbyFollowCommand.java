@@ -148,8 +148,6 @@ final class StandbyFollowCommand implements Callable<Integer> {
     while (true) {
       try {
         return standby.send(changes);
-      } catch (MigrationException e) {
-        throw new CtlException(String.valueOf(e.getMessage()));
       } catch (StatusRuntimeException e) {
         if (!Migration.RETRIED.contains(e.getStatus().getCode())) {
           throw e;
