@@ -93,13 +93,10 @@ public final class LogFlags {
 
   private static Format format(Flags flags) {
     boolean isEtcd = "etcd".equals(System.getenv("BALSA_PROGRAM")); // Set by the launcher.
-    String format = isEtcd ? flags.given("log-format").orElse("json") : flags.get("log-format");
-    return switch (format) {
-      case "console" -> Format.CONSOLE;
-      case "json" -> Format.JSON;
-      default ->
-          throw new UsageException("--log-format must be console or json, not '" + format + "'");
-    };
+    boolean isJson =
+        (isEtcd && flags.given("log-format").isEmpty())
+            || flags.oneOf("log-format", "console", "json").equals("json");
+    return isJson ? Format.JSON : Format.CONSOLE;
   }
 
   private static Optional<Rotation> rotation(Flags flags, List<Path> files) {

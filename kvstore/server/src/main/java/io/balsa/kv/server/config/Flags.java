@@ -88,6 +88,16 @@ public final class Flags {
     }
   }
 
+  /** Returns the value of a flag, which must be one of two or more words. */
+  public String oneOf(String name, String... words) {
+    String value = get(name);
+    if (!List.of(words).contains(value)) {
+      String choices = String.join(", ", words).replaceFirst(", (?=\\S+$)", " or ");
+      throw new UsageException("--" + name + " must be " + choices + ", not '" + value + "'");
+    }
+    return value;
+  }
+
   /** Returns whether a flag has its default value, and therefore no effect. */
   public boolean isDefault(String name) {
     Flag flag = FlagTable.get(name);

@@ -14,17 +14,8 @@ public record MetricsSettings(boolean isExtensive, List<ByteString> prefixes) {
 
   static MetricsSettings of(Flags flags) {
     return new MetricsSettings(
-        isExtensive(flags.get("metrics")),
+        flags.oneOf("metrics", "basic", "extensive").equals("extensive"),
         flags.list("balsa-metrics-prefixes").stream().map(MetricsSettings::prefix).toList());
-  }
-
-  private static boolean isExtensive(String metrics) {
-    return switch (metrics) {
-      case "basic" -> false;
-      case "extensive" -> true;
-      default ->
-          throw new UsageException("--metrics must be basic or extensive, not '" + metrics + "'");
-    };
   }
 
   private static ByteString prefix(String prefix) {

@@ -99,7 +99,6 @@ public record ServerConfig(
       List<URI> advertiseClient,
       List<URI> listenPeer,
       List<URI> advertisePeer) {
-
     /** Returns all URLs to which the TLS settings of the client port apply. */
     public List<URI> listenWithClientTls() {
       return Stream.of(listenClient, listenHttp, listenMetrics).flatMap(List::stream).toList();
@@ -153,7 +152,7 @@ public record ServerConfig(
         clientTls,
         peerTls,
         initialCluster(flags, name, urls, hasStarted(flags, disk, dataDir)),
-        joinsExisting(flags),
+        flags.oneOf("initial-cluster-state", "new", "existing").equals("existing"),
         flags.isOn("force-new-cluster"),
         memory,
         DescriptorPlan.ofProcess(),
@@ -367,17 +366,6 @@ public record ServerConfig(
         || new EtcdFiles(disk, dataDir, StorageSettings.of(flags, dataDir).walDir()).hasLog();
   }
 
-  private static boolean joinsExisting(Flags flags) {
-    String state = flags.get("initial-cluster-state");
-    return switch (state) {
-      case "new" -> false;
-      case "existing" -> true;
-      default ->
-          throw new UsageException(
-              "--initial-cluster-state must be new or existing, not '" + state + "'");
-    };
-  }
-
   private static MemoryPlan memory(Flags flags, int requestBytesMax) {
     long heap = heapBytes(flags);
     return new MemoryPlan(
@@ -406,6 +394,7 @@ public record ServerConfig(
     long inflightBytes =
         Math.min(RaftConfig.DEFAULT.inflightBytesMax(), memory.bytes(Part.SEND_QUEUES) / 2);
     long kept = flags.number("snapshot-catchup-entries", 0, Long.MAX_VALUE);
+    boolean waitsForAll = flags.oneOf("balsa-bootstrap-quorum", "majority", "all").equals("all");
     long snapshotRate = flags.number("balsa-snapshot-bytes-per-second", 0, Long.MAX_VALUE);
     try {
       RaftConfig.Builder raft =
@@ -428,7 +417,7 @@ public record ServerConfig(
               .logBytesMax(new DiskPlan(quota(flags), Long.MAX_VALUE).logBytes(false))
               .keepBytes(kept < RaftConfig.DEFAULT.keepEntries() ? 0 : memory.archiveLogBytes())
               .snapshotBytesPerSecond(snapshotRate == 0 ? Long.MAX_VALUE : snapshotRate)
-              .bootstrapQuorum(bootstrapQuorum(flags))
+              .bootstrapQuorum(waitsForAll ? BootstrapQuorum.ALL : BootstrapQuorum.MAJORITY)
               .quiesceAfter(Duration.ZERO); // Quiescence only helps hosts with many groups.
       return tuning.raft(raft).build();
     } catch (InvalidConfigException e) {
@@ -443,17 +432,6 @@ public record ServerConfig(
             flags.number("snapshot-catchup-entries", 0, Long.MAX_VALUE),
             flags.numberOrDefault("snapshot-count", 1, Long.MAX_VALUE));
     return (int) Math.min(Integer.MAX_VALUE, Math.max(chosen, memory.logEntriesMax()));
-  }
-
-  private static BootstrapQuorum bootstrapQuorum(Flags flags) {
-    String quorum = flags.get("balsa-bootstrap-quorum");
-    return switch (quorum) {
-      case "majority" -> BootstrapQuorum.MAJORITY;
-      case "all" -> BootstrapQuorum.ALL;
-      default ->
-          throw new UsageException(
-              "--balsa-bootstrap-quorum must be majority or all, not '" + quorum + "'");
-    };
   }
 
   private static ClientPort.Settings clientPort(Flags flags, int requestBytesMax) {
@@ -488,10 +466,8 @@ public record ServerConfig(
   }
 
   private static ConsoleLocation console(Flags flags, Urls urls) {
-    String location = flags.get("balsa-console");
     boolean hasGateway = flags.isOn("enable-grpc-gateway");
-    return switch (location) {
-      case "off" -> ConsoleLocation.OFF;
+    return switch (flags.oneOf("balsa-console", "client", "metrics", "off")) {
       case "client" -> {
         if (!hasGateway && flags.given("balsa-console").isPresent()) {
           throw new UsageException(
@@ -506,9 +482,7 @@ public record ServerConfig(
         }
         yield ConsoleLocation.METRICS;
       }
-      default ->
-          throw new UsageException(
-              "--balsa-console must be client, metrics or off, not '" + location + "'");
+      default -> ConsoleLocation.OFF;
     };
   }
 
@@ -523,24 +497,18 @@ public record ServerConfig(
 
   /** As in etcd, a retention without a unit is a number of hours in periodic mode, and a nanosecond is a revision. */
   private static AutoCompactionConfig autoCompaction(Flags flags) {
-    String mode = flags.get("auto-compaction-mode");
     String name = "auto-compaction-retention";
     boolean isNumber = flags.get(name).matches("[0-9]+");
-    return switch (mode) {
-      case "revision" ->
-          new AutoCompactionConfig(
-              Duration.ZERO,
-              isNumber ? flags.number(name, 0, Long.MAX_VALUE) : flags.duration(name).toNanos());
-      case "periodic" ->
-          new AutoCompactionConfig(
-              isNumber
-                  ? Duration.ofHours(flags.number(name, 0, RETENTION_HOURS_MAX))
-                  : flags.duration(name),
-              0);
-      default ->
-          throw new UsageException(
-              "--auto-compaction-mode must be periodic or revision, not '" + mode + "'");
-    };
+    if (flags.oneOf("auto-compaction-mode", "periodic", "revision").equals("revision")) {
+      return new AutoCompactionConfig(
+          Duration.ZERO,
+          isNumber ? flags.number(name, 0, Long.MAX_VALUE) : flags.duration(name).toNanos());
+    }
+    return new AutoCompactionConfig(
+        isNumber
+            ? Duration.ofHours(flags.number(name, 0, RETENTION_HOURS_MAX))
+            : flags.duration(name),
+        0);
   }
 
   private static AuthConfig auth(Flags flags) {

@@ -118,14 +118,12 @@ public record TlsFlags(
   }
 
   private static TlsVersion version(Flags flags, String flag, TlsVersion byDefault) {
-    String name = flags.get(flag);
-    return switch (name) {
-      case "" -> byDefault;
-      case "TLS1.2" -> TlsVersion.TLS_1_2;
-      case "TLS1.3" -> TlsVersion.TLS_1_3;
-      default ->
-          throw new UsageException("--" + flag + " must be TLS1.2 or TLS1.3, not '" + name + "'");
-    };
+    if (flags.get(flag).isEmpty()) {
+      return byDefault;
+    }
+    return flags.oneOf(flag, "TLS1.2", "TLS1.3").equals("TLS1.2")
+        ? TlsVersion.TLS_1_2
+        : TlsVersion.TLS_1_3;
   }
 
   private static List<String> cipherSuites(Flags flags, TlsVersion versionMin) {
