@@ -46,6 +46,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -82,7 +83,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
   /** Replaced by the apply thread when a snapshot is restored. */
   private UndoLog undoLog;
 
-  private final ApplyListeners listeners = new ApplyListeners();
+  private final List<ApplyListener> listeners = new CopyOnWriteArrayList<>();
 
   /** The alarms of the published state. Written by the apply thread. */
   private volatile Alarms alarms = Alarms.NONE;
@@ -405,16 +406,16 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
 
   private void notifyListeners(CommandBatch batch) {
     operations.add(batch.operations());
-    for (Consumer<ApplyListener> notification : batch.notifications()) {
-      notification.accept(listeners);
-    }
+    batch.notifications().forEach(listeners::forEach);
     if (batch.hasRestartedLeases()) {
       try (StoreSnapshot rows = publisher.retain().snapshot()) {
-        LeaseTable.all(rows).forEach(lease -> listeners.onLeaseGranted(lease, true));
+        LeaseTable.all(rows)
+            .forEach(lease -> listeners.forEach(listener -> listener.onLeaseGranted(lease, true)));
       }
     }
     if (batch.hasChangedKeys()) {
-      listeners.onApplied(batch.revisions(), batch.newState().revision());
+      long revision = batch.newState().revision();
+      listeners.forEach(listener -> listener.onApplied(batch.revisions(), revision));
     }
   }
 
@@ -449,7 +450,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
             keyTotal.reset();
           }
         });
-    listeners.onRestored();
+    listeners.forEach(ApplyListener::onRestored);
   }
 
   /**
