@@ -180,7 +180,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
 
   public ReadView view() {
     PublishedState now = publisher.retain();
-    return new SnapshotReadView(now, now.reader());
+    return new ReadView(now, now.reader());
   }
 
   /**
@@ -189,7 +189,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
    */
   public ReadView memoryView() {
     PublishedState now = publisher.retain();
-    return new SnapshotReadView(now, now.memoryReader());
+    return new ReadView(now, now.memoryReader());
   }
 
   /** Returns the newest state for reading its rows. The caller must close its snapshot. */
