@@ -1,13 +1,13 @@
 package io.balsa.kv.state.mvcc;
 
 import com.google.protobuf.ByteString;
-import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.Tables.Span;
 import io.balsa.kv.state.rows.VersionRow;
 import io.balsa.kv.state.store.OrderedReader.Direction;
 import io.balsa.kv.state.store.StoreCursor;
 import java.util.Comparator;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -94,34 +94,15 @@ final class HistoricalCursor implements VersionCursor {
   }
 
   @Override
-  public KeyValue read() {
-    return reader.keyValue(key(), whole());
+  public VersionRow version(boolean withValue) {
+    return withValue && isNewest
+        ? VersionRow.decode(latest.value())
+        : Objects.requireNonNull(version, "the cursor is not on a key");
   }
 
   @Override
-  public void readInto(RangeSink sink, boolean withValue) {
-    if (withValue) {
-      VersionRow whole = whole();
-      sink.add(key(), whole, reader.value(key(), whole));
-    } else {
-      sink.add(key(), current().withoutLease(), ByteString.EMPTY);
-    }
-  }
-
-  private VersionRow whole() {
-    return isNewest ? VersionRow.decode(latest.value()) : current();
-  }
-
-  @Override
-  public KeyValue readWithoutValue() {
-    return current().withoutValue(key()).build();
-  }
-
-  VersionRow current() {
-    if (version == null) {
-      throw new IllegalStateException("the cursor is not on a key");
-    }
-    return version;
+  public ByteString value(VersionRow found) {
+    return reader.value(key(), found);
   }
 
   @Override

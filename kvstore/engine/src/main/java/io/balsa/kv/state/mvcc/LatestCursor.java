@@ -1,7 +1,6 @@
 package io.balsa.kv.state.mvcc;
 
 import com.google.protobuf.ByteString;
-import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.VersionRow;
 import io.balsa.kv.state.store.StoreCursor;
@@ -27,26 +26,15 @@ final class LatestCursor implements VersionCursor {
   }
 
   @Override
-  public KeyValue read() {
-    return reader.keyValue(key(), VersionRow.decode(rows.value()));
+  public VersionRow version(boolean withValue) {
+    return withValue
+        ? VersionRow.decode(rows.value())
+        : VersionRow.decodeHeader(rows.valuePrefix(VersionRow.HEADER_BYTES));
   }
 
   @Override
-  public KeyValue readWithoutValue() {
-    return VersionRow.decodeHeader(rows.valuePrefix(VersionRow.HEADER_BYTES))
-        .withoutValue(key())
-        .build();
-  }
-
-  @Override
-  public void readInto(RangeSink sink, boolean withValue) {
-    if (withValue) {
-      VersionRow version = VersionRow.decode(rows.value());
-      sink.add(key(), version, reader.value(key(), version));
-    } else {
-      VersionRow version = VersionRow.decodeHeader(rows.valuePrefix(VersionRow.HEADER_BYTES));
-      sink.add(key(), version.withoutLease(), ByteString.EMPTY);
-    }
+  public ByteString value(VersionRow found) {
+    return reader.value(key(), found);
   }
 
   @Override

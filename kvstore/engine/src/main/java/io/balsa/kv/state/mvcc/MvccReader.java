@@ -122,7 +122,7 @@ public record MvccReader(
       return HistoryPosition.NONE;
     }
     try (HistoricalCursor cursor = new HistoricalCursor(this, key, ByteString.EMPTY, atRevision)) {
-      return cursor.next() ? cursor.current().position() : HistoryPosition.NONE;
+      return cursor.next() ? cursor.version(false).position() : HistoryPosition.NONE;
     }
   }
 

@@ -1,8 +1,8 @@
 package io.balsa.kv.state.mvcc;
 
 import com.google.protobuf.ByteString;
-import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.state.rows.VersionRow;
+import java.util.Objects;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -25,9 +25,9 @@ final class PointCursor implements VersionCursor {
 
   @Override
   public boolean next() {
-    boolean stands = version != null && !passed;
+    boolean hasNext = version != null && !passed;
     passed = true;
-    return stands;
+    return hasNext;
   }
 
   @Override
@@ -36,30 +36,13 @@ final class PointCursor implements VersionCursor {
   }
 
   @Override
-  public KeyValue read() {
-    return current().toKeyValue(key, values.apply(key, current()));
+  public VersionRow version(boolean withValue) {
+    return Objects.requireNonNull(version, "the cursor is not on a key");
   }
 
   @Override
-  public KeyValue readWithoutValue() {
-    return current().withoutValue(key).build();
-  }
-
-  @Override
-  public void readInto(RangeSink sink, boolean withValue) {
-    VersionRow read = current();
-    if (withValue) {
-      sink.add(key, read, values.apply(key, read));
-    } else {
-      sink.add(key, read.withoutLease(), ByteString.EMPTY);
-    }
-  }
-
-  private VersionRow current() {
-    if (version == null) {
-      throw new IllegalStateException("the cursor is not on a key");
-    }
-    return version;
+  public ByteString value(VersionRow found) {
+    return values.apply(key, found);
   }
 
   @Override
