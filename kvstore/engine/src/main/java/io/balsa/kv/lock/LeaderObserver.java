@@ -1,21 +1,21 @@
 package io.balsa.kv.lock;
 
 import com.google.protobuf.ByteString;
-import io.balsa.kv.api.KvError;
+import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.call.StreamCall;
 import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.WatchCreateRequest;
 import io.balsa.kv.proto.WatchCreateRequest.FilterType;
-import io.balsa.kv.proto.WatchRequest;
-import io.balsa.kv.proto.WatchResponse;
 import io.balsa.kv.proto.election.LeaderResponse;
 import io.balsa.kv.rpc.MemoryBudget;
 import io.balsa.kv.watch.WatchHub;
-import io.balsa.kv.watch.WatchSink;
-import io.balsa.kv.watch.WatchStream;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiPredicate;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,7 +43,7 @@ final class LeaderObserver {
   private final StreamCall<LeaderResponse> call;
 
   private final MemoryBudget.Reservation unread;
-  private volatile @Nullable WatchStream stream;
+  private volatile @Nullable LocalWatch watch;
 
   /** The size of the responses since the client was last ready. Guarded by {@code this}. */
   private long unreadBytes;
@@ -58,12 +58,12 @@ final class LeaderObserver {
   void start() {
     call.onReady(this::onReady);
     call.onEnd(this::onCancel);
-    handleHolder(queue.kv().readLinearizable(call, queue::holder));
+    then(queue.kv().readLinearizable(call, queue::holder), this::onHolder);
   }
 
   private void onReady() {
     clearUnread();
-    WatchStream current = stream;
+    LocalWatch current = watch;
     if (current != null) {
       current.onReady();
     }
@@ -71,43 +71,77 @@ final class LeaderObserver {
 
   private void onCancel() {
     unread.close();
-    WatchStream current = stream;
+    LocalWatch current = watch;
     if (current != null) {
-      current.onCancel();
+      current.cancel();
     }
   }
 
-  private void handleHolder(CompletableFuture<LockQueue.Holder> reading) {
+  /** Continues with the result of a read or a watch, unless the call has ended. */
+  private <T> void then(CompletableFuture<T> step, Consumer<T> next) {
     var unused =
-        reading.whenComplete(
+        step.whenComplete(
             (result, failure) -> {
-              if (call.isClosed()) {
-                return;
-              }
               if (failure != null) {
                 call.fail(failure);
-              } else {
-                onHolder(result);
+              } else if (!call.isClosed()) {
+                next.accept(result);
               }
             });
   }
 
-  private void onHolder(LockQueue.Holder result) {
-    long next = result.revision() + 1;
-    if (result.holder().isPresent()) {
-      KeyValue leader = result.holder().get();
-      sendLeader(queue.kv().headerAt(result.revision()), leader);
-      call.memory().clear();
-      watch(new FollowWatch(), key(leader.getKey()).setStartRevision(next));
-    } else {
-      call.memory().clear();
-      WatchCreateRequest.Builder allTickets = key(queue.prefix()).setRangeEnd(queue.prefixEnd());
-      watch(new AwaitWatch(), allTickets.addFilters(FilterType.NODELETE).setStartRevision(next));
-    }
+  /** Finds the next leader. Needs no read barrier, because this member has applied the end of the previous one. */
+  private void readAgain() {
+    then(queue.kv().readApplied(call, queue::holder), this::onHolder);
   }
 
-  private static WatchCreateRequest.Builder key(ByteString key) {
-    return WatchCreateRequest.newBuilder().setKey(key);
+  private void onHolder(LockQueue.Holder result) {
+    long next = result.revision() + 1;
+    result.holder().ifPresent(leader -> sendLeader(queue.kv().headerAt(result.revision()), leader));
+    call.memory().clear();
+    result
+        .holder()
+        .ifPresentOrElse(leader -> follow(leader.getKey(), next), () -> awaitLeader(next));
+  }
+
+  /** Waits for the first key to be created in an empty queue. The owner of that key is the leader. */
+  private void awaitLeader(long fromRevision) {
+    var tickets =
+        new KeySpan(queue.prefix(), queue.prefixEnd()).watch().addFilters(FilterType.NODELETE);
+    then(
+        open(tickets.setStartRevision(fromRevision), (event, header) -> true),
+        first -> first.map(Event::getKv).ifPresentOrElse(this::onElected, this::readAgain));
+  }
+
+  private void onElected(KeyValue leader) {
+    sendLeader(queue.kv().headerAt(leader.getModRevision()), leader);
+    follow(leader.getKey(), leader.getModRevision() + 1);
+  }
+
+  /** Sends each value of the leader's key until it is deleted. */
+  private void follow(ByteString key, long fromRevision) {
+    var changes = WatchCreateRequest.newBuilder().setKey(key).setStartRevision(fromRevision);
+    then(open(changes, this::sendUnlessDeleted), deleted -> readAgain());
+  }
+
+  /** Returns whether the key was deleted. */
+  private boolean sendUnlessDeleted(Event event, ResponseHeader header) {
+    boolean isDeleted = event.getType() == Event.EventType.DELETE;
+    if (!isDeleted) {
+      sendLeader(header, event.getKv());
+    }
+    return isDeleted;
+  }
+
+  private CompletableFuture<Optional<Event>> open(
+      WatchCreateRequest.Builder request, BiPredicate<Event, ResponseHeader> onEvent) {
+    LocalWatch next = new LocalWatch(hub, List.of(request.build()), call::isReady, onEvent);
+    watch = next; // Stored first, because an open watch may wait for a call of onReady().
+    CompletableFuture<Optional<Event>> ended = next.open();
+    if (call.isClosed()) {
+      next.cancel();
+    }
+    return ended;
   }
 
   private void sendLeader(ResponseHeader header, KeyValue leader) {
@@ -127,103 +161,5 @@ final class LeaderObserver {
   private synchronized void clearUnread() {
     unreadBytes = 0;
     unread.set(0);
-  }
-
-  private void watch(ObserverWatch step, WatchCreateRequest.Builder request) {
-    step.request = request.build();
-    WatchStream next = hub.newStream(step);
-    step.stream = next;
-    stream = next; // Stored before open(): an open stream may wait for an onReady() call.
-    next.open();
-    if (call.isClosed()) {
-      next.onCancel();
-    }
-  }
-
-  /** A watch with a separate watch stream. Confined to the hub's thread after the stream is opened. */
-  private abstract class ObserverWatch implements WatchSink {
-    @Nullable WatchCreateRequest request;
-    @Nullable WatchStream stream;
-
-    /** Whether the watch has ended. Further responses are ignored, because the next read or watch covers them. */
-    private boolean hasEnded;
-
-    /** Handles an event. Returns the next step, or null to continue watching. */
-    abstract @Nullable Runnable onEvent(Event event, ResponseHeader header);
-
-    @Override
-    public final boolean isReady() {
-      return call.isReady();
-    }
-
-    @Override
-    public final void pullRequest() {
-      WatchCreateRequest createRequest = request;
-      request = null;
-      if (createRequest != null && stream != null) {
-        stream.onRequest(WatchRequest.newBuilder().setCreateRequest(createRequest).build());
-      }
-    }
-
-    @Override
-    public final void send(WatchResponse response) {
-      if (hasEnded) {
-        return;
-      }
-      if (KeyDeletionWaiter.isRefusal(response)) {
-        end(() -> call.fail(KvError.TOO_MANY_REQUESTS.exception()));
-      } else if (response.getCanceled()) {
-        end(() -> handleHolder(queue.kv().readApplied(call, queue::holder)));
-      }
-      for (Event event : response.getEventsList()) {
-        if (!hasEnded) {
-          Runnable next = onEvent(event, response.getHeader());
-          if (next != null) {
-            end(next);
-          }
-        }
-      }
-    }
-
-    private void end(Runnable next) {
-      hasEnded = true;
-      if (stream != null) {
-        stream.onCancel();
-      }
-      next.run();
-    }
-
-    @Override
-    public final void fail(KvError error) {
-      if (!hasEnded) {
-        hasEnded = true;
-        call.fail(error.exception());
-      }
-    }
-  }
-
-  /** Waits for the first key to be created in an empty queue. The owner of that key is the leader. */
-  private final class AwaitWatch extends ObserverWatch {
-    @Override
-    Runnable onEvent(Event event, ResponseHeader header) {
-      KeyValue leader = event.getKv();
-      sendLeader(header.toBuilder().setRevision(leader.getModRevision()).build(), leader);
-      return () ->
-          watch(
-              new FollowWatch(),
-              key(leader.getKey()).setStartRevision(leader.getModRevision() + 1));
-    }
-  }
-
-  /** Watches the leader's key. After its deletion, a local read finds the next leader without a read barrier. */
-  private final class FollowWatch extends ObserverWatch {
-    @Override
-    @Nullable Runnable onEvent(Event event, ResponseHeader header) {
-      if (event.getType() == Event.EventType.DELETE) {
-        return () -> handleHolder(queue.kv().readApplied(call, queue::holder));
-      }
-      sendLeader(header, event.getKv());
-      return null;
-    }
   }
 }

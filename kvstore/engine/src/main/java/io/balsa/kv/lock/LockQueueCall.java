@@ -200,10 +200,11 @@ final class LockQueueCall<T> {
    */
   private void waitForDeletion(Candidate candidate, ByteString previous, long fromRevision) {
     call.memory().clear();
-    KeyDeletionWaiter waiter =
-        KeyDeletionWaiter.start(hub, List.of(previous, candidate.ticket().key()), fromRevision);
-    cancelAtEnd(waiter::cancel);
-    then(waiter.deletion(), deleted -> recheckPosition(candidate));
+    LocalWatch watch =
+        LocalWatch.ofDeletion(hub, List.of(previous, candidate.ticket().key()), fromRevision);
+    var deletion = watch.open();
+    cancelAtEnd(watch::cancel);
+    then(deletion, deleted -> recheckPosition(candidate));
   }
 
   private void onEnded(@Nullable Throwable failure) {

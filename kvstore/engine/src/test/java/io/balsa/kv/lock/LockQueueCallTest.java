@@ -426,8 +426,8 @@ final class LockQueueCallTest {
       propose(KvCommand.newBuilder().setPut(PutRequest.newBuilder().setKey(key)));
     }
     propose(KvCommand.newBuilder().setCompaction(CompactionRequest.newBuilder().setRevision(5)));
-    KeyDeletionWaiter waiter = KeyDeletionWaiter.start(hub, List.of(key), 2);
-    assertThat(waiter.deletion().get(20, TimeUnit.SECONDS)).isNull();
+    var deletion = LocalWatch.ofDeletion(hub, List.of(key), 2).open();
+    assertThat(deletion.get(20, TimeUnit.SECONDS)).isEmpty();
   }
 
   @Test
@@ -482,9 +482,9 @@ final class LockQueueCallTest {
             runtime::nanoTime,
             full)) {
       fullHub.start();
-      KeyDeletionWaiter waiter =
-          KeyDeletionWaiter.start(fullHub, List.of(ByteString.copyFromUtf8("k")), 2);
-      assertFails(KvError.TOO_MANY_REQUESTS, waiter.deletion());
+      var deletion =
+          LocalWatch.ofDeletion(fullHub, List.of(ByteString.copyFromUtf8("k")), 2).open();
+      assertFails(KvError.TOO_MANY_REQUESTS, deletion);
     }
   }
 
