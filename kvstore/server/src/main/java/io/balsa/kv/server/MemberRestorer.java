@@ -24,7 +24,6 @@ import io.balsa.kv.state.rows.Alarm;
 import io.balsa.kv.state.rows.AppliedStateRow;
 import io.balsa.raft.OfflineLog;
 import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Membership;
@@ -245,10 +244,7 @@ public final class MemberRestorer {
         directory.changeIdentity(identity.apply(clusterId));
         long revision = startNewCluster(directory, config, revisions, saved.alarms());
         if (isLate) {
-          directory.recordDamage(new DataCorruptionException(SelfRepair.LATE_RESTORE));
-          if (new RepairRecord(disk, staging).damage().isEmpty()) {
-            throw new IOException("can't write to " + staging);
-          }
+          new RepairRecord(disk, staging).recordLateRestore();
         }
         forceTree(staging);
         if (staging.startsWith(target)) {

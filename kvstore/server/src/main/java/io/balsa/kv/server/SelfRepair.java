@@ -70,9 +70,6 @@ public final class SelfRepair {
    */
   static final Duration QUERY_TIMEOUT = Duration.ofSeconds(20);
 
-  /** The damage that a restore records to ask for a repair, even if automatic repairs are off. */
-  static final String LATE_RESTORE = "it was restored with --late, and lacks later changes";
-
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration RETRY_PAUSE = Duration.ofMillis(250);
   private static final int CALLERS_MAX = 16;
@@ -118,7 +115,7 @@ public final class SelfRepair {
     Optional<String> damage = repairRecord.damage();
     if (pending.isPresent()) {
       repair(owner.get(), pending.get().damage(), pending);
-    } else if (damage.isPresent() && (config.selfRepair() || damage.get().equals(LATE_RESTORE))) {
+    } else if (damage.isPresent() && (config.selfRepair() || repairRecord.isLateRestore())) {
       repair(owner.get(), damage.get(), Optional.empty());
     } else if (damage.isPresent()) {
       log.warn(
@@ -162,7 +159,7 @@ public final class SelfRepair {
         return;
       }
       rejectRepeatedRepair(damage);
-      if (damage.equals(LATE_RESTORE)) {
+      if (repairRecord.isLateRestore()) {
         log.info("member {} was restored with --late; asking for a new id", self.member());
       } else {
         log.error("the data of member {} is damaged; starting a repair: {}", self.member(), damage);
@@ -272,7 +269,7 @@ public final class SelfRepair {
   }
 
   private StartupException repairFailed(String damage, String reason) {
-    if (damage.equals(LATE_RESTORE)) {
+    if (repairRecord.isLateRestore()) {
       return new StartupException(
           "this member was restored with --late, but can't join: "
               + reason

@@ -370,7 +370,7 @@ final class SelfRepairTest {
 
   @Test
   void lateRestoreIsReplacedEvenWithoutSelfRepair() throws Exception {
-    repairRecord().recordDamage(SelfRepair.LATE_RESTORE);
+    repairRecord().recordLateRestore();
 
     cluster.member(DAMAGED).start("--balsa-self-repair=false");
 

@@ -35,6 +35,9 @@ public final class RepairRecord {
   private static final String REPAIR = "repair";
   private static final String REPAIRS = "repairs";
 
+  /** The content of the file {@code damaged} after a late restore. */
+  private static final String LATE_RESTORE = "it was restored with --late, and lacks later changes";
+
   private final Disk disk;
   private final Path dir;
 
@@ -54,6 +57,20 @@ public final class RepairRecord {
       // Not fatal: the member stops anyway, and the next start detects the damage again.
       log.warn("can't record in {} that the data is damaged", dir, e);
     }
+  }
+
+  /**
+   * Durably records that the member was restored with {@code --late}, so that its first start replaces it.
+   *
+   * @throws StartupException if writing fails
+   */
+  public void recordLateRestore() {
+    write(DAMAGED, LATE_RESTORE);
+  }
+
+  /** Returns whether a late restore needs the repair, which then also runs if automatic repairs are off. */
+  public boolean isLateRestore() {
+    return damage().filter(LATE_RESTORE::equals).isPresent();
   }
 
   public Optional<String> damage() {
