@@ -1,14 +1,12 @@
 package io.balsa.kv.snapshot;
 
-import java.io.FilterInputStream;
-import java.io.IOException;
-import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
+import java.util.zip.Checksum;
 
 /** Computes a CRC-32C for each 64 KiB block of a stream, to locate damaged blocks. Not thread-safe. */
-final class BlockChecksums {
+final class BlockChecksums implements Checksum {
   static final int BLOCK_BYTES = 64 * 1024;
 
   private final CRC32C crc = new CRC32C();
@@ -20,7 +18,26 @@ final class BlockChecksums {
     return Integer.BYTES * ((streamBytes + BLOCK_BYTES - 1) / BLOCK_BYTES);
   }
 
-  void update(byte[] bytes, int from, int count) {
+  @Override
+  public void update(int value) {
+    update(new byte[] {(byte) value}, 0, 1);
+  }
+
+  /** Returns the checksum of the current block. */
+  @Override
+  public long getValue() {
+    return crc.getValue();
+  }
+
+  /** Begins a new block. */
+  @Override
+  public void reset() {
+    crc.reset();
+    blockPosition = 0;
+  }
+
+  @Override
+  public void update(byte[] bytes, int from, int count) {
     int at = from;
     while (at < from + count) {
       int length = Math.min(BLOCK_BYTES - blockPosition, from + count - at);
@@ -37,9 +54,8 @@ final class BlockChecksums {
     if (!sums.hasRemaining()) {
       sums = ByteBuffer.allocate(2 * sums.capacity()).put(sums.flip());
     }
-    sums.putInt((int) crc.getValue());
-    crc.reset();
-    blockPosition = 0;
+    sums.putInt((int) getValue());
+    reset();
   }
 
   /** Ends the current block and returns all checksums. */
@@ -48,38 +64,5 @@ final class BlockChecksums {
       endBlock();
     }
     return Arrays.copyOf(sums.array(), sums.position());
-  }
-
-  /** Returns a stream that updates the checksums as it is read. */
-  InputStream checksumming(InputStream stream) {
-    return new FilterInputStream(stream) {
-      @Override
-      public int read() throws IOException {
-        int value = super.read();
-        if (value >= 0) {
-          update(new byte[] {(byte) value}, 0, 1);
-        }
-        return value;
-      }
-
-      @Override
-      public int read(byte[] into, int from, int count) throws IOException {
-        int read = super.read(into, from, count);
-        if (read > 0) {
-          update(into, from, read);
-        }
-        return read;
-      }
-
-      @Override
-      public long skip(long count) throws IOException {
-        return Math.max(0, read(new byte[(int) Math.min(count, BLOCK_BYTES)]));
-      }
-
-      @Override
-      public boolean markSupported() {
-        return false;
-      }
-    };
   }
 }

@@ -14,6 +14,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import java.util.zip.CheckedInputStream;
 
 /** Converts a backup of the store into a stream of known length. Uses bounded memory. Not thread-safe. */
 public final class SnapshotEncoder implements AutoCloseable {
@@ -104,7 +105,8 @@ public final class SnapshotEncoder implements AutoCloseable {
     return concat(
         List.of(
             () ->
-                checksums.checksumming(concat(parts.stream().map(SnapshotEncoder::entry).toList())),
+                new CheckedInputStream(
+                    concat(parts.stream().map(SnapshotEncoder::entry).toList()), checksums),
             entry(last),
             () -> new ByteArrayInputStream(END)));
   }
