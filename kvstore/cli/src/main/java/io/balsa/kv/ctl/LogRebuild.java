@@ -1,6 +1,5 @@
 package io.balsa.kv.ctl;
 
-import io.balsa.kv.state.store.FileTree;
 import io.balsa.raft.file.FileLogAudit;
 import io.balsa.raft.file.FileLogStore;
 import io.balsa.raft.file.disk.Disk;
@@ -33,7 +32,7 @@ final class LogRebuild {
   static Path replace(Path directory, FileLogAudit audit) throws IOException {
     Optional<Bytes> identity = audit.identity(); // Without it, the log would count as restored.
     Path rebuilt = directory.resolveSibling(directory.getFileName() + ".rebuilding");
-    FileTree.delete(rebuilt);
+    Disk.ofSystem().deleteAll(rebuilt);
     try (LogStore store = FileLogStore.at(rebuilt)) {
       identity.ifPresent(store::writeIdentity);
       audit.groups().forEach((group, old) -> write(store, audit, group, old));

@@ -2,7 +2,7 @@ package io.balsa.kv.embedded;
 
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.server.LoopbackPorts;
-import io.balsa.kv.state.store.FileTree;
+import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.spi.PrivateFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -75,7 +75,7 @@ final class StoreDirectory implements AutoCloseable {
       return;
     }
     try {
-      FileTree.delete(dir);
+      Disk.ofSystem().deleteAll(dir);
     } catch (IOException e) {
       throw new UncheckedIOException("can't delete the temporary directory " + dir, e);
     }

@@ -7,9 +7,9 @@ import io.balsa.kv.proto.members.Replacement;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.peer.PeerPortClient;
 import io.balsa.kv.server.peer.TcpPeerPort;
-import io.balsa.kv.state.store.FileTree;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.HostIdentity;
 import java.net.URI;
@@ -40,7 +40,7 @@ final class GrownClusterRepairTest {
         }
       }
       grown.member(0).stop();
-      FileTree.delete(grown.member(0).filesDir().resolve("log"));
+      Disk.ofSystem().deleteAll(grown.member(0).filesDir().resolve("log"));
       try (KvServer repaired = KvServer.start(firstFlags)) {
         repaired.ready().get(30, TimeUnit.SECONDS);
       }
@@ -58,12 +58,12 @@ final class GrownClusterRepairTest {
       survivor.stop();
       lost.forEach(ClusterMember::stop);
       for (ClusterMember member : lost) {
-        FileTree.delete(member.dataDir());
+        Disk.ofSystem().deleteAll(member.dataDir());
         member.launch("--balsa-bootstrap-quorum=majority");
       }
       lost.forEach(ClusterMember::awaitReady);
       long foreign = cluster.member(0).server().node().identity().cluster();
-      FileTree.delete(survivor.filesDir().resolve("log"));
+      Disk.ofSystem().deleteAll(survivor.filesDir().resolve("log"));
       // This start creates a blank log, which may join the other cluster.
       assertThatThrownBy(() -> KvServer.start(survivor.config("--balsa-self-repair=false")))
           .hasMessageContaining("The log was lost");
@@ -100,7 +100,7 @@ final class GrownClusterRepairTest {
       grown.member(1).awaitReady();
       grown.member(1).stop();
       grown.member(0).stop();
-      FileTree.delete(grown.member(0).dataDir());
+      Disk.ofSystem().deleteAll(grown.member(0).dataDir());
       try (KvServer empty = KvServer.start(firstFlags)) {
         empty.ready().get(30, TimeUnit.SECONDS);
         SelfRepair repair = SelfRepairTest.impatientRepair(grown.member(1).config());

@@ -3,9 +3,9 @@ package io.balsa.kv.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.kv.ctl.Ctl;
-import io.balsa.kv.state.store.FileTree;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.raft.file.disk.Disk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -71,7 +71,7 @@ final class MemberCommandTest {
     assertThat(commands).hasSize(2);
     Ctl.expectSuccess(arguments(commands.get(0)));
     cluster.member(member).stop();
-    FileTree.delete(cluster.member(member).dataDir());
+    Disk.ofSystem().deleteAll(cluster.member(member).dataDir());
     assertThat(Ctl.expectSuccess(arguments(commands.get(1))).out())
         .startsWith("ETCD_INITIAL_CLUSTER_STATE=existing\n");
   }

@@ -21,7 +21,6 @@ import io.balsa.kv.server.directory.RepairRecord.PendingRepair;
 import io.balsa.kv.server.peer.PeerPort;
 import io.balsa.kv.server.peer.PeerPortClient;
 import io.balsa.kv.server.peer.TcpPeerPort;
-import io.balsa.kv.state.store.FileTree;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.process.FreePorts;
 import io.balsa.kv.testkit.process.Trees;
@@ -187,7 +186,7 @@ final class SelfRepairTest {
 
   @Test
   void missingLogIsRepairedFromPeers() throws Exception {
-    FileTree.delete(data("log"));
+    Disk.ofSystem().deleteAll(data("log"));
     Ctl.expectFailure(
         "the log of this member is missing",
         "log",
@@ -251,7 +250,7 @@ final class SelfRepairTest {
     cluster.member(DAMAGED).start();
     put(0, 1, DAMAGED); // the leader now knows that this member has caught up
     cluster.member(DAMAGED).stop();
-    FileTree.delete(cluster.member(DAMAGED).dataDir());
+    Disk.ofSystem().deleteAll(cluster.member(DAMAGED).dataDir());
     Files.move(earlier, cluster.member(DAMAGED).dataDir());
     KvServer server = KvServer.start(cluster.member(DAMAGED).config());
     try {
@@ -442,7 +441,7 @@ final class SelfRepairTest {
     repairRecord().begin(pending);
     replaceMemberOnPeers(pending);
     Files.move(data("log"), data("log.damaged-1"));
-    FileTree.delete(data("state"));
+    Disk.ofSystem().deleteAll(data("state"));
     cluster.member(DAMAGED).start();
     assertRepaired();
     assertThat(List.of(data("log.damaged-1"))).allSatisfy(kept -> assertThat(kept).isDirectory());

@@ -1,6 +1,6 @@
 package io.balsa.kv.ctl.client;
 
-import io.balsa.kv.state.store.FileTree;
+import io.balsa.raft.file.disk.Disk;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -60,7 +60,7 @@ public final class Invocation implements AutoCloseable {
     try {
       if (Files.exists(dir)) {
         // After the rename, a database that is still open can't add files.
-        FileTree.delete(Files.move(dir, Path.of(dir + ".deleted")));
+        Disk.ofSystem().deleteAll(Files.move(dir, Path.of(dir + ".deleted")));
       }
     } catch (IOException e) {
       throw new UncheckedIOException("can't delete the temporary directory " + dir, e);

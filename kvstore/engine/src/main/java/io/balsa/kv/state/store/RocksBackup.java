@@ -1,5 +1,6 @@
 package io.balsa.kv.state.store;
 
+import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.storage.rocksdb.database.ChecksummedFiles;
 import java.io.IOException;
@@ -40,7 +41,7 @@ record RocksBackup(Path dir) implements StoreBackup {
   @Override
   public void close() {
     try {
-      FileTree.delete(dir);
+      Disk.ofSystem().deleteAll(dir);
     } catch (IOException e) {
       throw new StorageException("can't delete the backup in " + dir, e);
     }

@@ -6,7 +6,7 @@ import io.balsa.kv.snapshot.SnapshotDownload;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.StateFiles;
-import io.balsa.kv.state.store.FileTree;
+import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.spi.Snapshot;
@@ -44,7 +44,7 @@ final class RocksRestore {
         }
         tool.world().reached("restored on RocksDB");
       } finally {
-        FileTree.delete(dir);
+        Disk.ofSystem().deleteAll(dir);
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -1,6 +1,6 @@
 package io.balsa.kv.testkit.process;
 
-import io.balsa.kv.state.store.FileTree;
+import io.balsa.raft.file.disk.Disk;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
@@ -119,7 +119,7 @@ public final class Trees {
   /** Deletes the directory and its content, if it exists. */
   public static void delete(Path dir) {
     try {
-      FileTree.delete(dir);
+      Disk.ofSystem().deleteAll(dir);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
