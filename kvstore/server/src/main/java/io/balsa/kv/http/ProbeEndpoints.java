@@ -5,7 +5,6 @@ import io.balsa.kv.proto.AlarmType;
 import io.balsa.raft.model.Role.Stall;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -20,7 +19,11 @@ public final class ProbeEndpoints {
   /** After this time, a stall is a hang, and a restart may help. */
   private static final Duration HUNG_AFTER = Duration.ofMinutes(1);
 
-  private record Check(String name, Supplier<CompletableFuture<Optional<String>>> problem) {}
+  private record Check(String name, Supplier<CompletableFuture<Optional<String>>> problem) {
+    CompletableFuture<Result> run() {
+      return problem.get().thenApply(found -> new Result(name, found));
+    }
+  }
 
   private record Result(String check, Optional<String> problem) {
     String line() {
@@ -84,25 +87,10 @@ public final class ProbeEndpoints {
             .thenAccept(results -> exchange.respond(response(results, verbose)));
   }
 
-  /** Runs the checks sequentially, to limit the load of a probe. */
   private static CompletableFuture<List<Result>> run(List<Check> checks) {
-    CompletableFuture<List<Result>> all = CompletableFuture.completedFuture(List.of());
-    for (Check check : checks) {
-      all = all.thenCompose(previous -> runNext(previous, check));
-    }
-    return all;
-  }
-
-  private static CompletableFuture<List<Result>> runNext(List<Result> previous, Check check) {
-    return check
-        .problem()
-        .get()
-        .thenApply(
-            problem -> {
-              List<Result> results = new ArrayList<>(previous);
-              results.add(new Result(check.name(), problem));
-              return results;
-            });
+    List<CompletableFuture<Result>> results = checks.stream().map(Check::run).toList();
+    return CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new))
+        .thenApply(done -> results.stream().map(CompletableFuture::join).toList());
   }
 
   private static HttpReply response(List<Result> results, boolean verbose) {
