@@ -2,8 +2,6 @@ package io.balsa.kv.etcd;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.gson.JsonArray;
-import com.google.gson.JsonObject;
 import com.google.protobuf.CodedOutputStream;
 import io.balsa.kv.etcd.EtcdSchema.RevisionKey;
 import io.balsa.kv.etcd.bbolt.BboltBucket;
@@ -26,7 +24,6 @@ import io.balsa.kv.state.store.OrderedReader.Direction;
 import io.balsa.kv.state.store.StoreCursor;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -180,26 +177,12 @@ public final class EtcdExport {
     return sorted(
         EtcdSchema.MEMBERS,
         members.stream()
-            .map(member -> entry(Long.toHexString(member.getID()), json(member)))
+            .map(
+                member ->
+                    entry(
+                        Long.toHexString(member.getID()),
+                        EtcdSchema.json(member).toString().getBytes(UTF_8)))
             .toList());
-  }
-
-  private static byte[] json(Member member) {
-    JsonObject json = new JsonObject();
-    json.addProperty("id", new BigInteger(Long.toUnsignedString(member.getID())));
-    json.add("peerURLs", array(member.getPeerURLsList()));
-    if (member.getIsLearner()) {
-      json.addProperty("isLearner", true);
-    }
-    json.addProperty("name", member.getName());
-    json.add("clientURLs", array(member.getClientURLsList()));
-    return json.toString().getBytes(UTF_8);
-  }
-
-  private static JsonArray array(List<String> texts) {
-    JsonArray array = new JsonArray();
-    texts.forEach(array::add);
-    return array;
   }
 
   private BboltBucket meta() {

@@ -1,7 +1,12 @@
 package io.balsa.kv.etcd;
 
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import io.balsa.kv.proto.Member;
+import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 
 /** The buckets and keys of etcd's database, versions 3.4 to 3.7. Stateless and thread-safe. */
 public final class EtcdSchema {
@@ -89,5 +94,28 @@ public final class EtcdSchema {
   /** Returns the bytes of a bucket's name or of a textual key. */
   public static byte[] bytes(String name) {
     return name.getBytes(StandardCharsets.US_ASCII);
+  }
+
+  /** Returns a member as etcd stores it and serves it on the peer port. */
+  public static JsonObject json(Member member) {
+    JsonObject json = new JsonObject();
+    json.addProperty("id", new BigInteger(Long.toUnsignedString(member.getID())));
+    json.add("peerURLs", array(member.getPeerURLsList()));
+    if (member.getIsLearner()) {
+      json.addProperty("isLearner", true);
+    }
+    if (!member.getName().isEmpty()) {
+      json.addProperty("name", member.getName());
+    }
+    if (member.getClientURLsCount() > 0) {
+      json.add("clientURLs", array(member.getClientURLsList()));
+    }
+    return json;
+  }
+
+  private static JsonArray array(List<String> urls) {
+    JsonArray array = new JsonArray();
+    urls.forEach(array::add);
+    return array;
   }
 }

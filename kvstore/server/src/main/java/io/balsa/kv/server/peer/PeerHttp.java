@@ -1,15 +1,13 @@
 package io.balsa.kv.server.peer;
 
 import com.google.gson.JsonArray;
-import com.google.gson.JsonObject;
+import io.balsa.kv.etcd.EtcdSchema;
 import io.balsa.kv.http.VersionEndpoint;
-import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.members.MembersRequest;
 import io.balsa.kv.proto.members.MembersResponse;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.transport.netty.HttpResponder;
 import io.balsa.raft.transport.netty.UnknownPeerHandler;
-import java.math.BigInteger;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -64,31 +62,9 @@ public final class PeerHttp implements HttpResponder {
 
   private static Reply members(MembersResponse cluster) {
     JsonArray members = new JsonArray();
-    cluster.getMembersList().forEach(member -> members.add(json(member)));
+    cluster.getMembersList().forEach(member -> members.add(EtcdSchema.json(member)));
     String id = "X-Etcd-Cluster-Id: " + Long.toHexString(cluster.getClusterId());
     return new Reply("200 OK", List.of(JSON, id), members + "\n");
-  }
-
-  private static JsonObject json(Member member) {
-    JsonObject json = new JsonObject();
-    json.addProperty("id", new BigInteger(Long.toUnsignedString(member.getID())));
-    json.add("peerURLs", array(member.getPeerURLsList()));
-    if (member.getIsLearner()) {
-      json.addProperty("isLearner", true);
-    }
-    if (!member.getName().isEmpty()) {
-      json.addProperty("name", member.getName());
-    }
-    if (member.getClientURLsCount() > 0) {
-      json.add("clientURLs", array(member.getClientURLsList()));
-    }
-    return json;
-  }
-
-  private static JsonArray array(List<String> urls) {
-    JsonArray array = new JsonArray();
-    urls.forEach(array::add);
-    return array;
   }
 
   private record Reply(String status, List<String> headers, String body) {
