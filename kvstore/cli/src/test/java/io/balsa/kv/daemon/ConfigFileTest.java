@@ -41,7 +41,7 @@ final class ConfigFileTest {
     ServerConfig config = ServerConfig.of(flags);
     assertThat(config.name()).isEqualTo("m1");
     assertThat(config.txnOpsMax()).isEqualTo(128);
-    assertThat(config.maxLearners()).isEqualTo(1);
+    assertThat(config.memberRules().learnersMax()).isEqualTo(1);
     assertThat(flags.warnings())
         .singleElement()
         .asString()
@@ -82,7 +82,7 @@ final class ConfigFileTest {
     assertThat(config.urls().listenClient())
         .hasSize(2)
         .contains(URI.create("http://localhost:2479"));
-    assertThat(config.strictReconfigCheck()).isFalse();
+    assertThat(config.memberRules().strict()).isFalse();
     assertThat(config.autoCompaction().period()).isEqualTo(Duration.ofHours(1));
     assertThat(config.clientPort().keepAliveTimeout()).isEqualTo(Duration.ofSeconds(7));
   }

@@ -26,7 +26,8 @@ public record WatchConfig(
   private static final long KIB = 1024;
   private static final long MIB = 1024 * KIB;
 
-  public static final WatchConfig DEFAULT = of(MemoryPlan.DEFAULT);
+  public static final WatchConfig DEFAULT =
+      of(MemoryPlan.DEFAULT, 1536 * KIB, Duration.ofMinutes(10));
 
   public WatchConfig {
     positive(historyRowsMax, "historyRowsMax");
@@ -37,9 +38,15 @@ public record WatchConfig(
     positive(progressInterval.toNanos(), "progressInterval");
   }
 
-  public static WatchConfig of(MemoryPlan memory) {
+  /** As in etcd, a fragment may be 512 KiB larger than a request. */
+  public static WatchConfig of(MemoryPlan memory, long requestBytesMax, Duration progressInterval) {
     return new WatchConfig(
-        20_000, MIB, 2 * MIB, MIB, memory.bytes(Part.WATCH_QUEUE), Duration.ofMinutes(10));
+        20_000,
+        MIB,
+        requestBytesMax + 512 * KIB,
+        MIB,
+        memory.bytes(Part.WATCH_QUEUE),
+        progressInterval);
   }
 
   /** Returns the maximum heap size of the events that the hub collects for all synced watchers. */
@@ -51,26 +58,5 @@ public record WatchConfig(
     if (value <= 0) {
       throw new IllegalArgumentException(name + " must be greater than 0, not " + value);
     }
-  }
-
-  /** Sets the fragment size as in etcd: the maximum request size plus 512 KiB. */
-  public WatchConfig withMaxRequestBytes(long maxRequestBytes) {
-    return new WatchConfig(
-        historyRowsMax,
-        responseBytesMax,
-        maxRequestBytes + 512 * KIB,
-        streamBufferBytesMax,
-        liveQueueBytesMax,
-        progressInterval);
-  }
-
-  public WatchConfig withProgressInterval(Duration interval) {
-    return new WatchConfig(
-        historyRowsMax,
-        responseBytesMax,
-        fragmentBytes,
-        streamBufferBytesMax,
-        liveQueueBytesMax,
-        interval);
   }
 }

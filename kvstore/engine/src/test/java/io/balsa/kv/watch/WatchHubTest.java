@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.WatchCancelRequest;
@@ -481,7 +482,7 @@ class WatchHubTest {
 
   @Test
   void largeRevisionIsSplitOnlyIfRequested() {
-    hub = hub(WatchConfig.DEFAULT.withMaxRequestBytes(1024));
+    hub = hub(WatchConfig.of(MemoryPlan.DEFAULT, 1024, Duration.ofMinutes(10)));
     stream = open(sink);
     create("k", request -> request.setRangeEnd(ByteString.copyFromUtf8("l")).setFragment(true));
     create("k", request -> request.setRangeEnd(ByteString.copyFromUtf8("l")));

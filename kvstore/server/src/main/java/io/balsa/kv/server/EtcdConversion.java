@@ -59,7 +59,7 @@ final class EtcdConversion {
       return Optional.empty();
     }
     try (StoppedMember source =
-        StoppedMember.open(etcd.snapDir(), etcd.walDir(), config.maxLearners())) {
+        StoppedMember.open(etcd.snapDir(), etcd.walDir(), config.memberRules().learnersMax())) {
       MemberIdentity identity = identify(source);
       log.info(
           "converting etcd's data in {}: member {} of cluster {}, a database of {} MiB and {} later entries",

@@ -113,7 +113,11 @@ final class TcpFrontend implements Frontend {
   public RaftMetrics measure(Engine engine) {
     MemberMetrics member =
         new MemberMetrics(
-            engine, registry, config.quotaBytes(), config.metrics().isExtensive(), slowApplies);
+            engine,
+            registry,
+            config.quota().quotaBytes(),
+            config.metrics().isExtensive(),
+            slowApplies);
     metrics = member;
     return new RaftMetrics() {
       @Override

@@ -43,8 +43,6 @@ import java.util.stream.Stream;
  * The validated settings of a member. Immutable.
  *
  * @param joinsExisting whether the member joins a running cluster; only relevant at the first start, as in etcd
- * @param quotaBytes store size at which writes are rejected; negative for no limit
- * @param manualDisarm whether only an operator disarms the NOSPACE alarm
  * @param selfRepair whether a member with damaged data replaces itself
  * @param discovery finds the initial members at the first start; {@code initialCluster} then contains only this member
  * @param reusePort whether other processes may listen on the same ports (SO_REUSEPORT)
@@ -64,14 +62,11 @@ public record ServerConfig(
     ClientPort.Settings clientPort,
     HttpEndpoint.Settings http,
     int txnOpsMax,
-    long quotaBytes,
-    boolean manualDisarm,
+    QuotaConfig quota,
     boolean selfRepair,
-    boolean strictReconfigCheck,
-    int maxLearners,
-    Duration watchProgressInterval,
-    int compactionBatch,
-    Duration compactionPause,
+    ClusterService.Rules memberRules,
+    WatchConfig watch,
+    CompactionConfig compaction,
     AutoCompactionConfig autoCompaction,
     MetricsSettings metrics,
     AuthConfig auth,
@@ -160,14 +155,15 @@ public record ServerConfig(
         clientPort,
         http(flags, clientPort.messageBytesMax(), urls),
         (int) flags.number("max-txn-ops", 1, Integer.MAX_VALUE),
-        quota(flags),
-        flags.isOn("balsa-manual-nospace-disarm"),
+        new QuotaConfig(quota(flags), flags.isOn("balsa-manual-nospace-disarm")),
         flags.isOn("balsa-self-repair"),
-        flags.isOn("strict-reconfig-check"),
-        (int) flags.number("max-learners", 1, LEARNERS_MAX),
-        watchProgressInterval(flags),
-        (int) flags.numberOrDefault("compaction-batch-limit", 1, 1 << 24),
-        flags.duration("compaction-sleep-interval"),
+        new ClusterService.Rules(
+            flags.isOn("strict-reconfig-check"),
+            (int) flags.number("max-learners", 1, LEARNERS_MAX)),
+        tuning.watch(WatchConfig.of(memory, requestBytesMax, watchProgressInterval(flags))),
+        new CompactionConfig(
+            (int) flags.numberOrDefault("compaction-batch-limit", 1, 1 << 24),
+            flags.duration("compaction-sleep-interval")),
         autoCompaction(flags),
         MetricsSettings.of(flags),
         tuning.auth(auth(flags)),
@@ -272,8 +268,7 @@ public record ServerConfig(
 
   public KvStateConfig state() {
     return tuning.state(
-        KvStateConfig.of(memory, descriptors.stateFiles())
-            .withCompaction(new CompactionConfig(compactionBatch, compactionPause)));
+        KvStateConfig.of(memory, descriptors.stateFiles()).withCompaction(compaction));
   }
 
   @Override
@@ -283,26 +278,8 @@ public record ServerConfig(
   }
 
   @Override
-  public QuotaConfig quota() {
-    return new QuotaConfig(quotaBytes, manualDisarm);
-  }
-
-  @Override
-  public WatchConfig watch() {
-    return tuning.watch(
-        WatchConfig.of(memory)
-            .withMaxRequestBytes(clientPort.requestBytesMax())
-            .withProgressInterval(watchProgressInterval));
-  }
-
-  @Override
   public LeaseConfig leases() {
     return tuning.leases(LeaseConfig.of(raft.electionTimeout()));
-  }
-
-  @Override
-  public ClusterService.Rules memberRules() {
-    return new ClusterService.Rules(strictReconfigCheck, maxLearners);
   }
 
   private static Urls urls(Flags flags) {

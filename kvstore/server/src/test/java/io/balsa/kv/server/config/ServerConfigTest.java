@@ -35,8 +35,8 @@ final class ServerConfigTest {
     assertThat(config.raft().electionTimeout()).isEqualTo(Duration.ofSeconds(1));
     assertThat(config.raft().snapshotEveryEntries()).isEqualTo(10_000);
     assertThat(config.raft().bootstrapQuorum()).isEqualTo(BootstrapQuorum.MAJORITY);
-    assertThat(config.quotaBytes()).isEqualTo(2L << 30);
-    assertThat(config.watchProgressInterval()).isEqualTo(Duration.ofMinutes(10));
+    assertThat(config.quota().quotaBytes()).isEqualTo(2L << 30);
+    assertThat(config.watch().progressInterval()).isEqualTo(Duration.ofMinutes(10));
   }
 
   @Test
@@ -116,7 +116,7 @@ final class ServerConfigTest {
   @Test
   void experimentalPrefixIsOptional() {
     ServerConfig config = config("--experimental-watch-progress-notify-interval=5s");
-    assertThat(config.watchProgressInterval()).isEqualTo(Duration.ofSeconds(5));
+    assertThat(config.watch().progressInterval()).isEqualTo(Duration.ofSeconds(5));
   }
 
   @Test
