@@ -52,7 +52,6 @@ public final class EtcdSchema {
 
   public static final String STORAGE_VERSION = "storageVersion";
   public static final String CLUSTER_VERSION = "clusterVersion";
-  public static final String DOWNGRADE = "downgrade";
   public static final String AUTH_ENABLED = "authEnabled";
   public static final String AUTH_REVISION = "authRevision";
 

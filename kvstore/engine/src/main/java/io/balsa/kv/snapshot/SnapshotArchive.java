@@ -121,10 +121,6 @@ public final class SnapshotArchive implements SavedState {
     return new SnapshotException(file, "isn't a Balsa snapshot: " + why);
   }
 
-  public Origin origin() {
-    return origin;
-  }
-
   @Override
   public String version() {
     return origin.version();

@@ -33,19 +33,6 @@ public record KvStateConfig(
 
   public static final KvStateConfig DEFAULT = of(MemoryPlan.DEFAULT, -1);
 
-  /** Creates a configuration with the default sizes, except for RocksDB. */
-  public KvStateConfig(CompactionConfig compaction, long memtableBytes, long blockCacheBytes) {
-    this(
-        compaction,
-        memtableBytes,
-        blockCacheBytes,
-        DEFAULT.rangeCacheBytes,
-        SEGMENT_KEYS,
-        DEFAULT.limits,
-        DEFAULT.openFilesMax,
-        DEFAULT.stores);
-  }
-
   public KvStateConfig {
     if (memtableBytes < 1 << 16 || blockCacheBytes < 1 << 16) {
       throw new IllegalArgumentException(
@@ -70,35 +57,15 @@ public record KvStateConfig(
   }
 
   public KvStateConfig withCompaction(CompactionConfig newCompaction) {
-    return with(newCompaction, rangeCacheBytes, segmentKeys);
-  }
-
-  public KvStateConfig withRangeCache(long bytes, int keysPerSegment) {
-    return with(compaction, bytes, keysPerSegment);
-  }
-
-  public KvStateConfig withBatchBytes(long bytes) {
-    StateLimits changed =
-        new StateLimits(
-            bytes,
-            limits.responseBytes(),
-            limits.versionSlots(),
-            limits.valueCacheBytes(),
-            limits.hashInterval());
     return new KvStateConfig(
-        compaction,
+        newCompaction,
         memtableBytes,
         blockCacheBytes,
         rangeCacheBytes,
         segmentKeys,
-        changed,
+        limits,
         openFilesMax,
         stores);
-  }
-
-  private KvStateConfig with(CompactionConfig steps, long rangeBytes, int keys) {
-    return new KvStateConfig(
-        steps, memtableBytes, blockCacheBytes, rangeBytes, keys, limits, openFilesMax, stores);
   }
 
   /** See {@link StoreFactory#open}. */

@@ -39,10 +39,6 @@ public final class LeaseView {
   }
 
   /** The keys attached to a lease, in key order; empty for an unknown lease. */
-  public List<ByteString> keys(long id) {
-    return keys(id, ResultMemory.UNLIMITED);
-  }
-
   public List<ByteString> keys(long id, ResultMemory memory) {
     return publisher.read(now -> LeaseTable.keys(now.snapshot(), id, memory));
   }

@@ -7,7 +7,6 @@ import io.balsa.kv.state.ApplyListener;
 import io.balsa.kv.state.history.EventSource;
 import io.balsa.kv.state.mvcc.RevisionEvents;
 import io.balsa.raft.model.NodeStoppedException;
-import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.RaftRuntime.Lane;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -47,21 +46,6 @@ public final class WatchHub implements ApplyListener, AutoCloseable {
 
   /** Whether the next iteration sends progress notifications. Confined to the lane. */
   private boolean isProgressDue;
-
-  /** @param headers creates the response header for a revision */
-  public WatchHub(
-      EventSource source,
-      WatchConfig config,
-      LongFunction<ResponseHeader> headers,
-      RaftRuntime runtime) {
-    this(
-        source,
-        config,
-        headers,
-        runtime.lane("watch-hub"),
-        runtime::nanoTime,
-        ClientMemory.UNLIMITED);
-  }
 
   /** @param memory limits the memory of all watches and of the responses that clients haven't read yet */
   public WatchHub(

@@ -166,7 +166,7 @@ final class EtcdExportTest {
             kv.store.snapshot(),
             new AppliedStateRow(1, kv.machine.lastApplied(), 1000, -1, 0, 0),
             kv.machine.auth(),
-            VersionCache.DISABLED,
+            new VersionCache(0, 0),
             new RangeCache(1024, 1, 1));
     try {
       Map<ByteBuffer, byte[]> events = export(raised).entries("key");

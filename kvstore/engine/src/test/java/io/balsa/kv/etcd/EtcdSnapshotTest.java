@@ -9,6 +9,7 @@ import io.balsa.kv.etcd.EtcdDatabase.StoredEvent;
 import io.balsa.kv.etcd.bbolt.BboltEncoder;
 import io.balsa.kv.etcd.bbolt.BboltException;
 import io.balsa.kv.etcd.bbolt.BboltFile;
+import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.command.Caller;
@@ -106,7 +107,7 @@ final class EtcdSnapshotTest {
       }
     }
     for (LeaseRecord lease : state.leases().all()) {
-      assertThat(state.leases().keys(lease.id()))
+      assertThat(state.leases().keys(lease.id(), ResultMemory.UNLIMITED))
           .containsExactlyElementsOf(
               model.values().stream()
                   .filter(key -> key.getLease() == lease.id())

@@ -81,7 +81,9 @@ final class LockQueueCallTest {
           state.events(),
           WatchConfig.DEFAULT,
           revision -> router.header(revision).build(),
-          runtime);
+          runtime.lane("watch-hub"),
+          runtime::nanoTime,
+          ClientMemory.UNLIMITED);
   private final MemoryBudget responses = new MemoryBudget(1 << 20);
   private final AtomicLong lastLease = new AtomicLong();
   private final LocalKvClient kv = clientOf(router);
@@ -434,7 +436,14 @@ final class LockQueueCallTest {
   void slowObserverIgnoresTheCompactionOfAWatchThatHasEnded() throws Exception {
     LockTicket first = resultOf(call(newLease())).ticket();
     ManualRuntime manual = new ManualRuntime(1);
-    WatchHub lagging = new WatchHub(state.events(), WatchConfig.DEFAULT, kv::headerAt, manual);
+    WatchHub lagging =
+        new WatchHub(
+            state.events(),
+            WatchConfig.DEFAULT,
+            kv::headerAt,
+            manual.lane("watch-hub"),
+            manual::nanoTime,
+            ClientMemory.UNLIMITED);
     ScriptedClient observer =
         new ScriptedClient(
             TestMember.serving(new ElectionService(kv, lagging)::serve), Rpc.OBSERVE);

@@ -33,7 +33,7 @@ final class SnapshotArchiveTest {
     Path file = dir.resolve("whole.db");
     byte[] bytes = save(file);
     try (SnapshotArchive archive = SnapshotArchive.open(file, false)) {
-      assertThat(archive.origin())
+      assertThat(archive.savedBy().orElseThrow())
           .isEqualTo(new SnapshotEncoder.Origin(0xcafe_cafe_cafe_cafeL, -2, "0.1.0"));
       assertThat(archive.bytes()).isEqualTo(bytes.length);
       Path database = Files.createDirectory(dir.resolve("db"));

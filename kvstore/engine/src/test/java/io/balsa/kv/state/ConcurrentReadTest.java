@@ -37,8 +37,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Concurrent reads while commands are applied, history is removed, a snapshot is restored, and the state is closed. */
 class ConcurrentReadTest {
   private static final KvStateConfig CONFIG =
-      new KvStateConfig(new CompactionConfig(10, Duration.ofNanos(1000)), 1 << 16, 1 << 20)
-          .withRangeCache(1 << 14, 2);
+      StateConfigs.withTinyRangeCache(
+          StateConfigs.of(new CompactionConfig(10, Duration.ofNanos(1000)), 1 << 16, 1 << 20));
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
   @AutoClose private final ThreadRuntime runtime = new ThreadRuntime();

@@ -13,7 +13,7 @@ import java.util.Random;
 final class CrashingMember {
   static final int CRASHED = 77;
   static final KvStateConfig CONFIG =
-      new KvStateConfig(new CompactionConfig(20, Duration.ofMillis(1)), 1 << 16, 1 << 20);
+      StateConfigs.of(new CompactionConfig(20, Duration.ofMillis(1)), 1 << 16, 1 << 20);
 
   private CrashingMember() {}
 

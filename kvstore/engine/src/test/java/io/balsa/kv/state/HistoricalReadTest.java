@@ -8,6 +8,7 @@ import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RangeResponse;
 import io.balsa.kv.state.mvcc.MvccReader;
 import io.balsa.kv.state.range.RangeQuery;
+import io.balsa.kv.state.rows.VersionCache;
 import io.balsa.kv.state.store.OrderedReader;
 import io.balsa.kv.state.store.StoreSnapshot;
 import java.util.ArrayList;
@@ -98,7 +99,7 @@ final class HistoricalReadTest {
             .build();
     return new RangeQuery(request)
         .evaluate(
-            new MvccReader(rows, kv.revision(), -1),
+            new MvccReader(rows, kv.revision(), -1, new VersionCache(0, 0), false),
             (key, rangeEnd, memory) -> 0,
             ResultMemory.UNLIMITED);
   }

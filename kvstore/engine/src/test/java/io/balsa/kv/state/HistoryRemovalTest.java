@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 final class HistoryRemovalTest {
   private static final KvStateConfig CONFIG =
-      new KvStateConfig(new CompactionConfig(700, Duration.ZERO), 64 << 20, 8 << 20);
+      StateConfigs.of(new CompactionConfig(700, Duration.ZERO), 64 << 20, 8 << 20);
   private static final int KEYS = 10;
   private static final int WRITES = 4_000;
 

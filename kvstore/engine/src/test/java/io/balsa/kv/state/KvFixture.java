@@ -31,7 +31,7 @@ import java.util.List;
 /** A state on the heap with helper methods for tests. */
 public final class KvFixture implements AutoCloseable {
   public static final KvStateConfig CONFIG =
-      new KvStateConfig(new CompactionConfig(1000, Duration.ZERO), 1 << 16, 1 << 20);
+      StateConfigs.of(new CompactionConfig(1000, Duration.ZERO), 1 << 16, 1 << 20);
 
   public final HeapStore store = new HeapStore();
   public final KvStateMachine machine =

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseGrantResponse;
 import io.balsa.kv.proto.LeaseRevokeRequest;
@@ -47,12 +48,12 @@ class LeaseRulesTest {
     kv.put("a", "1", 1);
     kv.put("b", "1", 1);
     kv.put("a", "2", 2);
-    assertThat(kv.machine.leases().keys(1)).containsExactly(bytes("b"));
-    assertThat(kv.machine.leases().keys(2)).containsExactly(bytes("a"));
+    assertThat(kv.machine.leases().keys(1, ResultMemory.UNLIMITED)).containsExactly(bytes("b"));
+    assertThat(kv.machine.leases().keys(2, ResultMemory.UNLIMITED)).containsExactly(bytes("a"));
     kv.put("a", "3");
     kv.delete("b");
-    assertThat(kv.machine.leases().keys(1)).isEmpty();
-    assertThat(kv.machine.leases().keys(2)).isEmpty();
+    assertThat(kv.machine.leases().keys(1, ResultMemory.UNLIMITED)).isEmpty();
+    assertThat(kv.machine.leases().keys(2, ResultMemory.UNLIMITED)).isEmpty();
   }
 
   @Test

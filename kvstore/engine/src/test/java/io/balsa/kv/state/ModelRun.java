@@ -174,7 +174,8 @@ final class ModelRun implements ApplyListener {
   void compareLeases() {
     assertThat(machine.leases().all()).containsExactlyElementsOf(model.leases.values());
     for (long lease : model.leases.keySet()) {
-      assertThat(machine.leases().keys(lease)).containsExactlyElementsOf(model.keysOf(lease));
+      assertThat(machine.leases().keys(lease, ResultMemory.UNLIMITED))
+          .containsExactlyElementsOf(model.keysOf(lease));
       assertThat(machine.leases().lookup(lease)).contains(model.leases.get(lease));
     }
   }
@@ -201,7 +202,8 @@ final class ModelRun implements ApplyListener {
       for (Event event : batch.events()) {
         read.computeIfAbsent(event.getKv().getModRevision(), at -> new ArrayList<>()).add(event);
       }
-      assertThat(batch.bytes() <= 1200 || batch.events().size() == 1).isTrue();
+      assertThat(RevisionEvents.sizeOf(batch.events()) <= 1200 || batch.events().size() == 1)
+          .isTrue();
       assertThat(batch.next()).isGreaterThan(next);
       if (batch.next().isInsideRevision()) {
         assertThat(batch.next().revision()).isEqualTo(next.revision());

@@ -13,8 +13,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Compares the state machine with the model over random commands. Every response, event and read must match. */
 class ModelTest {
   private static final KvStateConfig CONFIG =
-      new KvStateConfig(new CompactionConfig(7, Duration.ZERO), 1 << 16, 1 << 20)
-          .withRangeCache(1 << 14, 2);
+      StateConfigs.withTinyRangeCache(
+          StateConfigs.of(new CompactionConfig(7, Duration.ZERO), 1 << 16, 1 << 20));
 
   private static final int COMMANDS = 2_500;
 

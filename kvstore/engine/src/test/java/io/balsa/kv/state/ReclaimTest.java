@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Reclaiming the disk space of deleted rows. */
 class ReclaimTest {
   private static final KvStateConfig CONFIG =
-      new KvStateConfig(new CompactionConfig(10_000, Duration.ZERO), 64 << 20, 8 << 20);
+      StateConfigs.of(new CompactionConfig(10_000, Duration.ZERO), 64 << 20, 8 << 20);
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
   @TempDir Path dir;

@@ -14,8 +14,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Members agree at every entry, even if they apply the log in different batches and remove history at different speeds. */
 class ReplicaTest {
   private static final KvStateConfig CONFIG =
-      new KvStateConfig(new CompactionConfig(3, Duration.ZERO), 1 << 16, 1 << 20)
-          .withRangeCache(1 << 14, 2);
+      StateConfigs.withTinyRangeCache(
+          StateConfigs.of(new CompactionConfig(3, Duration.ZERO), 1 << 16, 1 << 20));
 
   @TempDir Path dir;
 

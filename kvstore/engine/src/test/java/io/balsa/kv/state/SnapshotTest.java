@@ -41,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class SnapshotTest {
   private static final KvStateConfig CONFIG =
-      new KvStateConfig(new CompactionConfig(50, Duration.ZERO), 1 << 16, 1 << 20);
+      StateConfigs.of(new CompactionConfig(50, Duration.ZERO), 1 << 16, 1 << 20);
   private static final RangeRequest EVERYTHING =
       RangeRequest.newBuilder()
           .setKey(ByteString.copyFrom(new byte[1]))

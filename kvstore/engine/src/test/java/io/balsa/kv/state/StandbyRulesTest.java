@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.model.CommandCodec;
+import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.proto.CompactionRequest;
 import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.KeyValue;
@@ -137,7 +138,7 @@ final class StandbyRulesTest {
     FollowedRevision.Builder attach = revision(2, 2, 1).toBuilder();
     attach.getEventsBuilder(0).getKvBuilder().setLease(7);
     follow(attach.build(), revision(3, 3, 1));
-    assertThat(machine.leases().keys(7)).isEmpty();
+    assertThat(machine.leases().keys(7, ResultMemory.UNLIMITED)).isEmpty();
   }
 
   @Test

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Commands that reach the store in several steps are atomic, and have the same effect as in one step. */
 final class SteppedWriteTest {
-  private static final KvStateConfig ONE_STEP = KvFixture.CONFIG.withRangeCache(1 << 14, 2);
+  private static final KvStateConfig ONE_STEP = StateConfigs.withTinyRangeCache(KvFixture.CONFIG);
 
   private final FailingStore store = new FailingStore();
   private final AtomicInteger interruptions = new AtomicInteger();
@@ -35,7 +35,7 @@ final class SteppedWriteTest {
   @ValueSource(ints = {2, 700})
   void crashBeforeAnyWriteLeavesAllOrNothing(int batchBytes) {
     RecordedLog log = new RecordedLog(batchBytes, 400);
-    KvStateConfig config = ONE_STEP.withBatchBytes(batchBytes);
+    KvStateConfig config = StateConfigs.withBatchBytes(ONE_STEP, batchBytes);
     List<Integer> expected = hashesAfterEachEntry(log);
     try (KvStateMachine machine = KvStateMachine.on(store, config)) {
       store.beforeWrite = writes -> crashAndCheck(store, config, expected, 1);
@@ -63,7 +63,8 @@ final class SteppedWriteTest {
   void commandIsRepeatedAfterFullDiskBetweenSteps() {
     RecordedLog log = new RecordedLog(3, 1000);
     Random random = new Random(3);
-    try (KvStateMachine machine = KvStateMachine.on(store, ONE_STEP.withBatchBytes(700))) {
+    try (KvStateMachine machine =
+        KvStateMachine.on(store, StateConfigs.withBatchBytes(ONE_STEP, 700))) {
       store.beforeWrite =
           writes -> {
             if (random.nextInt(20) == 0) {
@@ -85,7 +86,8 @@ final class SteppedWriteTest {
   @Test
   void readersSeeNoStep() {
     RecordedLog log = new RecordedLog(4, 1000);
-    try (KvStateMachine machine = KvStateMachine.on(store, ONE_STEP.withBatchBytes(2));
+    try (KvStateMachine machine =
+            KvStateMachine.on(store, StateConfigs.withBatchBytes(ONE_STEP, 2));
         KvStateMachine reference = KvStateMachine.on(new HeapStore(), ONE_STEP)) {
       store.beforeWrite =
           writes -> {
@@ -102,7 +104,8 @@ final class SteppedWriteTest {
   @ValueSource(booleans = {false, true})
   void noWriteGrowsWithTheDeletedKeys(boolean revokesLease) {
     int batchBytes = 16 << 10;
-    try (KvStateMachine machine = KvStateMachine.on(store, ONE_STEP.withBatchBytes(batchBytes))) {
+    try (KvStateMachine machine =
+        KvStateMachine.on(store, StateConfigs.withBatchBytes(ONE_STEP, batchBytes))) {
       apply(
           machine,
           KvCommand.newBuilder().setLeaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(9)));

@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(60)
 final class StoreFailureTest {
   private static final KvStateConfig CONFIG =
-      new KvStateConfig(new CompactionConfig(1000, Duration.ZERO), 1 << 16, 1 << 20);
+      StateConfigs.of(new CompactionConfig(1000, Duration.ZERO), 1 << 16, 1 << 20);
 
   private final ManualRuntime runtime = new ManualRuntime(1);
 

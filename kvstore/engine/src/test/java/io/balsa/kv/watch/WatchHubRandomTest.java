@@ -11,6 +11,7 @@ import io.balsa.kv.proto.WatchCreateRequest.FilterType;
 import io.balsa.kv.proto.WatchProgressRequest;
 import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.proto.WatchResponse;
+import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -105,7 +106,9 @@ class WatchHubRandomTest {
               store.source(),
               SMALL,
               revision -> ResponseHeader.newBuilder().setRevision(revision).build(),
-              new ManualRuntime(seed));
+              new ManualRuntime(seed).lane("watch-hub"),
+              new ManualRuntime(seed)::nanoTime,
+              ClientMemory.UNLIMITED);
       for (int i = 0; i < 4; i++) {
         clients.add(new Client(hub));
       }

@@ -66,7 +66,9 @@ final class WatchFanOutTest {
           state.events(),
           WatchConfig.DEFAULT,
           revision -> ResponseHeader.newBuilder().setRevision(revision).build(),
-          runtime);
+          runtime.lane("watch-hub"),
+          runtime::nanoTime,
+          ClientMemory.UNLIMITED);
   private final BlockingQueue<WatchResponse> responses = new LinkedBlockingQueue<>();
   private ClientPort port;
   private ManagedChannel channel;
@@ -78,7 +80,8 @@ final class WatchFanOutTest {
     state.addListener(hub);
     hub.start();
     ReservedPort socket =
-        ReservedPort.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "clients");
+        ReservedPort.bind(
+            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "clients", false);
     WatchService service = new WatchService(hub, WatchAuthorizer.ALLOW_ALL);
     port =
         ClientPort.serve(

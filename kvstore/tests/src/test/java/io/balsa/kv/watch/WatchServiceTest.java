@@ -14,6 +14,7 @@ import io.balsa.kv.proto.WatchProgressRequest;
 import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.proto.WatchResponse;
 import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.server.grpc.GrpcServices;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
@@ -51,7 +52,9 @@ class WatchServiceTest {
           state.events(),
           WatchConfig.DEFAULT,
           revision -> ResponseHeader.newBuilder().setRevision(revision).build(),
-          runtime);
+          runtime.lane("watch-hub"),
+          runtime::nanoTime,
+          ClientMemory.UNLIMITED);
   private final Server server =
       InProcessServerBuilder.forName("watch")
           .addServices(

@@ -1,7 +1,6 @@
 package io.balsa.kv.state.history;
 
 import io.balsa.kv.proto.Event;
-import io.balsa.kv.state.mvcc.RevisionEvents;
 import io.balsa.kv.state.rows.HistoryPosition;
 import java.util.List;
 
@@ -14,10 +13,5 @@ import java.util.List;
 public record HistoryBatch(List<Event> events, HistoryPosition next) {
   public HistoryBatch {
     events = List.copyOf(events);
-  }
-
-  /** Returns the estimated heap size of the events. */
-  public long bytes() {
-    return RevisionEvents.sizeOf(events);
   }
 }

@@ -26,11 +26,6 @@ import org.jspecify.annotations.Nullable;
 public record MvccReader(
     OrderedReader rows, long revision, long compacted, VersionCache cache, boolean isApplying) {
 
-  /** Creates a reader of a published state that uses no cache. */
-  public MvccReader(OrderedReader rows, long revision, long compacted) {
-    this(rows, revision, compacted, VersionCache.DISABLED, false);
-  }
-
   /** Creates a reader for the command that is being applied. */
   public static MvccReader applying(BatchOverlay rows, long revision, long compacted) {
     return new MvccReader(rows, revision, compacted, rows.versionCache(), true);

@@ -19,9 +19,6 @@ public final class VersionCache {
   /** Represents a key that doesn't exist. Compared by identity. */
   public static final VersionRow ABSENT = new VersionRow(HistoryPosition.NONE, 0, 0, 0, null);
 
-  /** A cache that never contains a version. */
-  public static final VersionCache DISABLED = new VersionCache(0, 0);
-
   /** The base-2 logarithm of the maximum number of shards, each of which has its own lock. */
   private static final int SHARD_BITS = 4;
 

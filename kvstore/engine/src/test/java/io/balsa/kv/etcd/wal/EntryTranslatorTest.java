@@ -11,6 +11,7 @@ import io.balsa.kv.etcd.EtcdDatabase;
 import io.balsa.kv.etcd.EtcdSnapshot;
 import io.balsa.kv.etcd.bbolt.BboltFile;
 import io.balsa.kv.model.CommandCodec;
+import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.proto.AlarmRequest;
 import io.balsa.kv.proto.AlarmType;
 import io.balsa.kv.proto.AuthUserAddRequest;
@@ -131,7 +132,7 @@ class EntryTranslatorTest {
     long foreign =
         state.leases().all().stream()
             .map(LeaseRecord::id)
-            .filter(id -> !state.leases().keys(id).isEmpty())
+            .filter(id -> !state.leases().keys(id, ResultMemory.UNLIMITED).isEmpty())
             .findFirst()
             .orElseThrow();
     WalRequest.Builder outdated =

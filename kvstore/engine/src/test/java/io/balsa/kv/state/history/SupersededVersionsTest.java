@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.kv.state.KvFixture;
 import io.balsa.kv.state.mvcc.MvccReader;
+import io.balsa.kv.state.rows.VersionCache;
 import io.balsa.kv.state.store.StoreSnapshot;
 import org.junit.jupiter.api.Test;
 
@@ -19,7 +20,10 @@ final class SupersededVersionsTest {
       HashKv expected = kv.machine.hashKv(0);
       try (StoreSnapshot rows = kv.store.snapshot()) {
         long last = expected.hashRevision();
-        assertThat(new StateHash(new MvccReader(rows, last, 150), 150, 1).compute(last, last))
+        assertThat(
+                new StateHash(
+                        new MvccReader(rows, last, 150, new VersionCache(0, 0), false), 150, 1)
+                    .compute(last, last))
             .isEqualTo(expected);
       }
     }

@@ -9,6 +9,7 @@ import io.balsa.kv.proto.RangeResponse;
 import io.balsa.kv.state.CountingReader;
 import io.balsa.kv.state.KvFixture;
 import io.balsa.kv.state.mvcc.MvccReader;
+import io.balsa.kv.state.rows.VersionCache;
 import io.balsa.kv.state.rows.VersionRow;
 import io.balsa.kv.state.store.OrderedReader;
 import io.balsa.kv.state.store.StoreSnapshot;
@@ -216,6 +217,6 @@ final class CachedRangeReaderTest {
   }
 
   private MvccReader reader(OrderedReader rows) {
-    return new MvccReader(rows, kv.revision(), -1);
+    return new MvccReader(rows, kv.revision(), -1, new VersionCache(0, 0), false);
   }
 }

@@ -55,11 +55,6 @@ public final class ReservedPort implements AutoCloseable {
     this.channel = channel;
   }
 
-  /** Like {@link #bind(SocketAddress, String, boolean)}, but doesn't share the port with other processes. */
-  public static ReservedPort bind(SocketAddress address, String purpose) {
-    return bind(address, purpose, false);
-  }
-
   /**
    * Binds a Unix socket, or a port even if old connections to it are still in the state TIME_WAIT (SO_REUSEADDR).
    *

@@ -98,7 +98,8 @@ final class ClientLimitsTest {
   }
 
   private static ReservedPort bind() {
-    return ReservedPort.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "clients");
+    return ReservedPort.bind(
+        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "clients", false);
   }
 
   private ClientPort serve(ReservedPort listener, Duration keepAliveMinTime) {

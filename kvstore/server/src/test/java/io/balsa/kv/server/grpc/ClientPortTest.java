@@ -70,8 +70,8 @@ final class ClientPortTest {
 
   @BeforeEach
   void serve() {
-    first = ReservedPort.bind(ANY_PORT, "clients");
-    second = ReservedPort.bind(ANY_PORT, "clients");
+    first = ReservedPort.bind(ANY_PORT, "clients", false);
+    second = ReservedPort.bind(ANY_PORT, "clients", false);
     port =
         ClientPort.serve(
             List.of(first, second),
@@ -174,7 +174,7 @@ final class ClientPortTest {
 
   @Test
   void portInUseIsRejectedWithAddress() {
-    assertThatThrownBy(() -> ReservedPort.bind(first.address(), "clients"))
+    assertThatThrownBy(() -> ReservedPort.bind(first.address(), "clients", false))
         .isInstanceOf(StartupException.class)
         .hasMessageContaining(first.address().toString())
         .hasMessageEndingWith(": Address already in use");
@@ -185,14 +185,14 @@ final class ClientPortTest {
     try (ReservedPort one = ReservedPort.bind(ANY_PORT, "clients", true);
         ReservedPort two = ReservedPort.bind(one.address(), "clients", true)) {
       assertThat(two.address()).isEqualTo(one.address());
-      assertThatThrownBy(() -> ReservedPort.bind(one.address(), "clients"))
+      assertThatThrownBy(() -> ReservedPort.bind(one.address(), "clients", false))
           .isInstanceOf(StartupException.class);
     }
   }
 
   @Test
   void reservedPortQueuesConnections() throws Exception {
-    ReservedPort early = ReservedPort.bind(ANY_PORT, "clients");
+    ReservedPort early = ReservedPort.bind(ANY_PORT, "clients", false);
     try (Socket socket = new Socket(early.address().getAddress(), early.address().getPort())) {
       socket
           .getOutputStream()

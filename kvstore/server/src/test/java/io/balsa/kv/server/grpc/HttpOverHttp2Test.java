@@ -71,7 +71,8 @@ final class HttpOverHttp2Test {
             100,
             hour);
     ReservedPort socket =
-        ReservedPort.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "clients");
+        ReservedPort.bind(
+            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "clients", false);
     ClientPort.Settings settings =
         new ClientPort.Settings(1 << 20, 100, Duration.ofNanos(1), hour, hour);
     port = ClientPort.serve(List.of(socket), settings, List.of(), exchanges::add, limits);

@@ -66,7 +66,8 @@ final class PacedResponseTest {
     }
     assertThat(scheduler.awaitBandwidth(new ClientId("flooding", ""), 256 * MIB)).isDone();
     ReservedPort socket =
-        ReservedPort.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "clients");
+        ReservedPort.bind(
+            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "clients", false);
     Duration never = Duration.ofHours(1);
     port =
         ClientPort.serve(

@@ -1,6 +1,7 @@
 package io.balsa.kv.simulator.maintenance;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.simulator.history.History;
@@ -46,7 +47,8 @@ final class RestoredState {
     for (LeaseRecord lease : state.leases().all()) {
       List<ByteString> attached =
           keys.stream().filter(kv -> kv.getLease() == lease.id()).map(KeyValue::getKey).toList();
-      compare("the keys of a lease", state.leases().keys(lease.id()), attached);
+      compare(
+          "the keys of a lease", state.leases().keys(lease.id(), ResultMemory.UNLIMITED), attached);
     }
     backup
         .accounts()

@@ -3,6 +3,7 @@ package io.balsa.kv.simulator.standby;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.model.CommandCodec;
+import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.proto.AuthRoleAddRequest;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseRevokeRequest;
@@ -58,7 +59,7 @@ final class Source {
   }
 
   boolean hasKeys(long lease) {
-    return !state.leases().keys(lease).isEmpty();
+    return !state.leases().keys(lease, ResultMemory.UNLIMITED).isEmpty();
   }
 
   FollowedAuth auth() {
