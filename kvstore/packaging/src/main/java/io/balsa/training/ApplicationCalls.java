@@ -1,6 +1,7 @@
 package io.balsa.training;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.client.StoreErrors;
 import io.balsa.kv.client.WatchQueue;
@@ -11,7 +12,6 @@ import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseRevokeRequest;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RangeRequest;
-import io.balsa.kv.proto.RangeResponse;
 import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.WatchCreateRequest;
@@ -34,11 +34,7 @@ final class ApplicationCalls {
 
   private ApplicationCalls(StoreClient client, String name) {
     this.client = client;
-    this.all =
-        RangeRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8("/registry/" + name + "/"))
-            .setRangeEnd(ByteString.copyFromUtf8("/registry/" + name + "0"))
-            .build();
+    this.all = KeySpan.ofPrefix("/registry/" + name + "/").range().build();
   }
 
   /** @param args the number of keys of each application, and the client URLs of a cluster */
@@ -126,13 +122,7 @@ final class ApplicationCalls {
   }
 
   private void list() {
-    RangeRequest.Builder request = all.toBuilder().setLimit(PAGE_KEYS);
-    RangeResponse page = client.kv().range(request.build());
-    request.setRevision(page.getHeader().getRevision());
-    while (page.getMore()) {
-      ByteString last = page.getKvs(page.getKvsCount() - 1).getKey();
-      page = client.kv().range(request.setKey(last.concat(ByteString.copyFromUtf8("\0"))).build());
-    }
+    client.scan(all.toBuilder().setLimit(PAGE_KEYS).build()).forEachRemaining(kv -> {});
     client.kv().range(all.toBuilder().setCountOnly(true).build());
     client.kv().rangeStream(all).forEachRemaining(part -> {});
   }
