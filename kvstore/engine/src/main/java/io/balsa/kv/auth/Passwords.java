@@ -91,7 +91,7 @@ public final class Passwords {
   /**
    * Compares a password with a hash.
    *
-   * @param isAbandoned whether nobody waits for the result any more. The future then fails with REQUEST_CANCELED, so that
+   * @param isAbandoned whether the client has cancelled its call. The future then fails with REQUEST_CANCELED, so that
    *     clients that gave up don't delay the others
    */
   public CompletableFuture<Boolean> matches(

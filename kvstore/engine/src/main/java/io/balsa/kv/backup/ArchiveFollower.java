@@ -95,8 +95,8 @@ public final class ArchiveFollower {
       events.send();
       throw e;
     }
-    // An archive that nobody writes looks idle, so only a sign of life counts. The first one may be
-    // old.
+    // An abandoned archive looks like an idle one, so only a new entry or proof shows that its
+    // cluster is running. The proof that the first poll finds may be old.
     if (lastProofMillis < 0) {
       position.setCaughtUpMillis(
           Math.min(nowMillis, Math.max(proven, position.getCompleteMillis())));

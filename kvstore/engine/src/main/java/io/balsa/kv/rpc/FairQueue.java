@@ -54,7 +54,7 @@ final class FairQueue<T> {
     return accounts.computeIfAbsent(client, first -> new Account<>(virtualTime));
   }
 
-  /** Removes the next turn. If nobody waits, forgets all charges and returns null. */
+  /** Removes the next turn. If all queues are empty, resets all charges and returns null. */
   @Nullable Turn<T> poll() {
     Account<T> next = null;
     for (Account<T> account : accounts.values()) {
@@ -90,7 +90,7 @@ final class FairQueue<T> {
     return accounts.keySet().stream().mapToInt(this::size).sum();
   }
 
-  /** Returns the client with the most elements; empty if nobody waits. */
+  /** Returns the client with the most elements; empty if all queues are empty. */
   Optional<ClientId> busiest() {
     return accounts.keySet().stream()
         .filter(client -> size(client) > 0)

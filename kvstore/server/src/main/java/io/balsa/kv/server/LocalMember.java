@@ -15,8 +15,8 @@ import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.EtcdFiles;
-import io.balsa.kv.server.directory.KnownMembers;
 import io.balsa.kv.server.directory.MemberIdentity;
+import io.balsa.kv.server.directory.MembersFile;
 import io.balsa.kv.server.directory.RemovedException;
 import io.balsa.kv.server.directory.VersionFile;
 import io.balsa.kv.server.peer.PeerPort;
@@ -194,7 +194,7 @@ public final class LocalMember {
                 frontend.applies(),
                 config.memory()::requireRoomFor));
     resources.add("the state", state::close);
-    KnownMembers known = directory.knownMembers();
+    MembersFile known = directory.membersFile();
     resources.add("the file of known members", known::close);
     UnknownPeers unknownPeers = new UnknownPeers();
     PeerPort.Connections peers = peerPort.open(self.member(), self.clusterId(), unknownPeers);

@@ -164,13 +164,13 @@ public final class SelfRepair {
       } else {
         log.error("the data of member {} is damaged; starting a repair: {}", self.member(), damage);
       }
-      Set<URI> others = others(self, directory.knownMembers().list().members());
+      Set<URI> others = others(self, directory.membersFile().list().members());
       if (others.isEmpty()) {
         throw repairFailed(damage, "there is no other member to copy the data from");
       }
       PeerPort port = environment.peerPort(config);
       MembersResponse members = queryMembers(self, others, port, damage);
-      directory.knownMembers().cluster().ifPresent(own -> requireCluster(own, members, damage));
+      directory.membersFile().cluster().ifPresent(own -> requireCluster(own, members, damage));
       if (!contains(members, self.member()) && !isReplaced(members, pending)) {
         directory.markRemoved();
         throw new RemovedException(config.dataDir());

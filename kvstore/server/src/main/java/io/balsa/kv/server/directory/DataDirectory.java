@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
  * identity     cluster and member that own the data
  * version      the finalized store version, if it isn't the first; see VersionFile
  * removed      exists if the member was removed from its cluster
- * members      a recent member list, see KnownMembers
- * cluster      the id of the Raft cluster, see KnownMembers
+ * members      a recent member list, see MembersFile
+ * cluster      the id of the Raft cluster, see MembersFile
  * lock         locked by the running process
  * log/         Raft log, unless --wal-dir names another directory
  * log.location where the Raft log is, see LogLocation
@@ -303,8 +303,8 @@ public final class DataDirectory implements AutoCloseable {
     return new VersionFile(disk, filesIn(dir));
   }
 
-  public KnownMembers knownMembers() {
-    return new KnownMembers(disk, filesIn(dir), identity);
+  public MembersFile membersFile() {
+    return new MembersFile(disk, filesIn(dir), identity);
   }
 
   /** Replaces the identity; durable on return. */

@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
  * log. It may be outdated or missing, and no decision depends on it. The file {@code cluster} is a copy of the log's
  * {@linkplain HostIdentity#cluster cluster id}, which tells these members from others with the same flags. Thread-safe.
  */
-public final class KnownMembers implements AutoCloseable {
-  private static final Logger log = LoggerFactory.getLogger(KnownMembers.class);
+public final class MembersFile implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(MembersFile.class);
   private static final String FILE = "members";
   private static final String CLUSTER = "cluster";
 
@@ -35,7 +35,7 @@ public final class KnownMembers implements AutoCloseable {
   private long recordedCluster;
   private boolean isClosed;
 
-  public KnownMembers(Disk disk, Path dir, MemberIdentity self) {
+  public MembersFile(Disk disk, Path dir, MemberIdentity self) {
     this.disk = disk;
     this.dir = dir;
     this.self = self;
