@@ -1,11 +1,9 @@
 package io.balsa.kv.ctl;
 
 import io.balsa.kv.ctl.output.ByteText;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
@@ -26,21 +24,8 @@ final class ProcessArguments {
     if (!mayBeDamaged || !Files.isReadable(COMMAND_LINE)) {
       return List.of(decoded);
     }
-    List<String> all = split(Files.readAllBytes(COMMAND_LINE));
-    return all.subList(all.size() - decoded.length, all.size());
-  }
-
-  private static List<String> split(byte[] commandLine) {
-    List<String> arguments = new ArrayList<>();
-    ByteArrayOutputStream argument = new ByteArrayOutputStream();
-    for (byte b : commandLine) {
-      if (b == 0) {
-        arguments.add(ByteText.decode(argument.toByteArray()));
-        argument.reset();
-      } else {
-        argument.write(b);
-      }
-    }
-    return arguments;
+    // A zero byte ends each argument, so the last element is empty.
+    List<String> all = List.of(ByteText.decode(Files.readAllBytes(COMMAND_LINE)).split("\0", -1));
+    return all.subList(all.size() - 1 - decoded.length, all.size() - 1);
   }
 }

@@ -4,6 +4,7 @@ import io.balsa.kv.snapshot.SnapshotArchive.Item;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /** Lists the files of a tar archive. Not thread-safe. */
@@ -59,11 +60,6 @@ final class TarReader {
   }
 
   private static boolean isBlank(byte[] block) {
-    for (byte b : block) {
-      if (b != 0) {
-        return false;
-      }
-    }
-    return true;
+    return Arrays.equals(block, new byte[block.length]);
   }
 }

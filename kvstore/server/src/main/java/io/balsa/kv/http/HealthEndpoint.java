@@ -1,5 +1,6 @@
 package io.balsa.kv.http;
 
+import com.google.gson.JsonPrimitive;
 import io.balsa.kv.api.KvException;
 import io.balsa.kv.proto.AlarmType;
 import io.netty.handler.codec.http.HttpResponseStatus;
@@ -71,12 +72,7 @@ public final class HealthEndpoint implements HttpHandler {
   private static HttpReply response(Optional<String> problem) {
     return HttpReply.json(
         problem.isEmpty() ? HttpResponseStatus.OK : HttpResponseStatus.SERVICE_UNAVAILABLE,
-        "{\"health\":\"%s\",\"reason\":\"%s\"}"
-            .formatted(problem.isEmpty(), escape(problem.orElse(""))));
-  }
-
-  /** Escapes quotes and backslashes for JSON. The server's texts contain no control characters. */
-  private static String escape(String text) {
-    return text.replace("\\", "\\\\").replace("\"", "\\\"");
+        "{\"health\":\"%s\",\"reason\":%s}"
+            .formatted(problem.isEmpty(), new JsonPrimitive(problem.orElse(""))));
   }
 }

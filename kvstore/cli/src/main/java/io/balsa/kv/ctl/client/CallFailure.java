@@ -1,11 +1,13 @@
 package io.balsa.kv.ctl.client;
 
+import com.google.common.base.Throwables;
 import io.balsa.raft.transport.netty.tls.TlsFailures;
 import io.grpc.Status;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Collectors;
 
 /** Describes failed calls and connections in one line. Stateless. */
@@ -82,7 +84,10 @@ public final class CallFailure {
     }
     String description = status.getDescription() == null ? "" : status.getDescription();
     String reason =
-        status.getCause() == null ? description : rootMessage(status.getCause(), description);
+        status.getCause() == null
+            ? description
+            : Objects.toString(
+                Throwables.getRootCause(status.getCause()).getMessage(), description);
     for (Explanation explanation : EXPLANATIONS) {
       // The JDK writes the names of TLS alerts in lower case.
       if (reason.contains(explanation.phrase)
@@ -93,13 +98,5 @@ public final class CallFailure {
     // gRPC appends the state of its connection in further lines.
     return reason.lines().findFirst().orElse("")
         + (reason.contains("trusted CAs") ? ": set --cacert to the certificate of this CA" : "");
-  }
-
-  private static String rootMessage(Throwable failure, String otherwise) {
-    Throwable root = failure;
-    while (root.getCause() != null) {
-      root = root.getCause();
-    }
-    return root.getMessage() == null ? otherwise : root.getMessage();
   }
 }

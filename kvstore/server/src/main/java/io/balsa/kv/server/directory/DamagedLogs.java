@@ -3,7 +3,6 @@ package io.balsa.kv.server.directory;
 import io.balsa.raft.file.disk.Disk;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -35,17 +34,13 @@ final class DamagedLogs {
   private static TreeMap<Integer, Path> retained(Disk disk, Path parent) throws IOException {
     TreeMap<Integer, Path> retained = new TreeMap<>();
     if (disk.exists(parent)) {
-      for (Path file : list(disk, parent)) {
-        Matcher name = NAME.matcher(file.getFileName().toString());
+      for (String file : disk.list(parent)) {
+        Matcher name = NAME.matcher(file);
         if (name.matches()) {
-          retained.put(Integer.parseInt(name.group(1)), file);
+          retained.put(Integer.parseInt(name.group(1)), parent.resolve(file));
         }
       }
     }
     return retained;
-  }
-
-  private static List<Path> list(Disk disk, Path directory) throws IOException {
-    return disk.list(directory).stream().map(directory::resolve).toList();
   }
 }
