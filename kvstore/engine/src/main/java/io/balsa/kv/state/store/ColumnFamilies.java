@@ -10,40 +10,30 @@ import org.rocksdb.ColumnFamilyHandle;
  * share the default one. Immutable.
  */
 final class ColumnFamilies {
-  private static final int TABLES = 256;
 
   private final ColumnFamilyHandle general;
   private final ColumnFamilyHandle appendOnly;
 
-  /** The column family by the first byte of a row's key; an empty key counts as 0. */
-  private final ColumnFamilyHandle[] byTable = new ColumnFamilyHandle[TABLES];
+  private final byte appendOnlyTable;
 
   /** The keys at which a scan moves from one column family to another, in order. */
-  private final List<byte[]> boundaries = new ArrayList<>();
+  private final List<byte[]> boundaries;
 
   ColumnFamilies(
       ColumnFamilyHandle general, ColumnFamilyHandle appendOnly, RocksSettings settings) {
 
     this.general = general;
     this.appendOnly = appendOnly;
-    Arrays.fill(byTable, general);
-    byTable[settings.appendOnlyTable() & 0xff] = appendOnly;
-    for (int table = 0; table < TABLES; table++) {
-      if (table > 0 && byTable[table] != byTable[table - 1]) {
-        boundaries.add(new byte[] {(byte) table});
-      }
-    }
+    this.appendOnlyTable = settings.appendOnlyTable();
+    this.boundaries =
+        List.of(new byte[] {appendOnlyTable}, new byte[] {(byte) (appendOnlyTable + 1)});
   }
 
   /** A range of rows within one column family, from {@code fromKey} (inclusive) to {@code toKey} (exclusive). */
   record ColumnRange(ColumnFamilyHandle column, byte[] fromKey, byte[] toKey) {}
 
-  private static int table(byte[] key) {
-    return key.length == 0 ? 0 : key[0] & 0xff;
-  }
-
   ColumnFamilyHandle of(byte[] key) {
-    return byTable[table(key)];
+    return key.length > 0 && key[0] == appendOnlyTable ? appendOnly : general;
   }
 
   ColumnFamilyHandle general() {
