@@ -54,7 +54,7 @@ import java.util.function.BiFunction;
  * The Auth service of the etcd v3 API. Changes are proposed to the Raft log, which contains only hashes of passwords.
  * Queries run after a read barrier. Handlers run on event loops and don't block.
  */
-public final class AuthService {
+final class AuthService {
   private static final int USER_LENGTH_MAX = 1024;
 
   private final RequestRouter router;

@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /** Random tokens. Every member stores the sessions of all tokens in memory. Thread-safe. */
-public final class SimpleTokens implements Tokens {
+final class SimpleTokens implements Tokens {
   /*
    *   token   secret "." index            192 random bits, and a log index at or after the token's creation
    *   log     digest of the secret, user  replicated, so that a client can use the token on every member
@@ -75,7 +75,7 @@ public final class SimpleTokens implements Tokens {
    * @param appliedIndex returns the index of the last entry that was reported to all listeners. The state machine's own
    *     applied index isn't suitable, because it advances before {@link #onIssued} is called
    */
-  public SimpleTokens(
+  SimpleTokens(
       RequestRouter router,
       LongSupplier appliedIndex,
       Duration ttl,

@@ -22,11 +22,11 @@ import java.util.concurrent.CompletableFuture;
  * The Election service of the etcd v3 API. An election is a lock whose holder is the leader. The holder's key stores a
  * value that clients can read and observe. Handlers run on event loops and don't block.
  */
-public final class ElectionService {
+final class ElectionService {
   private final LocalKvClient kv;
   private final WatchHub hub;
 
-  public ElectionService(LocalKvClient kv, WatchHub hub) {
+  ElectionService(LocalKvClient kv, WatchHub hub) {
     this.kv = kv;
     this.hub = hub;
   }

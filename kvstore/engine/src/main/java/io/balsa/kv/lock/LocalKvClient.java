@@ -27,14 +27,14 @@ import java.util.random.RandomGenerator;
  * In-process access to the store for the Lock and Election services. Requests pass the same checks as those of remote
  * clients. Thread-safe and non-blocking; futures fail with {@link KvException}.
  */
-public final class LocalKvClient {
+final class LocalKvClient {
   private final Parts parts;
 
   /** An empty command that names the user on whose behalf commands are proposed. */
   private final KvCommand origin;
 
   /** @param grants grants a lease through the Lease service, on behalf of a user */
-  public record Parts(
+  record Parts(
       RequestRouter router,
       KvStateMachine state,
       RequestValidator validator,
@@ -43,7 +43,7 @@ public final class LocalKvClient {
       RandomGenerator random,
       BiFunction<LeaseGrantRequest, KvCommand, CompletableFuture<LeaseGrantResponse>> grants) {}
 
-  public LocalKvClient(Parts parts) {
+  LocalKvClient(Parts parts) {
     this(parts, KvCommand.getDefaultInstance());
   }
 

@@ -19,11 +19,11 @@ import java.util.concurrent.CompletableFuture;
  * To reject such writes, use the create revision of the client's key as a fencing token. Handlers run on event
  * loops and don't block.
  */
-public final class LockService {
+final class LockService {
   private final LocalKvClient kv;
   private final WatchHub hub;
 
-  public LockService(LocalKvClient kv, WatchHub hub) {
+  LockService(LocalKvClient kv, WatchHub hub) {
     this.kv = kv;
     this.hub = hub;
   }

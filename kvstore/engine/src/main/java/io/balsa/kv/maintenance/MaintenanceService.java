@@ -39,7 +39,7 @@ import io.balsa.raft.NodeStatus;
 import java.util.concurrent.CompletableFuture;
 
 /** The Maintenance service of the etcd v3 API. Handlers run on event loops and don't block. */
-public final class MaintenanceService implements AutoCloseable {
+final class MaintenanceService implements AutoCloseable {
   private final MemberContext member;
   private final RequestRouter router;
   private final KvStateMachine state;

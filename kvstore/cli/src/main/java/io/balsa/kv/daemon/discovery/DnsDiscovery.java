@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param suffix the value of {@code --discovery-srv-name}, which is appended to the names of the services; may be empty
  */
-public record DnsDiscovery(String domain, String suffix, DnsServerAddressStreamProvider servers)
+record DnsDiscovery(String domain, String suffix, DnsServerAddressStreamProvider servers)
     implements ClusterDiscovery {
   private static final Logger log = LoggerFactory.getLogger(DnsDiscovery.class);
 
