@@ -1,0 +1,167 @@
+package io.balsa.kv.kept;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import at.favre.lib.crypto.bcrypt.BCrypt;
+import io.balsa.kv.client.StoreClient;
+import io.balsa.kv.ctl.Ctl;
+import io.balsa.kv.proto.MemberAddRequest;
+import io.balsa.kv.proto.MemberRemoveRequest;
+import io.balsa.kv.proto.admin.BackupStatus;
+import io.balsa.kv.proto.admin.ClusterStatusRequest;
+import io.balsa.kv.proto.admin.MemberStatus;
+import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.server.config.Tuning;
+import io.balsa.kv.testkit.process.Await;
+import io.balsa.raft.archive.ObjectStore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+
+/** Records the files of a store. Its history has two rounds: the first ends in the table files, the second only in the log. */
+final class StoreRecorder {
+  static final String ARCHIVE_KEY = "0123456789abcdef".repeat(4);
+
+  private final Kept kept;
+  private final Path scratch;
+  private final Path archive;
+  private final Set<KvCommand.BodyCase> replayed = EnumSet.of(KvCommand.BodyCase.BODY_NOT_SET);
+
+  private StoreRecorder(Kept kept, Path scratch) {
+    this.kept = kept;
+    this.scratch = scratch;
+    this.archive = scratch.resolve("archive");
+  }
+
+  static void record(Kept kept, Path scratch) throws Exception {
+    StoreRecorder recorder = new StoreRecorder(kept, scratch);
+    recorder.recordMember();
+    recorder.recordStandby();
+    assertThat(recorder.replayed)
+        .as("the kinds of commands in the logs. Add a new kind to CommandRound")
+        .containsAll(EnumSet.allOf(KvCommand.BodyCase.class));
+  }
+
+  private void recordMember() throws Exception {
+    Path dir = scratch.resolve("member");
+    try (StoreMember member = new StoreMember(dir)) {
+      changeMembers(member.client);
+      addRoot(member);
+      new CommandRound(member, 1).run();
+      member.server.node().takeSnapshot().join();
+    }
+    Path key = Files.writeString(scratch.resolve("key"), ARCHIVE_KEY);
+    Tuning relocated =
+        new Tuning() {
+          @Override
+          public ObjectStore objectStore(String url, ObjectStore store) {
+            return ObjectStore.directory(archive);
+          }
+        };
+    try (StoreMember member =
+        new StoreMember(
+            dir,
+            relocated,
+            "--balsa-backup-url=file:///archive",
+            "--balsa-backup-key-file=" + key)) {
+      Await.until("a snapshot", StoreMember.PATIENCE, () -> backup(member).getArchivedIndex() > 0);
+      member.commit(
+          "timeline_start { id: '%s' cluster_id: %s is_archived: true }"
+              .formatted(
+                  backup(member).getTimeline(),
+                  Long.toUnsignedString(member.client.status().getHeader().getClusterId())));
+      member.commit("alarm { action: DEACTIVATE memberID: 1 alarm: NOSPACE } " + member.asRoot());
+      member.commit("auth_disable {} " + member.asRoot());
+      // The result depends on the claims in the table files.
+      member.commit("txn {} ticket_claim { key: '1/lock' lease: 11 id: 1 action: WITHDRAW }");
+      new CommandRound(member, 2).run();
+      keep("member", member, dir);
+      saveSnapshots(member);
+    }
+    kept.zip("archive", archive);
+  }
+
+  private static BackupStatus backup(StoreMember member) {
+    var status = member.client.admin().clusterStatus(ClusterStatusRequest.getDefaultInstance());
+    return status.getMembersList().stream()
+        .filter(MemberStatus::hasDetails)
+        .findAny()
+        .orElseThrow()
+        .getDetails()
+        .getBackup();
+  }
+
+  /** Leaves a removed member, and a learner that never starts. */
+  private static void changeMembers(StoreClient client) {
+    var learner =
+        MemberAddRequest.newBuilder().addPeerURLs("http://localhost:9").setIsLearner(true).build();
+    long removed = client.cluster().memberAdd(learner).getMember().getID();
+    var unused =
+        client.cluster().memberRemove(MemberRemoveRequest.newBuilder().setID(removed).build());
+    var unusedToo = client.cluster().memberAdd(learner);
+  }
+
+  private static void addRoot(StoreMember member) {
+    String hash = BCrypt.withDefaults().hashToString(4, StoreMember.PASSWORD.toCharArray());
+    member.commit(
+        """
+        user_add { name: 'root' hashedPassword: '%s' }
+        user_grant_role { user: 'root' role: 'root' }
+        """
+            .formatted(hash));
+  }
+
+  private void saveSnapshots(StoreMember member) throws IOException {
+    Path snapshots = Files.createDirectory(scratch.resolve("snapshots"));
+    for (String format : List.of("balsa", "etcd")) {
+      Ctl.expectSuccess(
+          "snapshot",
+          "save",
+          "--endpoints=" + member.endpoint,
+          "--user=root:" + StoreMember.PASSWORD,
+          "--format=" + format,
+          snapshots.resolve(format).toString());
+    }
+    kept.zip("snapshots", snapshots);
+  }
+
+  /** The table files get the first event of a revision, and the log gets the rest. */
+  private void recordStandby() throws Exception {
+    Path dir = scratch.resolve("standby");
+    Ctl.expectSuccess(
+        "snapshot", "restore", "--standby", "--data-dir=" + dir, scratch + "/snapshots/balsa");
+    try (StoreMember standby = new StoreMember(dir)) {
+      String changes =
+          """
+          followed_changes { position { cluster_id: 5 } %1$s { revision: %2$d offset: %3$d events { \
+            kv { key: 'followed/%3$d' value: 'first' create_revision: %2$d mod_revision: %2$d version: 1 } } } } %4$s
+          """;
+      long next = standby.client.status().getHeader().getRevision() + 1;
+      standby.commit(changes.formatted("staged", next, 0, standby.asRoot()));
+      standby.server.node().takeSnapshot().join();
+      standby.commit(changes.formatted("revisions", next, 1, standby.asRoot()));
+      keep("standby", standby, dir);
+    }
+  }
+
+  private void keep(String name, StoreMember running, Path dir) throws Exception {
+    kept.write(name, StoreContent.of(running));
+    kept.zip(name, dir);
+    try (StoreMember restarted = new StoreMember(copy(name))) {
+      // The running leader doesn't know the deadlines that it hasn't proposed itself.
+      List<String> content = StoreContent.of(restarted);
+      kept.assertObserved(name, content, "deadline");
+      kept.write(name, content);
+    }
+    LogTail tail = LogTail.replay(copy(name));
+    kept.write(name + "-hash", tail.describe());
+    replayed.addAll(tail.kinds());
+  }
+
+  private Path copy(String name) throws IOException {
+    return kept.unzip(name, Files.createTempDirectory(scratch, "copy"));
+  }
+}
