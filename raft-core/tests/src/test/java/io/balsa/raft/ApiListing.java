@@ -59,7 +59,7 @@ final class ApiListing {
       for (CompilationUnitTree file : parser.parse()) {
         for (Tree declaration : file.getTypeDecls()) {
           if (declaration instanceof ClassTree type && has(type.getModifiers(), Modifier.PUBLIC)) {
-            listing.add(file.getPackageName().toString(), type);
+            listing.add(String.valueOf(file.getPackageName()), type);
           }
         }
       }

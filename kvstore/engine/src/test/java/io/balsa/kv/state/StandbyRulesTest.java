@@ -260,7 +260,7 @@ final class StandbyRulesTest {
       store.flush();
     }
     var cluster = new StateFiles.NewCluster(EntryId.ZERO, List.of(), false, 0, false);
-    assertThat(StateFiles.startNewCluster(dir, KvFixture.CONFIG, cluster)).isEqualTo(1);
+    assertThat(StateFiles.startNewCluster(dir, KvFixture.CONFIG, cluster).revision()).isEqualTo(1);
     try (OrderedStore store = KvFixture.CONFIG.openStore(dir);
         StoreSnapshot rows = store.snapshot()) {
       assertThat(rows.get(Tables.staged(2, 0))).isNull();

@@ -75,7 +75,9 @@ final class Clients {
     long start = System.nanoTime();
     Await.done(client(n).put(key, Long.toString(n)));
     putMillis.add((System.nanoTime() - start) / 1e6);
-    Await.done(client(n + 1).get(key)).orElseThrow();
+    if (Await.done(client(n + 1).get(key)).isEmpty()) {
+      throw new IllegalStateException(key + " is missing after its put");
+    }
   }
 
   /** Creates a key, and deletes the oldest. */
