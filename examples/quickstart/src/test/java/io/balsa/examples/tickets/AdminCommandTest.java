@@ -43,7 +43,8 @@ class AdminCommandTest {
       assertThat(run(0, "SEEDS status")).containsPattern("own +n1 +n1 +n1");
       assertThat(json(0).getAsJsonArray("groups").get(2).toString())
           .isEqualTo(
-              "{'name':'own','places':['n1'],'ready':['n1'],'leader':'n1','deletedAt':null}"
+              "{'name':'own','places':['n1'],'ready':['n1'],'leader':'n1','deletedAt':null,"
+                  .concat("'versions':{'finalized':0,'members':{}}}")
                   .replace('\'', '"'));
       assertThat(run(1, "SEEDS remove-host n9")).contains("Nothing was changed");
     }

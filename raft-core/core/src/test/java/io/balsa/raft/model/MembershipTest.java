@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.invariant.Invariant;
-import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -130,10 +130,12 @@ final class MembershipTest {
   @Test
   void formatIsStable() {
     Bytes encoded = new Membership(nodes("a"), nodes(), nodes("b")).encode();
-    int emptyFields = 5 * Integer.BYTES + Short.BYTES;
-    byte[] members = {5, 0, 0, 0, 1, 0, 1, 'a', 0, 0, 0, 0, 0, 0, 0, 1, 0, 1, 'b'};
-    assertThat(encoded.toByteArray())
-        .isEqualTo(Arrays.copyOf(members, members.length + emptyFields));
+    String members = "06" + "00000001000161" + "00000000" + "00000001000162";
+    String emptyFields = "00".repeat(5 * Integer.BYTES + Short.BYTES);
+    String versions = "00000000" + "00000000" + "ffffffff";
+    String directories = "00000000";
+    assertThat(HexFormat.of().formatHex(encoded.toByteArray()))
+        .isEqualTo(members + emptyFields + versions + directories);
   }
 
   @Test
@@ -147,8 +149,8 @@ final class MembershipTest {
 
   @Test
   void newerFormatIsRejected() {
-    assertThatThrownBy(() -> Membership.decode(Bytes.wrap(new byte[] {6, 0, 0, 0, 0}, 0, 5)))
+    assertThatThrownBy(() -> Membership.decode(Bytes.wrap(new byte[] {7, 0, 0, 0, 0}, 0, 5)))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("version 6");
+        .hasMessageContaining("version 7");
   }
 }

@@ -13,6 +13,7 @@ import io.balsa.raft.transport.netty.tls.ReloadingTls;
 import io.balsa.raft.transport.netty.tls.TestAuthority;
 import io.balsa.raft.transport.netty.wire.FrameType;
 import io.balsa.raft.transport.netty.wire.proto.WireRequest;
+import io.balsa.raft.transport.netty.wire.proto.WireResponse;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
@@ -149,7 +150,8 @@ final class ClientConnectionTest {
     start().serveClients(ECHO);
     try (RawClient client = new RawClient(host.localAddress().orElseThrow())) {
       client.send(FrameType.CLIENT_HELLO, Handshake.helloTo(0).build());
-      assertThat(client.readAnswer().getSerializedSize()).isZero();
+      assertThat(WireResponse.parseFrom(client.readAnswer().toByteString()))
+          .isEqualTo(WireResponse.newBuilder().setProtocolVersion(ProtocolVersions.supported().newest()).build());
       client.send(FrameType.MESSAGES, WireRequest.newBuilder().setId(1).build());
       assertThat(client.bodyBytesUntilClosed()).isZero();
     }

@@ -60,8 +60,8 @@ final class ClientMemoryTest {
     frames.admitBodies(inbound::admit);
     host.pipeline().addLast(frames, inbound);
     client.releaseOutbound();
-    client.writeInbound(
-        FrameLayout.frame(client.alloc(), FrameType.RESPONSE, WireResponse.getDefaultInstance()));
+    var welcome = WireResponse.newBuilder().setProtocolVersion(ProtocolVersions.supported().newest());
+    client.writeInbound(FrameLayout.frame(client.alloc(), FrameType.RESPONSE, welcome.build()));
   }
 
   private CompletableFuture<Bytes> echo(Bytes request) {

@@ -116,7 +116,8 @@ final class JsonBodyTest {
                 parse(
                     "{'success':[{'request_put':{" + field + "}}]}",
                     TxnRequest.getDefaultInstance()))
-        .hasMessageStartingWith("invalid JSON: $.success[0].request_put.");
+        .hasMessageStartingWith("invalid JSON: ")
+        .hasMessageContaining("$.success[0].request_put.");
   }
 
   @ParameterizedTest

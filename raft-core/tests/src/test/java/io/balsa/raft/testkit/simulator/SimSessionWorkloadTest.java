@@ -168,7 +168,7 @@ final class SimSessionWorkloadTest {
 
   @Test
   void correctApplicationPassesWithRetriesAndExpiredSessions() {
-    assertThat(SimulationBatch.runFixed(5, options(Mistake.NONE)).reached())
+    assertThat(SimulationBatch.runFixed(15, options(Mistake.NONE)).reached())
         .containsKeys(
             Coverage.SESSION_APPLIED,
             Coverage.SESSION_DUPLICATE_SUPPRESSED,
