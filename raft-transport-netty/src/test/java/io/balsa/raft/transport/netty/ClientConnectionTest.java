@@ -151,7 +151,10 @@ final class ClientConnectionTest {
     try (RawClient client = new RawClient(host.localAddress().orElseThrow())) {
       client.send(FrameType.CLIENT_HELLO, Handshake.helloTo(0).build());
       assertThat(WireResponse.parseFrom(client.readAnswer().toByteString()))
-          .isEqualTo(WireResponse.newBuilder().setProtocolVersion(ProtocolVersions.supported().newest()).build());
+          .isEqualTo(
+              WireResponse.newBuilder()
+                  .setProtocolVersion(ProtocolVersions.supported().newest())
+                  .build());
       client.send(FrameType.MESSAGES, WireRequest.newBuilder().setId(1).build());
       assertThat(client.bodyBytesUntilClosed()).isZero();
     }

@@ -60,7 +60,8 @@ final class ClientMemoryTest {
     frames.admitBodies(inbound::admit);
     host.pipeline().addLast(frames, inbound);
     client.releaseOutbound();
-    var welcome = WireResponse.newBuilder().setProtocolVersion(ProtocolVersions.supported().newest());
+    var welcome =
+        WireResponse.newBuilder().setProtocolVersion(ProtocolVersions.supported().newest());
     client.writeInbound(FrameLayout.frame(client.alloc(), FrameType.RESPONSE, welcome.build()));
   }
 

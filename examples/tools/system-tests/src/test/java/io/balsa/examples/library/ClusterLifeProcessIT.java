@@ -40,6 +40,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -49,6 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The life of a cluster of {@link JournalServer}s, which an operator runs with {@link AdminCommand}. Meanwhile, two remote clients
  * contend for a lock, and append their fencing tokens to the journal.
  */
+@Tag("long")
 @Timeout(400)
 final class ClusterLifeProcessIT {
   private static final List<String> HOSTS = List.of("n1", "n2", "n3", "n4", "n5");

@@ -17,9 +17,11 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A restarted member receives a snapshot that is larger than the heap, while clients write. */
+@Tag("long")
 class LargeSnapshotProcessIT {
   private static final String HEAP = "128m";
   private static final int VALUE_BYTES = 512 << 10;
