@@ -11,9 +11,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /** Creates the records of new groups. A name never has two groups that can serve. */
 final class NewGroups {
@@ -69,6 +68,7 @@ final class NewGroups {
                   GroupRecord.newBuilder()
                       .setId(id)
                       .setName(name)
+                      .setFromFactory(isFromFactory(name))
                       .setTimeline(tag.getTimeline())
                       .setFirstMembership(
                           Protobuf.wrap(firstMembership(name, voters, tag).encode()));
@@ -106,19 +106,24 @@ final class NewGroups {
    * created on upgraded hosts would keep them from going back.
    */
   private Versions firstVersions(String name) {
-    Set<String> named = new TreeSet<>(List.of(Metadata.NAME, ReplicatedLocks.GROUP));
-    metadata.hosts().values().forEach(host -> named.addAll(host.getDeclaredGroupsList()));
-    // All other groups come from the one factory of RaftServer.Builder.groups.
+    Predicate<GroupRecord> hasSameMachine =
+        isFromFactory(name)
+            ? group -> group.getFromFactory() && isFromFactory(group.getName())
+            : group -> group.getName().equals(name);
     return metadata.groups().values().stream()
-        .filter(
-            group ->
-                named.contains(name)
-                    ? group.getName().equals(name)
-                    : !named.contains(group.getName()))
+        .filter(hasSameMachine)
         .filter(GroupRecord::hasVersion)
         .map(GroupRecord::getVersion)
         .max(Integer::compare)
         .map(Versions::ofNewGroup)
         .orElse(Versions.NONE);
+  }
+
+  /** Returns whether a group with this name gets its state machine from the one factory of {@link RaftServer.Builder#groups}. */
+  private boolean isFromFactory(String name) {
+    return !name.equals(Metadata.NAME)
+        && !name.equals(ReplicatedLocks.GROUP)
+        && metadata.hosts().values().stream()
+            .noneMatch(host -> host.getDeclaredGroupsList().contains(name));
   }
 }

@@ -161,25 +161,59 @@ final class UpgradeTest {
     assertThat(cluster.server("c").whyNotReady()).isPresent();
   }
 
+  private static Consumer<RaftServer.Builder> factoryOfVersion(int version) {
+    return builder ->
+        builder.groups(
+            (name, directory) ->
+                ReplicatedMap.hosting(Long.class, Order.class, Codec.json(), version)
+                    .apply(directory));
+  }
+
+  @Test
+  void groupThatIsCreatedRightAfterTheFinalizationHasTheNewVersion() {
+    cluster.install(factoryOfVersion(1), "a", "b", "c");
+    cluster.server("a").admin().createGroup("before");
+    runtime.advance(SETTLE);
+    for (String name : List.of("a", "b", "c")) {
+      cluster.start(name, factoryOfVersion(2));
+      runtime.advance(SETTLE);
+    }
+
+    finalizeUpgrade();
+    cluster.server("a").admin().createGroup("after");
+
+    runtime.advance(SETTLE);
+    assertThat(cluster.node("a", "after").status().membership().version()).isEqualTo(2);
+  }
+
+  @Test
+  void groupThatIsNoLongerDeclaredSaysNothingAboutTheFactory() {
+    var retired = ReplicatedMap.hosting(Long.class, Order.class, Codec.json(), 5);
+    cluster.install(factoryOfVersion(1).andThen(builder -> builder.group("retired", retired)), "a");
+    cluster.server("a").admin().createGroup("before");
+    runtime.advance(SETTLE);
+    cluster.server("a").admin().deleteGroup("retired");
+    cluster.start("a", factoryOfVersion(2));
+    runtime.advance(SETTLE);
+
+    cluster.server("a").admin().createGroup("during");
+
+    runtime.advance(SETTLE);
+    assertThat(cluster.node("a", "during").status().membership().version()).isEqualTo(1);
+  }
+
   @Test
   void groupThatIsCreatedDuringAnUpgradeLetsItsHostsGoBack() {
-    IntFunction<Consumer<RaftServer.Builder>> release =
-        version ->
-            builder ->
-                builder.groups(
-                    (name, directory) ->
-                        ReplicatedMap.hosting(Long.class, Order.class, Codec.json(), version)
-                            .apply(directory));
-    cluster.install(release.apply(1), "a");
+    cluster.install(factoryOfVersion(1), "a");
     cluster.server("a").admin().createGroup("before");
     runtime.advance(SETTLE);
     cluster.server("a").admin().deleteGroup("before"); // No running group shows the upgrade.
-    cluster.start("a", release.apply(2));
+    cluster.start("a", factoryOfVersion(2));
     runtime.advance(SETTLE);
 
     cluster.server("a").admin().createGroup("during");
     runtime.advance(SETTLE);
-    cluster.start("a", release.apply(1));
+    cluster.start("a", factoryOfVersion(1));
 
     cluster.server("a").admin().awaitReady(SETTLE.multipliedBy(2));
     assertThat(cluster.node("a", "during").status().membership().version()).isEqualTo(1);
