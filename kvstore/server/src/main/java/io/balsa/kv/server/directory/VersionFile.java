@@ -28,21 +28,27 @@ public final class VersionFile {
 
   /** @throws StartupException if this build is too old for the files */
   void requireSupported() throws IOException {
-    Path file = files.resolve(NAME);
-    String text = disk.exists(file) ? new String(disk.read(file), StandardCharsets.US_ASCII) : "";
-    int version = text.matches("\\d{1,3}\n") ? Integer.parseInt(text.strip()) : StoreVersion.FIRST;
+    int version = read();
     if (version > StoreVersion.supported()) {
       throw new StartupException(
           StoreVersion.tooNew("the data in " + files, version) + ". Nothing was changed");
     }
   }
 
-  /** Records a version, unless it isn't newer than the last one. Blocks only if it writes. */
+  private int read() throws IOException {
+    Path file = files.resolve(NAME);
+    String text = disk.exists(file) ? new String(disk.read(file), StandardCharsets.US_ASCII) : "";
+    return text.matches("\\d{1,3}\n") ? Integer.parseInt(text.strip()) : StoreVersion.FIRST;
+  }
+
+  /** Records a version, unless the file has a newer one, as during a replay of the log. Blocks only at the first call with a version. */
   public synchronized void raise(int version) {
     if (version > recorded) {
       recorded = version;
       try {
-        disk.replace(files, NAME, (version + "\n").getBytes(StandardCharsets.US_ASCII));
+        if (version > read()) {
+          disk.replace(files, NAME, (version + "\n").getBytes(StandardCharsets.US_ASCII));
+        }
       } catch (IOException e) {
         log.warn("can't record the store version in {}; trying again at the next start", files, e);
       }

@@ -85,6 +85,15 @@ final class DataDirectoryTest {
   }
 
   @Test
+  void replayOfAnOlderMembershipDoesNotLowerTheVersion() throws IOException {
+    try (DataDirectory directory = open(parent, SELF)) {
+      directory.versionFile().raise(3);
+      directory.versionFile().raise(2);
+    }
+    refused(SELF, "has store version 3");
+  }
+
+  @Test
   void olderLayoutIsNotTakenForAnEmptyDirectory() throws IOException {
     Files.writeString(parent.resolve("identity"), "balsa-data-format=3\n");
     refused(SELF, "has the data format 3");
