@@ -55,7 +55,13 @@ final class Upgrades {
         .node()
         .finalizeUpgrade()
         .thenAccept(Upgrades::requireFinalized)
-        .thenCompose(done -> raiseStateVersion(version))
+        .thenCompose(
+            done ->
+                raiseStateVersion(version)
+                    .exceptionally(
+                        failure -> {
+                          throw unconfirmed(version, failure);
+                        }))
         .thenApply(
             done ->
                 FinalizeUpgradeResponse.newBuilder()
@@ -90,6 +96,18 @@ final class Upgrades {
 
   private static CallException refusal(String reason) {
     return new CallException(Code.FAILED_PRECONDITION, "balsa: nothing was finalized: " + reason);
+  }
+
+  /** The error of the second step. Its own, such as "too many requests", could suggest that nothing has happened. */
+  private static CallException unconfirmed(int version, Throwable cause) {
+    log.info(
+        "the switch to the formats of store version {} isn't confirmed: {}",
+        version,
+        cause.toString());
+    return new CallException(
+        Code.UNAVAILABLE,
+        "balsa: store version %d is finalized, and no member can go back. Repeat the call to confirm that its formats are in use"
+            .formatted(version));
   }
 
   /** Takes the second step in a new cluster, and if the member that took the first one has failed. Called regularly. */
