@@ -37,7 +37,7 @@ public final class ArchiveCursor {
   private long checkedIndex;
 
   /** The group's version in the restored state. */
-  private int version;
+  private Versions versions = Versions.NONE;
 
   /**
    * Consecutive entries of all kinds, at least one.
@@ -146,17 +146,19 @@ public final class ArchiveCursor {
 
   /** Checks that the state machine understands what follows a membership. Older code would refuse, and so lose, commands. */
   void raiseVersion(StateMachine<?> machine, Membership members) {
-    version = Math.max(version, members.version());
-    if (machine.version() < version) {
+    if (members.version() >= versions.finalized()) {
+      versions = members.versions().withMembers(Map.of());
+    }
+    if (machine.version() < versions.finalized()) {
       throw new InvalidConfigException(
           "the archived group has version %d, but this state machine has version %d. Restore with the newer code"
-              .formatted(version, machine.version()));
+              .formatted(versions.finalized(), machine.version()));
     }
   }
 
-  /** Returns the members of a restored group with the version that it had reached. */
+  /** Returns the members of a restored group with the version that it had reached. A group that was still new remains so. */
   Membership withVersion(Membership members) {
-    return members.withVersions(Versions.of(version));
+    return members.withVersions(versions);
   }
 
   ArchiveException missing(long lastIndex) {

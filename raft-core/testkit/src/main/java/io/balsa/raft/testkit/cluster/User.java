@@ -8,6 +8,7 @@ import io.balsa.raft.session.SessionException;
 import io.balsa.raft.testkit.world.LinkSets;
 import io.balsa.raft.testkit.world.SimProcess;
 import io.balsa.raft.testkit.world.World;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -163,6 +164,7 @@ final class User {
     for (String group : GroupCalls.NAMES) {
       if (live.contains(group)) {
         Optional<Era> last = Optional.empty();
+        List<String> failures = new ArrayList<>();
         // The first command may find that its session has ended.
         for (int attempt = 0; attempt < 3 && last.isEmpty(); attempt++) {
           Command command = histories.newCommand(site(), group, 1);
@@ -171,16 +173,17 @@ final class User {
                   .raft
                   .group(group)
                   .propose(command.encode())
-                  .handle((result, failure) -> failure == null);
-          last =
-              center.world.join(proposal)
-                  ? center.world.join(query(group, ReadMode.LINEARIZABLE))
-                  : last;
+                  .handle((result, thrown) -> Optional.ofNullable(thrown));
+          Optional<Throwable> failure = center.world.join(proposal);
+          if (failure.isEmpty()) {
+            last = center.world.join(query(group, ReadMode.LINEARIZABLE));
+          }
+          failures.add(failure.map(Throwable::toString).orElse("the query has failed"));
         }
         center.check(
             last.isPresent(),
             "Serves",
-            () -> client.process + " can't use " + group + " of the ready cluster");
+            () -> client.process + " can't use " + group + " of the ready cluster: " + failures);
         last.ifPresent(this::checkIsLatest);
       }
     }

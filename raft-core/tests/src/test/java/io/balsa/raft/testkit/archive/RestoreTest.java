@@ -38,6 +38,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeSet;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Test;
@@ -233,6 +234,45 @@ final class RestoreTest {
             last -> members);
     assertThat(log.reopen().open(GroupId.DEFAULT).base().membership().membership().version())
         .isEqualTo(2);
+  }
+
+  @Test
+  void groupThatStillWaitsForTheVersionOfAMemberIsRestoredAsNew() throws IOException {
+    NodeId id = NodeId.of("new");
+    RaftNode<Long> node =
+        RaftHost.builder(id)
+            .runtime(runtime)
+            .transport(group.network.transport(id))
+            .logStore(new MemoryLogStore())
+            .snapshotStore(new MemorySnapshotStore())
+            .start()
+            .openGroup(
+                GroupId.DEFAULT,
+                new HashOfVersion2(),
+                new Membership(
+                    new TreeSet<>(List.of(id)),
+                    new TreeSet<>(),
+                    new TreeSet<>(List.of(NodeId.of("down")))))
+            .bootstrap();
+    runtime.advance(ArchivedGroup.SECOND.multipliedBy(10));
+    assertThat(node.status().isLeader()).as("%s", node.status()).isTrue();
+    Archive own = new Archive(new MapStore(), Optional.empty());
+    runtime.join(startArchiver(node, own, Timeline.first("t1")).flush());
+    var log = new MemoryLogStore();
+
+    var unused =
+        own.read("t1")
+            .restoreNode(
+                new HashOfVersion2(),
+                LogPoint.LATEST,
+                "t2",
+                log,
+                new MemorySnapshotStore(),
+                GroupId.DEFAULT,
+                last -> Membership.ofVoters(List.of(id)));
+
+    assertThat(log.reopen().open(GroupId.DEFAULT).base().membership().membership().versions())
+        .isEqualTo(Membership.Versions.ofNewGroup(2));
   }
 
   private <R> RaftNode<R> restoreAfterWrites(StateMachine<R> machine) throws IOException {
