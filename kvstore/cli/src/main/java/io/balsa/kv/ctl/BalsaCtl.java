@@ -8,6 +8,7 @@ import io.balsa.kv.ctl.client.Program;
 import io.balsa.kv.ctl.output.ByteText;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.model.StartupException;
+import io.balsa.kv.model.UnknownCommandException;
 import io.balsa.kv.model.UsageException;
 import io.balsa.kv.server.RestoreException;
 import io.balsa.kv.server.config.GoDuration;
@@ -215,6 +216,7 @@ public final class BalsaCtl implements Invocation.Source {
         || exception instanceof StartupException
         || exception instanceof UsageException
         || exception instanceof RestoreException
+        || exception instanceof UnknownCommandException
         || exception instanceof StorageException) {
       return String.valueOf(exception.getMessage());
     }

@@ -80,7 +80,7 @@ final class Upgrades {
       throw refusal("the member " + name + " doesn't answer. Start it or remove it");
     } else if (supported != version) {
       throw refusal(
-          "the member %s supports store version %d, and this one %d. Upgrade the older one"
+          "the member %s supports store version %d, but another one %d. Upgrade all older members; 'balsactl upgrade status' lists them"
               .formatted(name, supported, version));
     }
   }
