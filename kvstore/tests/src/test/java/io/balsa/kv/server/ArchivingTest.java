@@ -132,7 +132,8 @@ final class ArchivingTest {
       assertThat(status(cluster).getError()).contains("has no --balsa-backup-url");
       member.stop();
       member.start("--balsa-backup-url=off");
-      assertThat(status(cluster).getError()).isEmpty();
+      // The new leader first has to commit its setting.
+      cluster.await(() -> status(cluster).getError().isEmpty());
     }
   }
 
