@@ -150,8 +150,8 @@ public final class RaftAdmin {
   /**
    * Raises the version of each group to that of its state machines. <b>Afterwards, no host can return to older code</b>, and a host
    * that wasn't upgraded can't take further replicas. Begins only when the cluster is ready, and the replicas of each group have
-   * the same version. A new group begins with the highest version that an earlier group of its state machine has reported. So repeat
-   * this call for a group that was created meanwhile, or after all of its kind were deleted. {@link #status} shows such groups.
+   * the same version. A new group is limited to the highest version that an earlier group of its state machine has reported. So
+   * repeat this call for a group that was created meanwhile, or after all of its kind were deleted. {@link #status} shows such groups.
    */
   public void finalizeUpgrade() {
     long start = runtime.nanoTime();
