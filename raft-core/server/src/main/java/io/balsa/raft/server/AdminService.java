@@ -101,6 +101,11 @@ final class AdminService {
       case DISCARD ->
           onReplica(request.getDiscard(), replica -> replicas.discardMetadata(replica.getEpoch()));
       case FINALIZE_UPGRADE -> finalizeUpgrade(request.getFinalizeUpgrade());
+      case FINALIZE_FACTORY ->
+          change(
+              request,
+              (metadata, change) ->
+                  finalizeFactory(metadata, change, request.getFinalizeFactory()));
       case REQUEST_NOT_SET ->
           throw new IllegalArgumentException("this host is too old for the request; upgrade it");
     };
@@ -126,6 +131,7 @@ final class AdminService {
                       .setNanos(server.runtime().nanoTime())
                       .setMetadata(server.metadata().state().toReport());
               report.addAllConfiguredGroups(server.settings().machines.keySet());
+              server.settings().factoryVersion().ifPresent(report::setFactoryVersion);
               server
                   .settings()
                   .wantedHosts
@@ -174,6 +180,12 @@ final class AdminService {
                 node.status().committedMembership().version() >= request.getVersion()
                     ? Bytes.EMPTY
                     : Bytes.utf8("the finalization isn't confirmed: " + outcome));
+  }
+
+  private static String finalizeFactory(
+      Metadata metadata, MetadataChange.Builder change, int version) {
+    change.setFactoryVersion(Math.max(version, metadata.factoryVersion().orElse(0)));
+    return "";
   }
 
   /** Adds records to a change, or returns the reason to try again later. */
@@ -274,6 +286,7 @@ final class AdminService {
   private String createGroup(
       Metadata metadata, MetadataChange.Builder change, AdminRequest.Create request) {
     String name = Metadata.checkName(request.getName());
+    boolean isDeclared = server.settings().machines.containsKey(name);
     boolean exists = metadata.named(name).anyMatch(group -> group.getState() == State.LIVE);
     if (metadata.groups().containsKey(request.getId()) || (exists && !request.hasRestoreMillis())) {
       return "";
@@ -282,6 +295,8 @@ final class AdminService {
           "the group " + name + " exists. Delete it before you restore it");
     } else if (!server.settings().hasMachine(name)) {
       return "it has no state machine for " + name + "; see RaftServer.Builder.group";
+    } else if (!isDeclared && metadata.factoryVersion().isEmpty()) {
+      return "no host has registered its factory yet";
     } else if (!request.hasRestoreMillis()) {
       archives.requireEmpty(name);
     }
@@ -298,7 +313,8 @@ final class AdminService {
         .orElseGet(
             () -> {
               groups
-                  .create(name, request.getId(), restoreMillis)
+                  .create(
+                      name, request.getId(), groups.firstVersions(name, isDeclared), restoreMillis)
                   .ifPresent(
                       group -> change.addGroups(group.toBuilder().setRestoreTimeline(timeline)));
               return "too few hosts have joined";

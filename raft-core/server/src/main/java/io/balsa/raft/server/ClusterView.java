@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
@@ -130,6 +131,18 @@ record ClusterView(
                     .filter(replica -> replica.getGroup() == group)
                     .map(replica -> new Copy(host, replica)))
         .toList();
+  }
+
+  /** Returns the hosts that have a factory and aren't leaving, by its version. */
+  SortedMap<Integer, List<String>> hostsByFactoryVersion() {
+    Metadata metadata = metadata();
+    return reports.values().stream()
+        .filter(host -> host.hasFactoryVersion() && !metadata.host(host.getName()).getLeaving())
+        .collect(
+            Collectors.groupingBy(
+                HostReport::getFactoryVersion,
+                TreeMap::new,
+                Collectors.mapping(HostReport::getName, Collectors.toList())));
   }
 
   ClusterStatus toStatus() {

@@ -2,6 +2,7 @@ package io.balsa.raft.server;
 
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.Membership.Versions;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
@@ -153,7 +154,11 @@ final class Controller {
         undeclared.put(name, lacking);
       } else if (groups.obstacle(name).isEmpty() && archives.allowsNewGroup(name)) {
         groups
-            .create(name, ServerContext.newGroupId(server.runtime()), OptionalLong.empty())
+            .create(
+                name,
+                ServerContext.newGroupId(server.runtime()),
+                Versions.NONE,
+                OptionalLong.empty())
             .ifPresent(change::addGroups);
       }
     }

@@ -197,7 +197,7 @@ final class HostAgent {
     }
   }
 
-  /** Records this host's directory, and that the metadata of this epoch has all of its groups. */
+  /** Records this host's directory, the first version of a factory, and that the metadata of this epoch has all of its groups. */
   private void register(Metadata metadata, NodeStatus status, MetadataChange.Builder change) {
     HostRecord old = metadata.hosts().get(server.name());
     if (old == null || change.getHostsCount() + change.getRemovedHostsCount() > 0) {
@@ -214,6 +214,9 @@ final class HostAgent {
             .build();
     if (!own.equals(old)) {
       change.addHosts(own);
+    }
+    if (metadata.factoryVersion().isEmpty()) {
+      server.settings().factoryVersion().ifPresent(change::setFactoryVersion);
     }
   }
 

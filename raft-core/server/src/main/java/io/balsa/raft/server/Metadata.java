@@ -6,6 +6,7 @@ import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -19,14 +20,17 @@ import java.util.stream.Stream;
  * @param version the number of changes so far
  * @param administered the version after the last change by an administrator
  * @param replicas the wanted number of voters in each group
+ * @param factoryVersion the finalized version of {@link RaftServer.Builder#groups}; empty until a host with a factory has started
  */
 record Metadata(
     long version,
     long administered,
     int replicas,
+    OptionalInt factoryVersion,
     SortedMap<String, HostRecord> hosts,
     SortedMap<Long, GroupRecord> groups) {
-  static final Metadata EMPTY = new Metadata(0, 0, 0, new TreeMap<>(), new TreeMap<>());
+  static final Metadata EMPTY =
+      new Metadata(0, 0, 0, OptionalInt.empty(), new TreeMap<>(), new TreeMap<>());
 
   /** The metadata group has a record like any other. All hosts outside its places are its learners. */
   static final long GROUP = 0;
@@ -50,7 +54,9 @@ record Metadata(
   }
 
   MetadataChange toSnapshot() {
-    return change()
+    MetadataChange.Builder snapshot = change();
+    factoryVersion.ifPresent(snapshot::setFactoryVersion);
+    return snapshot
         .setAdministered(administered)
         .setReplicas(replicas)
         .addAllHosts(hosts.values())
@@ -81,11 +87,12 @@ record Metadata(
   }
 
   static boolean isEmpty(MetadataChange.Builder change) {
-    return change.getReplicas()
-            + change.getHostsCount()
-            + change.getGroupsCount()
-            + change.getRemovedHostsCount()
-        == 0;
+    return !change.hasFactoryVersion()
+        && change.getReplicas()
+                + change.getHostsCount()
+                + change.getGroupsCount()
+                + change.getRemovedHostsCount()
+            == 0;
   }
 
   Metadata with(MetadataChange change, long newVersion) {
@@ -98,6 +105,7 @@ record Metadata(
         newVersion,
         Math.max(administered, change.getAdministered()),
         change.getReplicas() == 0 ? replicas : change.getReplicas(),
+        change.hasFactoryVersion() ? OptionalInt.of(change.getFactoryVersion()) : factoryVersion,
         newHosts,
         newGroups);
   }

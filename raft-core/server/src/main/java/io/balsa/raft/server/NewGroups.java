@@ -10,9 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 
 /** Creates the records of new groups. A name never has two groups that can serve. */
 final class NewGroups {
@@ -51,7 +51,8 @@ final class NewGroups {
   }
 
   /** Returns the record of a new group, or empty while too few hosts have registered. */
-  Optional<GroupRecord> create(String name, long id, OptionalLong restoreMillis) {
+  Optional<GroupRecord> create(
+      String name, long id, Versions versions, OptionalLong restoreMillis) {
     return placement
         .forNewGroup()
         .map(
@@ -68,10 +69,10 @@ final class NewGroups {
                   GroupRecord.newBuilder()
                       .setId(id)
                       .setName(name)
-                      .setFromFactory(isFromFactory(name))
                       .setTimeline(tag.getTimeline())
                       .setFirstMembership(
-                          Protobuf.wrap(firstMembership(name, voters, tag).encode()));
+                          Protobuf.wrap(
+                              firstMembership(voters, tag).withVersions(versions).encode()));
               restoreMillis.ifPresent(group::setRestoreMillis);
               return Placement.withPlaces(group.build(), places);
             });
@@ -81,7 +82,7 @@ final class NewGroups {
     return "g" + group;
   }
 
-  private Membership firstMembership(String name, List<String> voters, GroupTag tag) {
+  private Membership firstMembership(List<String> voters, GroupTag tag) {
     Map<NodeId, Long> directories = new TreeMap<>();
     Map<NodeId, String> endpoints = new TreeMap<>();
     List<NodeId> witnesses = new ArrayList<>();
@@ -97,33 +98,22 @@ final class NewGroups {
         .withDirectories(directories)
         .withEndpoints(endpoints)
         .withWitnesses(witnesses)
-        .withVersions(firstVersions(name))
         .withData(GroupTags.data(tag));
   }
 
   /**
-   * Limits a new group to the version that earlier groups of the same state machine have finalized. Otherwise, a group that is
-   * created on upgraded hosts would keep them from going back.
+   * Limits a new group to the version that its state machine has finalized. Otherwise, a group that is created on upgraded hosts
+   * would keep them from going back. A declared name without an earlier group is unknown to the former release.
    */
-  private Versions firstVersions(String name) {
-    Predicate<GroupRecord> hasSameMachine =
-        isFromFactory(name)
-            ? group -> group.getFromFactory() && isFromFactory(group.getName())
-            : group -> group.getName().equals(name);
-    return metadata.groups().values().stream()
-        .filter(hasSameMachine)
-        .filter(GroupRecord::hasVersion)
-        .map(GroupRecord::getVersion)
-        .max(Integer::compare)
-        .map(Versions::ofNewGroup)
-        .orElse(Versions.NONE);
-  }
-
-  /** Returns whether a group with this name gets its state machine from the one factory of {@link RaftServer.Builder#groups}. */
-  private boolean isFromFactory(String name) {
-    return !name.equals(Metadata.NAME)
-        && !name.equals(ReplicatedLocks.GROUP)
-        && metadata.hosts().values().stream()
-            .noneMatch(host -> host.getDeclaredGroupsList().contains(name));
+  Versions firstVersions(String name, boolean isDeclared) {
+    OptionalInt finalized =
+        isDeclared
+            ? metadata
+                .named(name)
+                .filter(GroupRecord::hasVersion)
+                .mapToInt(GroupRecord::getVersion)
+                .max()
+            : metadata.factoryVersion();
+    return finalized.isPresent() ? Versions.ofNewGroup(finalized.getAsInt()) : Versions.NONE;
   }
 }

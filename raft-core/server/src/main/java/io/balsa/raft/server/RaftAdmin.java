@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -149,9 +150,9 @@ public final class RaftAdmin {
 
   /**
    * Raises the version of each group to that of its state machines. <b>Afterwards, no host can return to older code</b>, and a host
-   * that wasn't upgraded can't take further replicas. Begins only when the cluster is ready, and the replicas of each group have
-   * the same version. A new group is limited to the highest version that an earlier group of its state machine has reported. So
-   * repeat this call for a group that was created meanwhile, or after all of its kind were deleted. {@link #status} shows such groups.
+   * that wasn't upgraded can't take further replicas. Begins only when the cluster is ready, the replicas of each group have the
+   * same version, and so have the {@linkplain RaftServer.Builder#groups factories} of all hosts. A declared group that was deleted
+   * during this call begins with its old version if it is created again; {@link #status} then shows it as upgrading.
    */
   public void finalizeUpgrade() {
     long start = runtime.nanoTime();
@@ -163,7 +164,9 @@ public final class RaftAdmin {
     List<AdminRequest.Finalize> requests = new ArrayList<>();
     for (GroupRecord group : view.metadata().live()) {
       Membership members = view.membership(group.getId());
-      if (members.versions().isUpgrading()) {
+      if (members.versions().initialMax().isPresent()) {
+        obstacles.add("the group " + group.getName() + " has no version yet");
+      } else if (members.versions().isUpgrading()) {
         int version = Collections.max(members.versions().members().values());
         requests.add(
             AdminRequest.Finalize.newBuilder().setGroup(group.getId()).setVersion(version).build());
@@ -174,7 +177,22 @@ public final class RaftAdmin {
         }
       }
     }
+    SortedMap<Integer, List<String>> factories = view.hostsByFactoryVersion();
+    if (factories.size() > 1) {
+      obstacles.add(
+          factories.get(factories.firstKey())
+              + " have an older version of the factory. Upgrade them");
+    }
     String obstacle = String.join("; ", obstacles);
+    if (obstacle.isEmpty()
+        && !factories.isEmpty()
+        && factories.lastKey() > view.metadata().factoryVersion().orElse(-1)) {
+      // The next attempt sees all groups that were created with the old version.
+      AdminRequest.Builder request =
+          AdminRequest.newBuilder().setFinalizeFactory(factories.lastKey());
+      obstacle = sendToAny(view.current(), request.setVersion(view.metadata().version()));
+      return obstacle.isEmpty() ? "the factory is finalized, but its groups aren't yet" : obstacle;
+    }
     for (int i = 0; i < requests.size() && obstacle.isEmpty(); i++) {
       obstacle =
           runtime.nanoTime() - start >= client.timeout().toNanos()

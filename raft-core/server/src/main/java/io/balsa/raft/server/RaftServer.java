@@ -34,6 +34,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -293,6 +294,7 @@ public final class RaftServer implements RaftService {
     Predicate<Optional<X509Certificate>> isAdministrator = certificate -> false;
     BiConsumer<String, RaftNode<?>> onOpen = (name, node) -> {};
     private @Nullable BiFunction<String, Path, StateMachine<Bytes>> otherMachines;
+    private int otherMachinesVersion;
     private Function<Path, LogStore> logStores =
         path -> FileLogStore.on(disk, path, FileLogStore.SEGMENT_BYTES);
     private @Nullable Network network;
@@ -324,13 +326,31 @@ public final class RaftServer implements RaftService {
       return this;
     }
 
+    /** Like {@link #groups(BiFunction, int)}, for state machines of version 0. */
+    public Builder groups(BiFunction<String, Path, StateMachine<Bytes>> factory) {
+      return groups(factory, 0);
+    }
+
     /**
-     * Sets the state machines of the groups that {@link RaftAdmin#createGroup} creates at run time, by their names. They should
-     * all have the same {@link StateMachine#version}, because a new group begins with the highest one that another has finalized.
+     * Sets the state machines of the groups that {@link RaftAdmin#createGroup} creates at run time, by their names.
+     *
+     * @param version the {@link StateMachine#version} of all of them; a replica with another one fails to open. The cluster must know
+     *     it while there is no such group, so that one that is created during an upgrade lets the hosts go back
      */
-    public Builder groups(BiFunction<String, Path, StateMachine<Bytes>> machine) {
-      otherMachines = machine;
+    public Builder groups(BiFunction<String, Path, StateMachine<Bytes>> factory, int version) {
+      if (version < 0) {
+        throw new IllegalArgumentException("the version must be at least 0, but is " + version);
+      }
+      otherMachines = factory;
+      otherMachinesVersion = version;
       return this;
+    }
+
+    /** Returns the version of the factory, unless this host runs no state machines from one. */
+    OptionalInt factoryVersion() {
+      return otherMachines == null || isWitness
+          ? OptionalInt.empty()
+          : OptionalInt.of(otherMachinesVersion);
     }
 
     private static boolean isReserved(String name) {

@@ -8,6 +8,7 @@ import io.balsa.raft.RaftWitness;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.NodeStoppedException;
@@ -232,7 +233,7 @@ final class Replicas {
     if (host.deletedGroups().contains(id)) {
       files.deleteState(id.value()); // A crash may have interrupted the deletion.
     }
-    StateMachine<Bytes> machine = server.settings().newMachine(name, files.state(id.value()));
+    StateMachine<Bytes> machine = newMachine(id.value(), name);
     LongPolls polls = new LongPolls(machine, timers);
     RaftNode<SessionResult<Bytes>> node;
     try {
@@ -512,8 +513,22 @@ final class Replicas {
     return replica;
   }
 
+  private StateMachine<Bytes> newMachine(long group, String name) {
+    RaftServer.Builder settings = server.settings();
+    StateMachine<Bytes> machine = settings.newMachine(name, files.state(group));
+    int version = machine.version();
+    if (!settings.machines.containsKey(name)
+        && version != settings.factoryVersion().orElse(version)) {
+      closeMachine(machine);
+      throw new InvalidConfigException(
+          "the state machine of %s has version %d, but its factory has %d. Pass the version to RaftServer.Builder.groups"
+              .formatted(name, version, settings.factoryVersion().getAsInt()));
+    }
+    return machine;
+  }
+
   private void withMachine(long group, String name, Consumer<StateMachine<?>> task) {
-    StateMachine<Bytes> machine = server.settings().newMachine(name, files.state(group));
+    StateMachine<Bytes> machine = newMachine(group, name);
     try {
       task.accept(SessionStateMachine.of(machine, ResultCodec.BYTES));
     } finally {

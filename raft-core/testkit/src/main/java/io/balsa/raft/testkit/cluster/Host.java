@@ -104,7 +104,7 @@ final class Host {
             .sessionTtl(center.sessionTtl)
             .timeout(Client.TIMEOUT)
             .group("x", state -> machines.apply("x", state))
-            .groups(machines)
+            .groups(machines, version)
             .onOpen(
                 (group, node) ->
                     Optional.ofNullable(opening.remove(group))

@@ -166,57 +166,75 @@ final class UpgradeTest {
         builder.groups(
             (name, directory) ->
                 ReplicatedMap.hosting(Long.class, Order.class, Codec.json(), version)
-                    .apply(directory));
+                    .apply(directory),
+            version);
+  }
+
+  private int versionOf(String group) {
+    return cluster.node("a", group).status().membership().version();
+  }
+
+  private void startAndCreate(Consumer<RaftServer.Builder> release, String group) {
+    cluster.start("a", release);
+    runtime.advance(SETTLE);
+    cluster.server("a").admin().createGroup(group);
+    runtime.advance(SETTLE);
   }
 
   @Test
-  void groupThatIsCreatedRightAfterTheFinalizationHasTheNewVersion() {
-    cluster.install(factoryOfVersion(1), "a", "b", "c");
-    cluster.server("a").admin().createGroup("before");
-    runtime.advance(SETTLE);
-    for (String name : List.of("a", "b", "c")) {
-      cluster.start(name, factoryOfVersion(2));
-      runtime.advance(SETTLE);
-    }
+  void firstGroupOfAFactoryLetsItsHostsGoBack() {
+    cluster.install(factoryOfVersion(1), "a");
+    startAndCreate(factoryOfVersion(2), "during");
+
+    cluster.start("a", factoryOfVersion(1));
+
+    cluster.server("a").admin().awaitReady(SETTLE.multipliedBy(2));
+    assertThat(versionOf("during")).isEqualTo(1);
+  }
+
+  @Test
+  void finalizationRaisesTheFactoryAndItsGroups() {
+    cluster.install(factoryOfVersion(1), "a");
+    startAndCreate(factoryOfVersion(2), "during");
 
     finalizeUpgrade();
     cluster.server("a").admin().createGroup("after");
 
     runtime.advance(SETTLE);
-    assertThat(cluster.node("a", "after").status().membership().version()).isEqualTo(2);
+    assertThat(List.of(versionOf("during"), versionOf("after"))).containsOnly(2);
   }
 
   @Test
-  void groupThatIsNoLongerDeclaredSaysNothingAboutTheFactory() {
-    var retired = ReplicatedMap.hosting(Long.class, Order.class, Codec.json(), 5);
-    cluster.install(factoryOfVersion(1).andThen(builder -> builder.group("retired", retired)), "a");
-    cluster.server("a").admin().createGroup("before");
-    runtime.advance(SETTLE);
-    cluster.server("a").admin().deleteGroup("retired");
+  void finalizationWaitsForAnOlderFactoryThatHasNoReplica() {
+    cluster.install(factoryOfVersion(1), "a", "b");
     cluster.start("a", factoryOfVersion(2));
     runtime.advance(SETTLE);
 
-    cluster.server("a").admin().createGroup("during");
-
-    runtime.advance(SETTLE);
-    assertThat(cluster.node("a", "during").status().membership().version()).isEqualTo(1);
+    assertThatThrownBy(this::finalizeUpgrade)
+        .hasMessageContaining("[b] have an older version of the factory");
   }
 
   @Test
-  void groupThatIsCreatedDuringAnUpgradeLetsItsHostsGoBack() {
-    cluster.install(factoryOfVersion(1), "a");
-    cluster.server("a").admin().createGroup("before");
-    runtime.advance(SETTLE);
-    cluster.server("a").admin().deleteGroup("before"); // No running group shows the upgrade.
-    cluster.start("a", factoryOfVersion(2));
-    runtime.advance(SETTLE);
+  void factoryMustNameTheVersionOfItsMachines() {
+    var machines = ReplicatedMap.hosting(Long.class, Order.class, Codec.json(), 2);
+    cluster.install(builder -> builder.groups((name, directory) -> machines.apply(directory)), "a");
 
-    cluster.server("a").admin().createGroup("during");
-    runtime.advance(SETTLE);
-    cluster.start("a", factoryOfVersion(1));
+    cluster.server("a").admin().createGroup("orders");
 
-    cluster.server("a").admin().awaitReady(SETTLE.multipliedBy(2));
-    assertThat(cluster.node("a", "during").status().membership().version()).isEqualTo(1);
+    runtime.advance(SETTLE);
+    assertThat(cluster.server("a").admin().status().pending().toString())
+        .contains("has version 2, but its factory has 0");
+  }
+
+  @Test
+  void declaredGroupThatIsCreatedAgainLetsItsHostsGoBack() {
+    cluster.install(new Release<>(1, OldOrder.class)::declare, "a");
+    runtime.advance(SETTLE);
+    cluster.server("a").admin().deleteGroup("orders");
+
+    startAndCreate(NEW::declare, "orders");
+
+    assertThat(versionOf("orders")).isEqualTo(1);
   }
 
   @Test
