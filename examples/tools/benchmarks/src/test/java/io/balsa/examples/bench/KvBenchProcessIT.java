@@ -58,6 +58,6 @@ class KvBenchProcessIT {
   void pacedMemberIsMeasuredInTwoWindows() throws IOException {
     assertThat(QuickBench.run(temporary, "fresh", "--target=balsa", "--only=paced"))
         .hasSize(2)
-        .anyMatch(line -> line.get("calls").getAsInt() > 0);
+        .allMatch(line -> line.get("calls").getAsInt() > 0);
   }
 }

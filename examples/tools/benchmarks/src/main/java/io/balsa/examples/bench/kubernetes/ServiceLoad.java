@@ -71,6 +71,10 @@ public final class ServiceLoad {
             subject::usage,
             () -> {
               subject.cluster().runFor(duration);
+              // Without a call, the costs per call would be undefined.
+              CompletableFuture.supplyAsync(() -> tally, connection.thread())
+                  .join()
+                  .passAtLeastOne(Duration.ZERO);
               return CompletableFuture.supplyAsync(this::nextWindow, connection.thread()).join();
             });
     if (row.figure("errors").orElse(0) > 0) {
