@@ -57,7 +57,7 @@ final class BugHunt {
     return found.isPresent() ? 0 : 1;
   }
 
-  /** Prints a line for each bug, and returns the exit code. */
+  /** Prints a line for each bug, and returns the exit code. A seed that fails without a bug is a failure too. */
   int all(List<PlantedBug> bugs) {
     List<String> missed = new ArrayList<>();
     for (PlantedBug bug : bugs) {
@@ -77,7 +77,7 @@ final class BugHunt {
         missed.isEmpty()
             ? "all " + bugs.size() + " bugs were detected"
             : "not detected: " + String.join(",", missed));
-    return missed.isEmpty() ? 0 : 1;
+    return missed.isEmpty() && !failsAnyway.containsValue(true) ? 0 : 1;
   }
 
   /** Returns the lowest seed that fails with the bug and passes without it. */
