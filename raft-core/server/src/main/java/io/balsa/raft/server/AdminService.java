@@ -390,7 +390,9 @@ final class AdminService {
       Metadata metadata, MetadataChange.Builder change, List<String> names) {
     names.stream()
         .filter(metadata.hosts()::containsKey)
-        .forEach(name -> change.addHosts(metadata.host(name).toBuilder().clearDirectory()));
+        .forEach(
+            name ->
+                change.addHosts(metadata.host(name).toBuilder().clearDirectory().clearReplaced()));
     Controller.releaseDeletedGroups(metadata.groups().values(), names::contains, change);
     return "";
   }

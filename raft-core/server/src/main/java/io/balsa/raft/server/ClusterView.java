@@ -184,6 +184,15 @@ record ClusterView(
             .sorted(Comparator.comparing(GroupRecord::getName))
             .map(group -> status(metadata, group, pending))
             .toList();
+    for (GroupRecord group : metadata.groups().values()) {
+      if (group.getState() != State.LIVE && group.getHoldersCount() > 0) {
+        pending.add(
+            group.getHoldersList()
+                + " haven't stopped the deleted group "
+                + group.getName()
+                + metadata.adviceOnReplacedHolders(group));
+      }
+    }
     // The leader of the metadata group is about to make these changes.
     Placement placement = new Placement(metadata, host -> true);
     if (pending.isEmpty()
@@ -249,6 +258,8 @@ record ClusterView(
       pending.add(
           host.getName()
               + " hasn't caught up with the metadata. With an empty directory, its seeds must name a running host");
+    } else if (host.getReplaced()) {
+      pending.add(host.getName() + " has a new directory, which not all groups have admitted yet");
     }
     return new ClusterStatus.Host(
         host.getName(), host.getEndpoint(), report != null, host.getWitness(), host.getLeaving());
@@ -374,10 +385,15 @@ record ClusterView(
                 pending.add(
                     "%s leads %s, but isn't a host. Add it".formatted(host, group.getName())));
     leader.ifPresent(current -> addLostRecoveries(group, current, pending));
-    if (isDeleted && group.getHoldersCount() > 0) {
-      pending.add(group.getHoldersList() + " haven't stopped the deleted group " + group.getName());
-    } else if (!isDeleted && leader.isEmpty()) {
+    // An undeletion or a recovery can bring back the place of a host that was removed meanwhile.
+    List<String> removed =
+        group.getPlacesList().stream().filter(host -> !metadata.hosts().containsKey(host)).toList();
+    if (!isDeleted && leader.isEmpty()) {
       pending.add(group.getName() + " has no leader" + adviceOnLostVoters(copies));
+    } else if (!isDeleted && !removed.isEmpty()) {
+      pending.add(
+          "%s still has places on the removed hosts %s. If no host can take them, add one, or lower the number of replicas"
+              .formatted(group.getName(), removed));
     } else if (!isDeleted && !Metadata.isSettled(group)) {
       pending.add(group.getName() + " is moving to " + group.getPlacesList());
     } else if (!isDeleted) {

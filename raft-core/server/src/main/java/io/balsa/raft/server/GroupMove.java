@@ -116,6 +116,7 @@ record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader) {
     if (hasArrived) {
       report
           .setSettled(group.getGeneration())
+          .setVotersMin(group.getPlacesCount())
           .clearHolders()
           .addAllHolders(new TreeSet<>(group.getPlacesList()));
     }

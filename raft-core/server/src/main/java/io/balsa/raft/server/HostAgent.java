@@ -98,9 +98,12 @@ final class HostAgent {
     if (!proposal.isDone()) {
       return;
     }
+    // A new directory can't confirm that the earlier one has stopped a group.
+    boolean isReplaced = isReplaced(metadata);
     List<GroupRecord> stopped =
         metadata.groups().values().stream()
             .filter(group -> !replicas.open.containsKey(group.getId()))
+            .filter(group -> !isReplaced || !Metadata.holdersMayBeMajority(group))
             .toList();
     Controller.releaseDeletedGroups(stopped, server.name()::equals, change);
     NodeStatus status = node.status();
@@ -207,6 +210,7 @@ final class HostAgent {
     HostRecord own =
         old.toBuilder()
             .setDirectory(server.host().identity().directory())
+            .setReplaced(isReplaced(metadata))
             .setEpoch(Controller.epochOf(status))
             .setWitness(isWitness)
             .clearDeclaredGroups()
@@ -218,6 +222,18 @@ final class HostAgent {
     if (metadata.factoryVersion().isEmpty()) {
       server.settings().factoryVersion().ifPresent(change::setFactoryVersion);
     }
+  }
+
+  /** Returns whether a group may still count the vote of an earlier directory of this host. */
+  private boolean isReplaced(Metadata metadata) {
+    HostRecord own = metadata.host(server.name());
+    long directory = server.host().identity().directory();
+    boolean hasChanged = own.getDirectory() != 0 && own.getDirectory() != directory;
+    return (hasChanged || own.getReplaced())
+        && metadata.groups().values().stream()
+            .filter(group -> group.getHoldersList().contains(own.getName()))
+            .map(group -> replicas.open.get(group.getId()))
+            .anyMatch(replica -> replica == null || !replica.votesWith(directory));
   }
 
   /** Records one stored group that a recovery of the metadata has lost, if there is any. Returns whether it has. */

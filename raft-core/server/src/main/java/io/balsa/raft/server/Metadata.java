@@ -136,12 +136,21 @@ record Metadata(
   List<GroupRecord> groupsThatNeed(String host) {
     return groups.values().stream()
         .filter(group -> group.getHoldersList().contains(host))
-        .filter(
-            group ->
-                group.getState() == State.LIVE
-                    || !isSettled(group)
-                    || 2 * group.getHoldersCount() > group.getPlacesCount())
+        .filter(group -> group.getState() == State.LIVE || holdersMayBeMajority(group))
         .toList();
+  }
+
+  static boolean holdersMayBeMajority(GroupRecord group) {
+    return 2 * group.getHoldersCount() > group.getVotersMin();
+  }
+
+  /** Returns a further sentence for a deleted group that waits only for directories that were replaced, and otherwise "". */
+  String adviceOnReplacedHolders(GroupRecord group) {
+    return holdersMayBeMajority(group)
+            && group.getHoldersList().stream().allMatch(name -> host(name).getReplaced())
+        ? ". The earlier directories of %s may still serve it. Make sure that they never run again, call recover, and name these hosts as lost"
+            .formatted(group.getHoldersList())
+        : "";
   }
 
   static boolean isSettled(GroupRecord group) {

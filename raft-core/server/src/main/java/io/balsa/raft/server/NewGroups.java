@@ -39,7 +39,8 @@ final class NewGroups {
                     group.getHoldersList()
                         + " haven't confirmed that the former group "
                         + name
-                        + " has stopped");
+                        + " has stopped"
+                        + metadata.adviceOnReplacedHolders(group));
     return running.or(
         () ->
             metadata.hosts().values().stream()
@@ -69,6 +70,7 @@ final class NewGroups {
                   GroupRecord.newBuilder()
                       .setId(id)
                       .setName(name)
+                      .setVotersMin(voters.size())
                       .setTimeline(tag.getTimeline())
                       .setFirstMembership(
                           Protobuf.wrap(

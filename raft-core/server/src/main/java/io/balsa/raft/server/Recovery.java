@@ -60,7 +60,7 @@ record Recovery(ClusterView view, Set<String> lost) {
                 + name
                 + (group == Metadata.GROUP
                     ? ". Name such a host as a seed, or restore the groups in a new cluster"
-                    : ". Delete the group, and restore it from an archive"))
+                    : ". Delete the group, repeat this call, and restore the group from an archive"))
         : recoverFrom(newest.get(), current, name);
   }
 

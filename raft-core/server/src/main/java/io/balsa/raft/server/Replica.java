@@ -7,6 +7,7 @@ import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.Participation;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -57,6 +58,13 @@ record Replica(
       barrier.set(next);
       var unused = next.thenRun(onCaughtUp);
     }
+  }
+
+  /** Returns whether the group has committed that this replica votes with this directory. */
+  boolean votesWith(long directory) {
+    NodeStatus status = status();
+    return hasCaughtUp()
+        && Objects.equals(status.committedMembership().directories().get(status.self()), directory);
   }
 
   long epoch() {
