@@ -521,7 +521,7 @@ final class Replicas {
         && version != settings.factoryVersion().orElse(version)) {
       closeMachine(machine);
       throw new InvalidConfigException(
-          "the state machine of %s has version %d, but its factory has %d. Pass the version to RaftServer.Builder.groups"
+          "the state machine of %s has version %d, but its factory has %d. Pass the version to RaftServer.Builder.groups, or delete the group"
               .formatted(name, version, settings.factoryVersion().getAsInt()));
     }
     return machine;

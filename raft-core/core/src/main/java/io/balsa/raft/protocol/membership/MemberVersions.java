@@ -46,7 +46,8 @@ public final class MemberVersions {
     }
     int lowest = versions.initialMax().getAsInt();
     for (NodeId member : current.members()) {
-      if (!current.isWitness(member)) {
+      // Version 0 needs no reports, and gets none if all members have it.
+      if (lowest > 0 && !current.isWitness(member)) {
         lowest = Math.min(lowest, versions.members().getOrDefault(member, -1));
       }
     }

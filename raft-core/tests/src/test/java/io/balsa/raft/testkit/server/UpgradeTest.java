@@ -8,6 +8,7 @@ import com.google.protobuf.StringValue;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Membership.Versions;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.objects.Codec;
 import io.balsa.raft.objects.ReplicatedMap;
@@ -202,6 +203,16 @@ final class UpgradeTest {
 
     runtime.advance(SETTLE);
     assertThat(List.of(versionOf("during"), versionOf("after"))).containsOnly(2);
+  }
+
+  @Test
+  void newGroupOfVersionZeroDoesNotDelayTheFinalization() {
+    cluster.install(factoryOfVersion(0), "a", "b");
+    cluster.server("a").admin().createGroup("orders");
+
+    finalizeUpgrade();
+
+    assertThat(node("a").status().membership().versions()).isEqualTo(Versions.of(0));
   }
 
   @Test
