@@ -33,6 +33,7 @@ public final class Accounts {
   private final Intruder anonymous;
   private final Intruder deleted;
   private int users;
+  private int changes;
 
   public Accounts(Findings findings) {
     this.anonymous = new Intruder("an anonymous client", findings);
@@ -56,8 +57,13 @@ public final class Accounts {
     deleteUser(world, addUser(world));
   }
 
+  /** Alternates between the two kinds of changes, so that a short run has both. Returns what it has done. */
+  String nextChange(FaultContext world) {
+    return changes++ % 2 == 0 ? addAndDeleteUser(world) : disableAndEnable(world);
+  }
+
   /** Adds a user, lets it read for a while, and deletes it. */
-  String addAndDeleteUser(FaultContext world) {
+  private String addAndDeleteUser(FaultContext world) {
     deleted.admit();
     String user = addUser(world);
     world.pause(ADMITTED);
@@ -66,7 +72,7 @@ public final class Accounts {
   }
 
   /** Disables authentication for a while. */
-  String disableAndEnable(FaultContext world) {
+  private String disableAndEnable(FaultContext world) {
     intruders().forEach(Intruder::admit);
     change(
         world,

@@ -29,9 +29,6 @@ public final class AuthFaults {
   }
 
   private static Injection change(FaultContext world, SplittableRandom random) {
-    Accounts accounts = world.accounts();
-    String what =
-        random.nextBoolean() ? accounts.addAndDeleteUser(world) : accounts.disableAndEnable(world);
-    return new Injection(what, Duration.ofSeconds(2), () -> {});
+    return new Injection(world.accounts().nextChange(world), Duration.ofSeconds(2), () -> {});
   }
 }
