@@ -28,6 +28,9 @@ final class LogErrors {
    */
   private static final String FORBIDDEN = " is forbidden: ";
 
+  /** The programs connect only to the API server. Which of their parts calls it while it is stopped is a matter of chance. */
+  private static final String REFUSED = "connection refused";
+
   private LogErrors() {}
 
   /** Returns the number of lines in a log, which is where the next error will be. */
@@ -42,7 +45,8 @@ final class LogErrors {
     for (String text : all.subList(Math.min(line, all.size()), all.size())) {
       Matcher error = LINE.matcher(text);
       if (error.matches()) {
-        kinds.add(error.group(1) + ": " + cause(error.group(2)));
+        String cause = cause(error.group(2));
+        kinds.add(cause.equals(REFUSED) ? cause : error.group(1) + ": " + cause);
       }
     }
     return kinds;

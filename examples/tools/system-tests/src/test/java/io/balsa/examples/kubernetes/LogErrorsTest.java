@@ -26,7 +26,7 @@ final class LogErrorsTest {
             """);
 
     assertThat(LogErrors.since(log, 1))
-        .containsExactly("event.go: connection refused", "reflector.go: forbidden");
+        .containsExactly("connection refused", "reflector.go: forbidden");
     assertThat(LogErrors.since(log, LogErrors.lines(log))).isEmpty();
   }
 }
