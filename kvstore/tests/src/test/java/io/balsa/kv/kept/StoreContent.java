@@ -6,6 +6,7 @@ import com.google.protobuf.TextFormat;
 import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.client.WatchQueue;
+import io.balsa.kv.proto.AlarmRequest;
 import io.balsa.kv.proto.AuthGrpc;
 import io.balsa.kv.proto.AuthRoleGetRequest;
 import io.balsa.kv.proto.AuthRoleListRequest;
@@ -153,6 +154,11 @@ final class StoreContent {
         add("timeline", "id=" + each.getDetails().getBackup().getTimeline());
       }
     }
-    status.getAlarmsList().forEach(alarm -> add("alarm", alarm.getMemberID(), alarm.getAlarm()));
+    // The alarms in the status can be half a second old.
+    client
+        .maintenance()
+        .alarm(AlarmRequest.getDefaultInstance())
+        .getAlarmsList()
+        .forEach(alarm -> add("alarm", alarm.getMemberID(), alarm.getAlarm()));
   }
 }
