@@ -164,7 +164,12 @@ public final class BalsaMain {
     Thread hook = new Thread(() -> stop(close.getNow(abort), exitCode.get()), "balsa-stop");
     Runtime.getRuntime().addShutdownHook(hook);
     try {
-      Optional.ofNullable(System.getProperty(WarmUp.PROPERTY)).map(Path::of).ifPresent(WarmUp::run);
+      // A move from etcd stops all members at once, so a warm-up would prolong the outage.
+      if (!config.hasOnlyEtcdData()) {
+        Optional.ofNullable(System.getProperty(WarmUp.PROPERTY))
+            .map(Path::of)
+            .ifPresent(WarmUp::run);
+      }
       KvServer server = KvServer.open(config, MemberEnvironment.SYSTEM);
       close.complete(server::close);
       return server;
