@@ -98,7 +98,8 @@
     <bcrypt.version>0.10.2</bcrypt.version>
     <clojure.version>1.12.7</clojure.version>
     <data.json.version>2.5.2</data.json.version>
-    <grpc.version>1.86.0</grpc.version>
+    <!-- 1.86 needs a newer Netty than Spring Boot 3.5 has. -->
+    <grpc.version>1.85.1</grpc.version>
     <!-- The stub generator for linux-x86_64 isn't published for 1.84 and 1.85; stubs run on any later runtime. -->
     <grpc.generator.version>1.83.0</grpc.generator.version>
     <!-- protobuf-java-util's and gRPC's: their newest common one. -->

@@ -34,6 +34,8 @@ updates:
         update-types: [version-update:semver-major, version-update:semver-minor]
       - dependency-name: com.fasterxml.jackson*
         update-types: [version-update:semver-major, version-update:semver-minor]
+      - dependency-name: io.grpc:*
+        versions: [">= 1.86"]
       - dependency-name: io.micrometer:*
         update-types: [version-update:semver-major, version-update:semver-minor]
       - dependency-name: net.javacrumbs.shedlock:*

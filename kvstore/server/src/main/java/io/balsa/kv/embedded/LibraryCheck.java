@@ -6,9 +6,11 @@ import io.balsa.kv.model.StartupException;
 import io.balsa.kv.proto.PutRequest;
 import io.grpc.StatusOr;
 import io.grpc.inprocess.InProcessServerBuilder;
+import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.prometheus.metrics.expositionformats.ExpositionFormats;
+import java.lang.invoke.MethodHandles;
 import java.net.URL;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -40,6 +42,10 @@ final class LibraryCheck {
                 StatusOr.class,
                 NettyServerBuilder.forPort(0),
                 InProcessServerBuilder.forName("probe")));
+    // Otherwise, gRPC would fail only at its first connection.
+    require(
+        "io.netty:netty-bom to the version in the POM of io.grpc:grpc-netty",
+        () -> MethodHandles.lookup().ensureInitialized(GrpcHttp2ConnectionHandler.class));
     require(
         "io.prometheus:prometheus-metrics-bom to 1.3.10",
         () -> ExpositionFormats.init().getPrometheusTextFormatWriter().isAvailable());
