@@ -151,8 +151,8 @@ public final class RaftAdmin {
   /**
    * Raises the version of each group to that of its state machines. <b>Afterwards, no host can return to older code</b>, and a host
    * that wasn't upgraded can't take further replicas. Begins only when the cluster is ready, the replicas of each group have the
-   * same version, and so have the {@linkplain RaftServer.Builder#groups factories} of all hosts. A declared group that was deleted
-   * during this call begins with its old version if it is created again; {@link #status} then shows it as upgrading.
+   * same version, and so have the {@linkplain RaftServer.Builder#groups factories} of all hosts. A declared group that is in the
+   * deleted state begins with its old version if it is created again later; {@link #status} then shows it as upgrading.
    */
   public void finalizeUpgrade() {
     long start = runtime.nanoTime();
