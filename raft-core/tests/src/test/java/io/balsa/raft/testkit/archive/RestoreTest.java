@@ -240,12 +240,7 @@ final class RestoreTest {
   void groupThatStillWaitsForTheVersionOfAMemberIsRestoredAsNew() throws IOException {
     NodeId id = NodeId.of("new");
     RaftNode<Long> node =
-        RaftHost.builder(id)
-            .runtime(runtime)
-            .transport(group.network.transport(id))
-            .logStore(new MemoryLogStore())
-            .snapshotStore(new MemorySnapshotStore())
-            .start()
+        emptyHost(id)
             .openGroup(
                 GroupId.DEFAULT,
                 new HashOfVersion2(),
@@ -275,6 +270,15 @@ final class RestoreTest {
         .isEqualTo(Membership.Versions.ofNewGroup(2));
   }
 
+  private RaftHost emptyHost(NodeId id) {
+    return RaftHost.builder(id)
+        .runtime(runtime)
+        .transport(group.network.transport(id))
+        .logStore(new MemoryLogStore())
+        .snapshotStore(new MemorySnapshotStore())
+        .start();
+  }
+
   private <R> RaftNode<R> restoreAfterWrites(StateMachine<R> machine) throws IOException {
     long index = group.write(3);
     group.flush();
@@ -293,12 +297,7 @@ final class RestoreTest {
     NodeId id = NodeId.of("sessions");
     var original = new ArchivedGroup.Hash();
     RaftNode<SessionResult<Long>> node =
-        RaftHost.builder(id)
-            .runtime(runtime)
-            .transport(group.network.transport(id))
-            .logStore(new MemoryLogStore())
-            .snapshotStore(new MemorySnapshotStore())
-            .start()
+        emptyHost(id)
             .openGroup(
                 GroupId.DEFAULT,
                 SessionStateMachine.of(original, ResultCodec.LONG),
