@@ -29,6 +29,7 @@ public final class AdminCommand {
         undelete-group NAME [TIME]  brings back the last deleted group, or the one that existed at this time
         restore-group NAME [TIME [TIMELINE]]
                                     creates it from the archive, up to a time like 2030-01-31T12:00:00Z
+        release-name NAME           frees the name of a deleted group that removed or emptied hosts never stopped
         finalize-upgrade            enables the new commands; afterwards, no host can return to older code
         recover [LOST_HOST,...]     recovers groups without a majority; CAN LOSE COMMANDS.
                                     Recovered locks grant nothing for a minute
@@ -127,6 +128,7 @@ public final class AdminCommand {
       case "restore-group/2" -> admin.restoreGroup(args.get(0), Instant.parse(args.get(1)));
       case "restore-group/3" ->
           admin.restoreGroup(args.get(0), Instant.parse(args.get(1)), args.get(2));
+      case "release-name/1" -> admin.releaseName(args.get(0));
       case "finalize-upgrade/0" -> admin.finalizeUpgrade();
       case "recover/0", "recover/1" ->
           out.println(

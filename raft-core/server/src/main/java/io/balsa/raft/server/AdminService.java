@@ -87,6 +87,10 @@ final class AdminService {
           change(
               request,
               (metadata, change) -> undeleteGroup(metadata, change, request.getUndeleteGroup()));
+      case RELEASE_NAME ->
+          change(
+              request,
+              (metadata, change) -> releaseName(metadata, change, request.getReleaseName()));
       case DECLARE_LOST ->
           change(
               request,
@@ -216,15 +220,24 @@ final class AdminService {
               // An empty change fences earlier requests, whose outcomes may be unknown.
               return Metadata.isEmpty(change) && !obstacle.isEmpty()
                   ? CompletableFuture.completedFuture(obstacle)
-                  : node.propose(Protobuf.encode(change))
-                      .thenApply(
-                          outcome ->
-                              outcome instanceof Outcome.Committed<Boolean> done && done.result()
-                                  ? ""
-                                  : "the metadata group hasn't confirmed the change");
+                  : commit(node, change);
             },
             lane)
         .thenApply(Bytes::utf8);
+  }
+
+  /** Returns "" or the reason to repeat the request. */
+  private CompletableFuture<String> commit(RaftNode<Boolean> node, MetadataChange.Builder change) {
+    int groups = change.getGroupsCount();
+    Metadata.truncate(change, server.settings().config.commandBytesMax());
+    int remaining = groups - change.getGroupsCount();
+    String rest = remaining == 0 ? "" : remaining + " groups remain";
+    return node.propose(Protobuf.encode(change))
+        .thenApply(
+            outcome ->
+                outcome instanceof Outcome.Committed<Boolean> done && done.result()
+                    ? rest
+                    : "the metadata group hasn't confirmed the change");
   }
 
   private String addHost(Metadata metadata, MetadataChange.Builder change, HostRecord host) {
@@ -371,7 +384,7 @@ final class AdminService {
               + Instant.ofEpochMilli(group.getDeletedMillis()));
     }
     return newGroups(metadata)
-        .obstacle(group.getName())
+        .obstacle(group)
         .orElseGet(
             () -> {
               // A move may have been under way, so any host that still has a replica opens it.
@@ -385,6 +398,17 @@ final class AdminService {
             });
   }
 
+  private static String releaseName(Metadata metadata, MetadataChange.Builder change, String name) {
+    if (metadata.named(name).noneMatch(group -> group.getState() != State.LIVE)) {
+      throw new IllegalStateException("no deleted group has the name " + name);
+    }
+    metadata
+        .named(name)
+        .filter(group -> group.getState() != State.LIVE && group.getUnconfirmedCount() > 0)
+        .forEach(group -> change.addGroups(group.toBuilder().clearUnconfirmed()));
+    return "";
+  }
+
   /** A host that runs after all registers again. */
   private static String declareLost(
       Metadata metadata, MetadataChange.Builder change, List<String> names) {
@@ -393,7 +417,7 @@ final class AdminService {
         .forEach(
             name ->
                 change.addHosts(metadata.host(name).toBuilder().clearDirectory().clearReplaced()));
-    Controller.releaseDeletedGroups(metadata.groups().values(), names::contains, change);
+    change.addAllGroups(HolderRelease.LOST.apply(metadata.groups().values(), names::contains));
     return "";
   }
 

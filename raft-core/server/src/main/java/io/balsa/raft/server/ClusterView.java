@@ -187,10 +187,7 @@ record ClusterView(
     for (GroupRecord group : metadata.groups().values()) {
       if (group.getState() != State.LIVE && group.getHoldersCount() > 0) {
         pending.add(
-            group.getHoldersList()
-                + " haven't stopped the deleted group "
-                + group.getName()
-                + metadata.adviceOnReplacedHolders(group));
+            group.getHoldersList() + " haven't stopped the deleted group " + group.getName());
       }
     }
     // The leader of the metadata group is about to make these changes.

@@ -9,8 +9,6 @@ import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
 import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +18,6 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -190,21 +187,12 @@ final class Controller {
       }
     }
     // An undeletion or a recovery can also name former hosts, which can't confirm anything.
-    releaseDeletedGroups(
-        metadata.groups().values(),
-        host -> !metadata.hosts().containsKey(host) || change.getRemovedHostsList().contains(host),
-        change);
-  }
-
-  /** Records that these hosts run no replicas of those groups that are deleted. */
-  static void releaseDeletedGroups(
-      Collection<GroupRecord> groups, Predicate<String> hosts, MetadataChange.Builder change) {
-    for (GroupRecord group : groups) {
-      List<String> holders = new ArrayList<>(group.getHoldersList());
-      if (group.getState() != State.LIVE && holders.removeIf(hosts)) {
-        change.addGroups(group.toBuilder().clearHolders().addAllHolders(holders));
-      }
-    }
+    change.addAllGroups(
+        HolderRelease.UNCONFIRMED.apply(
+            metadata.groups().values(),
+            host ->
+                !metadata.hosts().containsKey(host)
+                    || change.getRemovedHostsList().contains(host)));
   }
 
   private void purgeGroups(Metadata metadata, MetadataChange.Builder change) {

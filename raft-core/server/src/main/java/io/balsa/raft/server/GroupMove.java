@@ -92,13 +92,10 @@ record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader) {
 
   /** Returns the record with what the metadata doesn't know yet: a recovery, a lost change of places, a version, or the end of a move. */
   GroupRecord report() {
-    // A recovery, or the loss of a voter's data, leaves fewer voters than places.
-    int votersMin = Math.min(group.getVotersMin(), leader.membership().voters().size());
     if (!isCommitted()) {
       return group;
     } else if (Controller.epochOf(leader) > group.getEpoch()) {
       return Placement.withPlaces(group, group.getPlacesList()).toBuilder()
-          .setVotersMin(votersMin)
           .setEpoch(Controller.epochOf(leader))
           .setTimeline(tag().getTimeline())
           .build();
@@ -108,7 +105,7 @@ record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader) {
       return adopt(group, leader.membership());
     }
     Versions versions = leader.membership().versions();
-    GroupRecord.Builder report = group.toBuilder().setVotersMin(votersMin);
+    GroupRecord.Builder report = group.toBuilder();
     if (versions.initialMax().isEmpty()) {
       report.setVersion(versions.finalized());
     }
@@ -119,7 +116,6 @@ record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader) {
     if (hasArrived) {
       report
           .setSettled(group.getGeneration())
-          .setVotersMin(group.getPlacesCount())
           .clearHolders()
           .addAllHolders(new TreeSet<>(group.getPlacesList()));
     }

@@ -3,7 +3,6 @@ package io.balsa.raft.server;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftNode;
-import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeStoppedException;
@@ -99,13 +98,13 @@ final class HostAgent {
       return;
     }
     // A new directory can't confirm that the earlier one has stopped a group.
-    boolean isReplaced = isReplaced(metadata);
+    HolderRelease release =
+        isReplaced(metadata) ? HolderRelease.UNCONFIRMED : HolderRelease.CONFIRMED;
     List<GroupRecord> stopped =
         metadata.groups().values().stream()
             .filter(group -> !replicas.open.containsKey(group.getId()))
-            .filter(group -> !isReplaced || !Metadata.holdersMayBeMajority(group))
             .toList();
-    Controller.releaseDeletedGroups(stopped, server.name()::equals, change);
+    change.addAllGroups(release.apply(stopped, server.name()::equals));
     NodeStatus status = node.status();
     if (metadata.version() == 0 || !recordForgotten(metadata, change)) {
       if (Metadata.isEmpty(change) && status.isLeader()) {
@@ -114,22 +113,9 @@ final class HostAgent {
       register(metadata, status, change);
     }
     if (!Metadata.isEmpty(change) && status.leader().isPresent()) {
-      proposal = node.propose(encodeFirstPart(change)).thenAccept(this::wakeIfCommitted);
+      Metadata.truncate(change, server.settings().config.commandBytesMax());
+      proposal = node.propose(Protobuf.encode(change)).thenAccept(this::wakeIfCommitted);
     }
-  }
-
-  /** Leaves as many groups to later rounds as the size of a command demands. */
-  private Bytes encodeFirstPart(MetadataChange.Builder change) {
-    Bytes command = Protobuf.encode(change);
-    if (command.size() <= server.settings().config.commandBytesMax()) {
-      return command;
-    } else if (change.getGroupsCount() <= 1) {
-      throw new InvalidConfigException(
-          "the metadata needs a commandBytesMax of at least " + command.size());
-    }
-    List<GroupRecord> half =
-        List.copyOf(change.getGroupsList().subList(0, change.getGroupsCount() / 2));
-    return encodeFirstPart(change.clearGroups().addAllGroups(half));
   }
 
   /** A host that has lost its disk must not open replicas of the wrong kind. */

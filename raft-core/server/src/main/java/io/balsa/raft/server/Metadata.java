@@ -1,5 +1,6 @@
 package io.balsa.raft.server;
 
+import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
 import io.balsa.raft.server.wire.ClusterWire.HostRecord;
@@ -95,6 +96,22 @@ record Metadata(
             == 0;
   }
 
+  /** Leaves as many groups to a later change as the size of a command demands. A host is removed only with the last of them. */
+  static void truncate(MetadataChange.Builder change, int bytesMax) {
+    for (MetadataChange whole = change.build();
+        whole.getSerializedSize() > bytesMax;
+        whole = change.build()) {
+      if (whole.getGroupsCount() <= 1) {
+        throw new InvalidConfigException(
+            "the metadata needs a commandBytesMax of at least " + whole.getSerializedSize());
+      }
+      change
+          .clearRemovedHosts()
+          .clearGroups()
+          .addAllGroups(whole.getGroupsList().subList(0, whole.getGroupsCount() / 2));
+    }
+  }
+
   Metadata with(MetadataChange change, long newVersion) {
     SortedMap<String, HostRecord> newHosts = new TreeMap<>(hosts);
     change.getHostsList().forEach(host -> newHosts.put(host.getName(), host));
@@ -136,21 +153,13 @@ record Metadata(
   List<GroupRecord> groupsThatNeed(String host) {
     return groups.values().stream()
         .filter(group -> group.getHoldersList().contains(host))
-        .filter(group -> group.getState() == State.LIVE || holdersMayBeMajority(group))
+        .filter(
+            group ->
+                group.getState() == State.LIVE
+                    || !isSettled(group)
+                    || 2 * (group.getHoldersCount() + group.getUnconfirmedCount())
+                        > group.getPlacesCount())
         .toList();
-  }
-
-  static boolean holdersMayBeMajority(GroupRecord group) {
-    return 2 * group.getHoldersCount() > group.getVotersMin();
-  }
-
-  /** Returns a further sentence for a deleted group that waits only for directories that were replaced, and otherwise "". */
-  String adviceOnReplacedHolders(GroupRecord group) {
-    return holdersMayBeMajority(group)
-            && group.getHoldersList().stream().allMatch(name -> host(name).getReplaced())
-        ? ". The earlier directories of %s may still serve it. Make sure that they never run again, call recover, and name these hosts as lost"
-            .formatted(group.getHoldersList())
-        : "";
   }
 
   static boolean isSettled(GroupRecord group) {

@@ -12,7 +12,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /** Creates the records of new groups. A name never has two groups that can serve. */
 final class NewGroups {
@@ -27,28 +29,36 @@ final class NewGroups {
     this.placement = placement;
   }
 
-  /** Returns why a group can't take this name now. A recovery of the metadata may have lost a group that a host still runs. */
+  /** Returns why a new group can't take this name now. */
   Optional<String> obstacle(String name) {
-    Optional<String> running =
-        metadata
-            .named(name)
-            .filter(group -> group.getHoldersCount() > 0)
-            .findAny()
-            .map(
-                group ->
-                    group.getHoldersList()
-                        + " haven't confirmed that the former group "
-                        + name
-                        + " has stopped"
-                        + metadata.adviceOnReplacedHolders(group));
-    return running.or(
-        () ->
-            metadata.hosts().values().stream()
-                .filter(host -> host.getDirectory() != 0 && host.getEpoch() < epoch)
-                .findAny()
-                .map(
-                    host ->
-                        host.getName() + " hasn't reported its groups since the last recovery"));
+    return obstacle(GroupRecord.newBuilder().setName(name).build());
+  }
+
+  /** Returns why this group can't take its name now. */
+  Optional<String> obstacle(GroupRecord group) {
+    String name = group.getName();
+    SortedSet<String> holders = new TreeSet<>();
+    SortedSet<String> unconfirmed = new TreeSet<>();
+    for (GroupRecord former : metadata.named(name).toList()) {
+      holders.addAll(former.getHoldersList());
+      if (former.getId() != group.getId()) {
+        unconfirmed.addAll(former.getUnconfirmedList());
+      }
+    }
+    if (!holders.isEmpty()) {
+      return Optional.of(
+          "%s haven't confirmed that the former group %s has stopped. Start them, or name them as lost in recover"
+              .formatted(holders, name));
+    } else if (!unconfirmed.isEmpty()) {
+      return Optional.of(
+          "former directories of %s may still serve the deleted group %s. Make sure that they never run again, and call releaseName"
+              .formatted(unconfirmed, name));
+    }
+    // A recovery of the metadata may have lost a group that a host still runs.
+    return metadata.hosts().values().stream()
+        .filter(host -> host.getDirectory() != 0 && host.getEpoch() < epoch)
+        .findAny()
+        .map(host -> host.getName() + " hasn't reported its groups since the last recovery");
   }
 
   /** Returns the record of a new group, or empty while too few hosts have registered. */
@@ -70,7 +80,6 @@ final class NewGroups {
                   GroupRecord.newBuilder()
                       .setId(id)
                       .setName(name)
-                      .setVotersMin(voters.size())
                       .setTimeline(tag.getTimeline())
                       .setFirstMembership(
                           Protobuf.wrap(

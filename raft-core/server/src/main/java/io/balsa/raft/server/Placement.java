@@ -139,10 +139,6 @@ final class Placement {
         .addAllPlaces(places)
         .clearHolders()
         .addAllHolders(holders)
-        .setVotersMin(
-            group.getVotersMin() == 0
-                ? places.size()
-                : Math.min(group.getVotersMin(), places.size()))
         .setGeneration(group.getGeneration() + 1)
         .build();
   }

@@ -233,6 +233,15 @@ public final class RaftAdmin {
     execute(AdminRequest.newBuilder().setUndeleteGroup(first.getId()));
   }
 
+  /**
+   * Lets another group take the name of a deleted one, although a host was removed or emptied before it had stopped its replica.
+   * The call that needs the name lists these hosts. <b>Make sure that their former directories never run again</b>: they could
+   * serve the deleted group beside the new one, and its commands would be lost.
+   */
+  public void releaseName(String name) {
+    execute(AdminRequest.newBuilder().setReleaseName(name));
+  }
+
   private List<GroupRecord> known(String name) {
     List<GroupRecord> groups = current().named(name).toList();
     if (groups.isEmpty()) {

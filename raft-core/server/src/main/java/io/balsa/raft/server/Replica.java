@@ -60,7 +60,10 @@ record Replica(
     }
   }
 
-  /** Returns whether the group has committed that this replica votes with this directory. */
+  /**
+   * Returns whether the group has committed that this replica votes with this directory. A witness may answer from an outdated
+   * membership, which is harmless for a deletion: witnesses alone can't serve a group.
+   */
   boolean votesWith(long directory) {
     NodeStatus status = status();
     return hasCaughtUp()

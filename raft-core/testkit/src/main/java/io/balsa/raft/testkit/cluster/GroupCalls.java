@@ -22,6 +22,7 @@ final class GroupCalls {
   private final Set<String> busy = new HashSet<>();
   private final Set<String> uncertain = new HashSet<>();
   private final Set<String> restored = new HashSet<>();
+  private final Set<String> released = new HashSet<>();
   private final Map<String, Integer> deletions = new HashMap<>();
 
   GroupCalls(Datacenter center, Site site) {
@@ -65,6 +66,10 @@ final class GroupCalls {
     } else if (failure.isEmpty()) {
       live.remove(name);
     }
+    if (failure.contains("call releaseName")) {
+      released.add(name);
+      client.attempt("release " + name, admin -> admin.releaseName(name));
+    }
     return !Client.isUnknown(failure);
   }
 
@@ -74,6 +79,11 @@ final class GroupCalls {
 
   boolean wasRestored(String name) {
     return restored.contains(name);
+  }
+
+  /** Returns whether the operator has vouched for directories that may still run a former group with this name. */
+  boolean mayHaveRival(String name) {
+    return released.contains(name) || !site.damage.named.isEmpty();
   }
 
   int deletions(String name) {

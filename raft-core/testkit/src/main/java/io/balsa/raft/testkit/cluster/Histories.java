@@ -118,11 +118,8 @@ final class Histories {
     }
   }
 
-  /** Hosts that were lost, removed or replaced can't confirm that they have stopped a group. */
   private void checkFormerGroupHasStopped(Site site, ChainMachine replica) {
-    if (site.damage.named.isEmpty()
-        && site.damage.replaced.isEmpty()
-        && !site.damage.hasRemovedHosts) {
+    if (!site.groups.mayHaveRival(replica.name)) {
       for (ChainMachine other : replicas) {
         boolean isRival =
             other.group != replica.group
@@ -232,7 +229,8 @@ final class Histories {
       bearers.put(name, new Bearer(replica.group, before.changes() + 1));
       Site site = center.siteOf(command.cluster()).orElseThrow();
       center.check(
-          before.changes() < site.groups.deletions(replica.name) || !site.damage.named.isEmpty(),
+          before.changes() < site.groups.deletions(replica.name)
+              || site.groups.mayHaveRival(replica.name),
           "OneGroupPerName",
           () -> replica + " takes the name from g" + before.group() + " without a deletion");
     }

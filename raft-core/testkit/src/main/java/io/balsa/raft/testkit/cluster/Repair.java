@@ -35,7 +35,6 @@ final class Repair {
       Pattern.compile("has no leader|call recover|is starting|no host of a cluster answers");
   private static final Pattern WITHOUT_DATA =
       Pattern.compile("\\[([^]]*)] show no data|(n\\d) doesn't answer");
-  private static final Pattern REPLACED = Pattern.compile("The earlier directories of \\[([^]]*)]");
   private static final Pattern GONE =
       Pattern.compile("no host that answers has data of (\\S+)\\. ");
 
@@ -137,7 +136,6 @@ final class Repair {
         .filter(name -> site.damage.recoveries > 0) // Only a recovery forgets hosts.
         .map(site::host)
         .forEach(this::add);
-    matches(REPLACED, advice).forEach(names -> lost.addAll(List.of(names.split(", ", -1))));
     if (wrong.isEmpty() && NEEDS_RECOVERY.matcher(advice).find()) {
       if (site.damage.mayHaveLostMajority) {
         recover();

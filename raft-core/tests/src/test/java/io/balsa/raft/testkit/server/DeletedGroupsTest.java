@@ -1,9 +1,11 @@
 package io.balsa.raft.testkit.server;
 
+import static java.util.function.Predicate.not;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.server.ClusterStatus;
 import io.balsa.raft.testkit.world.LinkSets;
 import io.balsa.raft.testkit.world.World;
@@ -11,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -59,8 +62,121 @@ final class DeletedGroupsTest {
     servers.admin().undeleteGroup("a");
     servers.admin().deleteGroup("a");
 
+    servers.awaitReady();
+    assertNameIsBlockedBy("n3", "a");
+  }
+
+  /** The earlier directory may return, and would then serve the deleted group beside the new one (cluster seed 611). */
+  @Test
+  void emptyDirectoryDoesNotReleaseTheName() {
+    servers.settings = (host, builder) -> builder.replicas(1);
+    servers.install();
+    List<String> groups = groupsOn("n2");
+    servers.wipe("n2");
+    groups.forEach(servers.admin()::deleteGroup);
+
+    servers.awaitReady();
+    assertNameIsBlockedBy("n2", groups.get(0));
+  }
+
+  /** The metadata still shows three voters, of which the survivor would be a minority. */
+  @Test
+  void emptiedSurvivorOfAnUnreportedRecoveryDoesNotReleaseTheName() {
+    servers.install();
+    for (String host : List.of("n4", "n5")) {
+      servers.start(host);
+      servers.admin().addHost(host, host);
+      servers.awaitReady();
+    }
+    String name = groupsOn("n4").stream().filter(groupsOn("n5")::contains).findAny().orElseThrow();
+    String survivor =
+        Servers.FIRST.stream()
+            .filter(host -> groupsOn(host).contains(name))
+            .findAny()
+            .orElseThrow();
+    servers.crash("n4", "n5");
+    groupsOn(survivor).stream()
+        .filter(not(List.of(name, "balsa.metadata")::contains))
+        .forEach(servers.admin()::deleteGroup);
+    servers.network.cut(LinkSets.between(List.of(survivor), Servers.FIRST), 30 * World.SECOND);
+    assertThat(servers.admin().recover(List.of("n4", "n5"))).contains(name);
+    servers.wipe(survivor, "n4", "n5");
+    world.sleep(30 * World.SECOND);
+
+    servers.admin().deleteGroup(name);
+
+    assertNameIsBlockedBy(survivor, name);
+  }
+
+  /** It may form a majority with a directory that the metadata doesn't know, such as a later one of a witness. */
+  @Test
+  void emptyDirectoryOfAMinorityDoesNotReleaseTheName() {
+    servers.install();
+    servers.crash("n3");
+    servers.admin().deleteGroup("a");
+    servers.wipe("n3");
+
+    servers.awaitReady();
+    assertNameIsBlockedBy("n3", "a");
+  }
+
+  @Test
+  void releaseOfANameDoesNotExcuseASilentHost() {
+    servers.install();
+    assertThatThrownBy(() -> servers.admin().releaseName("a"))
+        .hasMessageContaining("no deleted group");
+    servers.crash("n3");
+    servers.admin().deleteGroup("a");
+
+    servers.admin().releaseName("a");
+
+    assertThatThrownBy(() -> servers.admin().createGroup("a"))
+        .hasMessageContaining("[n3] haven't confirmed");
+  }
+
+  @Test
+  void recoveryReleasesMoreNamesThanFitInOneCommand() {
+    servers.settings =
+        (host, builder) -> builder.config(RaftConfig.builder().commandBytesMax(1024).build());
+    servers.install();
+    List<String> names = IntStream.range(0, 12).mapToObj(i -> "g" + i).toList();
+    names.forEach(servers.admin()::createGroup);
+    servers.crash("n3");
+    names.forEach(servers.admin()::deleteGroup);
+    servers.wipe("n3");
+    servers.awaitReady();
+
+    assertThat(servers.admin().recover(List.of("n3"))).isEmpty();
+
+    names.forEach(servers.admin()::createGroup);
+  }
+
+  @Test
+  void refilledHostReleasesTheName() {
+    servers.install();
+    servers.wipe("n3");
+    servers.awaitReady();
+    servers.admin().deleteGroup("a");
+
     servers.admin().createGroup("a");
+
     assertThat(servers.add("a", 1)).isEqualTo(1);
+  }
+
+  /** Cluster seed 86. */
+  @Test
+  void statusAdvisesOnAPlaceOfARemovedHost() {
+    servers.install();
+    servers.admin().deleteGroup("a");
+    servers.admin().setReplicas(2);
+    servers.admin().removeHost("n3");
+    servers.awaitReady();
+    servers.admin().setReplicas(3);
+
+    servers.admin().undeleteGroup("a");
+
+    assertThatThrownBy(servers::awaitReady)
+        .hasMessageContaining("a still has places on the removed hosts [n3]");
   }
 
   @Test
@@ -124,6 +240,15 @@ final class DeletedGroupsTest {
     world.sleep(60 * World.SECOND);
 
     assertThat(servers.add("a", 1)).isEqualTo(1001);
+  }
+
+  private void assertNameIsBlockedBy(String host, String group) {
+    assertThatThrownBy(() -> servers.admin().createGroup(group))
+        .hasMessageContaining("former directories of [" + host + "] may still serve");
+
+    servers.admin().releaseName(group);
+    servers.admin().createGroup(group);
+    assertThat(servers.add(group, 1)).isEqualTo(1);
   }
 
   private void removeHostOfDeletedGroup() {

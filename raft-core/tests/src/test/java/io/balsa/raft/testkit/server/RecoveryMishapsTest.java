@@ -1,17 +1,11 @@
 package io.balsa.raft.testkit.server;
 
-import static java.util.stream.Collectors.groupingBy;
-import static java.util.stream.Collectors.mapping;
-import static java.util.stream.Collectors.toList;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.model.Participation;
-import io.balsa.raft.server.ClusterStatus.Group;
 import io.balsa.raft.testkit.world.World;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -88,43 +82,6 @@ final class RecoveryMishapsTest {
     servers.wipe("n2");
     servers.awaitReady();
     assertThat(servers.sums()).isEqualTo(UNCHANGED);
-  }
-
-  /** The earlier directory may return, and would then serve the deleted group beside the new one (cluster seed 611). */
-  @Test
-  void emptyDirectoryDoesNotReleaseTheNameOfAGroupWhoseMajorityItHad() {
-    servers.install();
-    servers.admin().setReplicas(1);
-    servers.awaitReady();
-    Map<String, List<String>> groupsByHost =
-        servers.admin().status().groups().stream()
-            .collect(
-                groupingBy(
-                    group -> group.places().get(0), TreeMap::new, mapping(Group::name, toList())));
-    groupsByHost.values().removeIf(groups -> groups.contains("balsa.metadata"));
-    String host = groupsByHost.keySet().iterator().next();
-    String name = groupsByHost.get(host).get(0);
-    servers.wipe(host);
-    groupsByHost.get(host).forEach(servers.admin()::deleteGroup);
-
-    assertThatThrownBy(() -> servers.admin().createGroup(name))
-        .hasMessageContaining("The earlier directories of [" + host + "] may still serve it");
-
-    servers.admin().recover(List.of(host));
-    servers.admin().createGroup(name);
-    servers.awaitReady();
-  }
-
-  @Test
-  void emptyDirectoryOfAMinorityReleasesTheNameOfADeletedGroup() {
-    servers.install();
-    servers.crash("n3");
-    servers.admin().deleteGroup(Servers.GROUPS.get(0));
-    servers.wipe("n3");
-
-    servers.admin().createGroup(Servers.GROUPS.get(0));
-
-    servers.awaitReady();
   }
 
   @Test
