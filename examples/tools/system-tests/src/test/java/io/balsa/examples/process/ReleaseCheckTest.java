@@ -97,6 +97,36 @@ final class ReleaseCheckTest {
   }
 
   @Test
+  void anotherMachineContinuesFromTheTableOfResults() throws Exception {
+    String table =
+        """
+        a | first | | one   | echo a >>../ran
+        b | alone | | two   | echo b >>../ran
+        c | alone | | three | echo c >>../ran; test -e ../../mended
+        d | alone | | four  | echo d >>../ran
+        """;
+    Trees.replace(dir.resolve("repository/examples/libexec/release-checks.txt"), table);
+    commit("Main.java");
+    assertThat(run(table.replace("echo b", "true"))).isOne();
+    assertThat(run(table, "--import", dir + "/work/results.md")).isEqualTo(2);
+    assertThat(dir.resolve("output")).content().contains("with its own checks");
+
+    assertThat(run(table, "--fresh", "--only", "b,c")).isOne();
+    shell("mv work/results.md repository/ && rm -rf work && touch mended");
+    commit("results.md");
+    String results = dir + "/repository/results.md";
+
+    assertThat(run(table, "--import", results)).isZero();
+    assertThat(dir.resolve("work/ran")).hasContent("a\nc\nd\n");
+    assertThat(dir.resolve("work/clone/results.md")).doesNotExist();
+
+    assertThat(run(table.replace("echo b", "false"), "--import", results)).isEqualTo(2);
+    commit("Main.java");
+    assertThat(run(table, "--fresh", "--import", results)).isEqualTo(2);
+    assertThat(dir.resolve("output")).content().contains("more than Markdown has changed");
+  }
+
+  @Test
   void skippedTestFailsUnlessAnotherExecutionRunsIt() throws Exception {
     assertThat(run("a | alone | | | junit verify")).isOne();
     assertThat(dir.resolve("output")).content().contains("skipped: io.balsa.EtcdTest#compares");
