@@ -1,5 +1,6 @@
 package io.balsa.examples.simulate;
 
+import io.balsa.kv.testkit.process.Trees;
 import io.balsa.raft.testkit.simulator.RunScope;
 import io.balsa.raft.testkit.simulator.SeedRunner;
 import io.balsa.raft.testkit.simulator.SeedRunner.Finding;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.stream.Collectors;
 
 /** Runs the simulators on planted bugs, to verify that they detect them. */
 final class BugHunt {
@@ -42,7 +44,7 @@ final class BugHunt {
   int one(PlantedBug bug, boolean shrink, Tracing tracing) {
     Patch patch = new Patch(bug);
     Optional<Finding> found =
-        search(bug, patch, tracing)
+        search(bug, patch, seeds, tracing)
             .map(
                 first ->
                     patch.apply(
@@ -57,14 +59,31 @@ final class BugHunt {
     return found.isPresent() ? 0 : 1;
   }
 
-  /** Prints a line for each bug, and returns the exit code. A seed that fails without a bug is a failure too. */
-  int all(List<PlantedBug> bugs) {
+  /** Returns the seeds that have last detected the bugs, by the bugs' names. */
+  static Map<String, Long> knownSeeds() {
+    return Trees.resource(BugHunt.class, "known-seeds.txt")
+        .lines()
+        .map(line -> line.split(" ", 2))
+        .collect(Collectors.toMap(words -> words[0], words -> Long.valueOf(words[1])));
+  }
+
+  /**
+   * Prints a line for each bug, and returns the exit code. A seed that fails without a bug is a failure too.
+   *
+   * @param known the seeds to try first. An outdated one costs only its run
+   */
+  int all(List<PlantedBug> bugs, Map<String, Long> known) {
     List<String> missed = new ArrayList<>();
     for (PlantedBug bug : bugs) {
       long startedAt = System.nanoTime();
       Optional<Finding> found = Optional.empty();
       try {
-        found = search(bug, new Patch(bug), Tracing.NONE);
+        Patch patch = new Patch(bug);
+        found =
+            Optional.ofNullable(known.get(bug.name()))
+                .filter(seeds::contains)
+                .flatMap(seed -> search(bug, patch, new Seeds(seed, 1, 1), Tracing.NONE))
+                .or(() -> search(bug, patch, seeds, Tracing.NONE));
         out.printf("%s (%.1f s)%n", verdict(bug, found), (System.nanoTime() - startedAt) / 1e9);
       } catch (IllegalStateException e) {
         out.println(bug.name() + " can't be planted: " + e.getMessage());
@@ -81,11 +100,11 @@ final class BugHunt {
   }
 
   /** Returns the lowest seed that fails with the bug and passes without it. */
-  private Optional<Finding> search(PlantedBug bug, Patch patch, Tracing tracing) {
+  private Optional<Finding> search(PlantedBug bug, Patch patch, Seeds range, Tracing tracing) {
     Workload workload = Workload.of(bug);
     Optional<Finding> found = Optional.empty();
     do {
-      Seeds rest = found.map(useless -> seeds.after(useless.seed())).orElse(seeds);
+      Seeds rest = found.map(useless -> range.after(useless.seed())).orElse(range);
       found = patch.apply(workload, runner -> firstFailure(workload, runner, rest, tracing));
     } while (found.isPresent()
         && failsAnyway.computeIfAbsent(new Run(workload, found.get().seed()), this::fails));

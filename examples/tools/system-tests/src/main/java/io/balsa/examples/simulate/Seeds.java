@@ -28,6 +28,10 @@ record Seeds(long first, long count, int jobs) {
     CompletableFuture.allOf(workers).join();
   }
 
+  boolean contains(long seed) {
+    return seed >= first && seed - first < count;
+  }
+
   /** Returns the seeds after the given one. */
   Seeds after(long seed) {
     return new Seeds(seed + 1, first + count - seed - 1, jobs);

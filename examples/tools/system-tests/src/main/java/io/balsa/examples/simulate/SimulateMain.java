@@ -333,6 +333,6 @@ public final class SimulateMain implements Callable<Integer> {
     BugHunt hunt = new BugHunt(scope, range, out);
     return selected.size() == 1
         ? hunt.one(selected.get(0), shrinks(), tracing(out))
-        : hunt.all(selected);
+        : hunt.all(selected, BugHunt.knownSeeds());
   }
 }

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -45,6 +46,40 @@ final class ZooTest {
     return edits.stream().map(PlantedBug.Edit::file).toList();
   }
 
+  @Test
+  void knownSeedsBelongToBugs() {
+    assertThat(BugHunt.knownSeeds().keySet())
+        .isSubsetOf(PlantedBug.all().stream().map(PlantedBug::name).toList());
+  }
+
+  @Test
+  @Tag("long")
+  void knownSeedComesFirstButCountsOnlyIfItDetectsTheBugAndWasAskedFor() {
+    List<PlantedBug> bugs =
+        List.of(
+            PlantedBug.named("CORE_VOTE_NOT_WRITTEN"),
+            PlantedBug.named("CORE_ACK_SENT_BEFORE_DURABLE"),
+            new PlantedBug(
+                "HARMLESS",
+                "",
+                "register",
+                List.of(
+                    new PlantedBug.Edit("protocol/RaftCore.java", "package io", "package  io"))));
+    Map<String, Long> known =
+        Map.of(bugs.get(0).name(), 2L, bugs.get(1).name(), 3L, "HARMLESS", 1L);
+    StringWriter out = new StringWriter();
+
+    int exitCode =
+        new BugHunt(RunScope.FULL, new Seeds(1, 2, 1), new PrintWriter(out)).all(bugs, known);
+
+    assertThat(out.toString())
+        .contains(
+            "WRITTEN was detected: seed 2",
+            "DURABLE was detected: seed 1",
+            "not detected: HARMLESS");
+    assertThat(exitCode).isOne();
+  }
+
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -61,6 +96,6 @@ final class ZooTest {
     RunScope scope = RunScope.FULL.withFaults(Duration.ofSeconds(10));
     BugHunt hunt = new BugHunt(scope, new Seeds(1, 500, 1), new PrintWriter(out));
 
-    assertThat(hunt.all(List.of(PlantedBug.named(bug)))).as("%s", out).isZero();
+    assertThat(hunt.all(List.of(PlantedBug.named(bug)), Map.of())).as("%s", out).isZero();
   }
 }
