@@ -39,6 +39,17 @@ final class LauncherOptionsTest {
   }
 
   @Test
+  void memberWithoutTheOptimizingCompilerDoesNotWarmUp() throws IOException {
+    install(dir);
+    Files.createFile(dir.resolve("lib/balsa.aot"));
+    Files.createFile(dir.resolve("lib/balsa.classes"));
+
+    assertThat(jvmArguments(Map.of("JAVA_OPTS", NO_OPTIMIZING_COMPILER), dir.resolve("bin/balsa")))
+        .contains(NO_OPTIMIZING_COMPILER)
+        .noneMatch(option -> option.contains("warmUp") || option.contains("AOTCompileEagerly"));
+  }
+
+  @Test
   void chosenCollectorReplacesTheDefault() throws IOException {
     install(dir);
     Path server = dir.resolve("bin/balsa");
