@@ -92,6 +92,7 @@ public enum KvError {
       Code.UNKNOWN, "etcdserver: request timed out, leader transfer took too long"),
   WRONG_DOWNGRADE_VERSION_FORMAT(
       Code.INVALID_ARGUMENT, "etcdserver: wrong downgrade target version format"),
+  INVALID_DOWNGRADE_VERSION(Code.INVALID_ARGUMENT, "etcdserver: invalid downgrade target version"),
   // etcd has no standby clusters. Clients retry the first error, so they may connect before the
   // promotion.
   STANDBY(

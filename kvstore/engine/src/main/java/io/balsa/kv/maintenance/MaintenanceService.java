@@ -143,6 +143,8 @@ final class MaintenanceService implements AutoCloseable {
               .build());
     } else if (!request.getVersion().matches("\\d+\\.\\d+(\\.\\d+([-+].*)?)?")) {
       throw KvError.WRONG_DOWNGRADE_VERSION_FORMAT.exception();
+    } else if (!(request.getVersion() + ".").startsWith(ServerVersion.PREVIOUS_MINOR + ".")) {
+      throw KvError.INVALID_DOWNGRADE_VERSION.exception();
     }
     throw new CallException(
         Code.FAILED_PRECONDITION,

@@ -14,6 +14,9 @@ public final class ServerVersion {
   /** The cluster version without its patch level. */
   public static final String CLUSTER_MINOR = "3.7";
 
+  /** The only target that etcd accepts for a downgrade. */
+  public static final String PREVIOUS_MINOR = "3.6";
+
   public static final String STORAGE = "3.7.0";
 
   public static final String BALSA = "0.1.0";

@@ -153,6 +153,12 @@ final class MaintenanceTest {
             KvError.WRONG_DOWNGRADE_VERSION_FORMAT,
             () -> downgrade(member, DowngradeAction.VALIDATE, odd));
       }
+      // Like etcd 3.7.4 in its TestCurlV3MaintenanceDowngrade.
+      for (String target : List.of("3.0", "3.7", "3.60")) {
+        assertFails(
+            KvError.INVALID_DOWNGRADE_VERSION,
+            () -> downgrade(member, DowngradeAction.VALIDATE, target));
+      }
       for (DowngradeAction action : List.of(DowngradeAction.VALIDATE, DowngradeAction.ENABLE)) {
         assertThatThrownBy(() -> downgrade(member, action, "3.6"))
             .hasMessageContainingAll("FAILED_PRECONDITION", "upgrade finalize");

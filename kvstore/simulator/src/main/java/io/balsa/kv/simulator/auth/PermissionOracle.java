@@ -187,6 +187,7 @@ final class PermissionOracle implements CallOracle {
         KvError.MEMBER_BAD_URLS,
         KvError.BAD_LEADER_TRANSFEREE,
         KvError.WRONG_DOWNGRADE_VERSION_FORMAT,
+        KvError.INVALID_DOWNGRADE_VERSION,
         KvError.NOT_STANDBY,
         KvError.USER_EXISTS,
         KvError.USER_NOT_FOUND,
