@@ -109,7 +109,6 @@
     <!-- 2.21.10 can't read a map key with a lone surrogate (CodecTest). -->
     <jackson.version>2.21.4</jackson.version>
     <jetcd.version>0.8.7</jetcd.version>
-    <jacoco.version>0.8.16</jacoco.version>
     <jspecify.version>1.0.1</jspecify.version>
     <spring-boot-3.version>3.5.16</spring-boot-3.version>
     <shedlock.version>6.10.0</shedlock.version>
@@ -304,11 +303,6 @@
         <groupId>com.nimbusds</groupId>
         <artifactId>nimbus-jose-jwt</artifactId>
         <version>${nimbus.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.jacoco</groupId>
-        <artifactId>org.jacoco.core</artifactId>
-        <version>${jacoco.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>

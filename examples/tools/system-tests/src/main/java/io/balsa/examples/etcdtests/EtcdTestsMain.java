@@ -5,15 +5,15 @@ import io.balsa.kv.testkit.command.Commands;
 import io.balsa.kv.testkit.command.ProgressLine;
 import io.balsa.kv.testkit.process.Await;
 import io.balsa.kv.testkit.process.HarnessException;
+import java.io.IOException;
 import java.io.PrintWriter;
+import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -79,13 +79,6 @@ public final class EtcdTestsMain implements Callable<Integer> {
   private @Nullable Path json;
 
   @Option(
-      names = "--compare",
-      paramLabel = "FILE",
-      description =
-          "Print which results differ from an earlier run, which was recorded with --json.")
-  private @Nullable Path compare;
-
-  @Option(
       names = {"-v", "--verbose"},
       description = "Print the output of the tests.")
   private boolean verbose;
@@ -107,7 +100,6 @@ public final class EtcdTestsMain implements Callable<Integer> {
       throw new ParameterException(
           command.commandLine(), "--json: the directory of " + json + " doesn't exist");
     }
-    Optional<Map<String, TestResult>> earlier = Optional.ofNullable(compare).map(ResultFile::read);
     PrintWriter out = command.commandLine().getOut();
     ProgressLine progress =
         new ProgressLine(command.commandLine().getErr(), Boolean.getBoolean("balsa.terminal"));
@@ -133,7 +125,6 @@ public final class EtcdTestsMain implements Callable<Integer> {
       finished.set(true);
     }
     summary.print(out);
-    earlier.ifPresent(results -> summary.printChanges(out, results));
     return summary.count(Outcome.FAILED) == 0 ? 0 : 1;
   }
 
@@ -175,7 +166,7 @@ public final class EtcdTestsMain implements Callable<Integer> {
   private void run(TestRunner runner, TestPattern pattern, ProgressLine progress) {
     List<SelectedTest> selected = selected(runner, pattern);
     Exclusions exclusions = Exclusions.load();
-    try (ResultFile file = json == null ? null : new ResultFile(json)) {
+    try (Writer file = json == null ? Writer.nullWriter() : Files.newBufferedWriter(json)) {
       for (int i = 0; i < selected.size(); i++) {
         SelectedTest test = selected.get(i);
         progress.show(
@@ -188,11 +179,12 @@ public final class EtcdTestsMain implements Callable<Integer> {
                     summary.count(Outcome.FAILED)));
         for (TestResult result : results(runner, test, pattern, exclusions)) {
           summary.add(result);
-          if (file != null) {
-            file.add(result);
-          }
+          file.write(result.toJson() + "\n");
+          file.flush();
         }
       }
+    } catch (IOException e) {
+      throw new HarnessException("can't write " + json + ": " + e, e);
     }
   }
 

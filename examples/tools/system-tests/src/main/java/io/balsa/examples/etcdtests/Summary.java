@@ -89,26 +89,4 @@ final class Summary {
           });
     }
   }
-
-  /** Prints the tests that passed in only one of two runs. Ignores tests that only one of the runs contains. */
-  synchronized void printChanges(PrintWriter out, Map<String, TestResult> earlier) {
-    List<String> changes = new ArrayList<>();
-    for (TestResult result : results) {
-      TestResult before = earlier.getOrDefault(result.id(), result);
-      if (before.outcome() != result.outcome()) {
-        changes.add("  %s: %s, was %s".formatted(result.id(), text(result), text(before)));
-      }
-    }
-    out.printf(
-        "%n%s%n",
-        changes.isEmpty()
-            ? "No test changed since the earlier run."
-            : "Changes since the earlier run:");
-    changes.forEach(out::println);
-    out.flush();
-  }
-
-  private static String text(TestResult result) {
-    return result.outcome().name().toLowerCase(Locale.ROOT).replace('_', ' ');
-  }
 }

@@ -1,5 +1,7 @@
 package io.balsa.examples.etcdtests;
 
+import com.google.gson.GsonBuilder;
+
 /**
  * The result of a test or subtest. Immutable.
  *
@@ -11,5 +13,9 @@ record TestResult(String suite, String test, Outcome outcome, double seconds, St
   /** Returns a name that is unique among all packages. */
   String id() {
     return suite + "/" + test;
+  }
+
+  String toJson() {
+    return new GsonBuilder().disableHtmlEscaping().create().toJson(this);
   }
 }

@@ -23,13 +23,14 @@ import picocli.CommandLine.Option;
         """
         Stops three members of etcd, with TLS and authentication, under a kube-apiserver and load, and starts Balsa \
         with the same flags and directories. Fails if an acknowledged write is missing, if HashKV differs from etcd's, \
-        if the API server doesn't continue, or if writes pause for too long. Needs etcd and kube-apiserver on the \
+        if the API server doesn't continue, or if writes pause for ten seconds. Needs etcd and kube-apiserver on the \
         PATH. Deletes all its files at the end, unless it fails.\
         """,
     mixinStandardHelpOptions = true,
     sortOptions = false)
 final class SwapCommand implements Callable<Integer> {
   private static final Duration LOAD_TIME = Duration.ofSeconds(3);
+  private static final int PAUSE_SECONDS_MAX = 10;
 
   @Option(
       names = "--megabytes",
@@ -43,12 +44,6 @@ final class SwapCommand implements Callable<Integer> {
       description =
           "Send etcd SIGTERM this many seconds before SIGKILL (default: 0, only SIGKILL).")
   private int graceSeconds;
-
-  @Option(
-      names = "--pause",
-      paramLabel = "S",
-      description = "The limit for the pause of writes, in seconds (default: 10).")
-  private int pauseSeconds = 10;
 
   @Option(
       names = "--kills",
@@ -107,8 +102,8 @@ final class SwapCommand implements Callable<Integer> {
         narrator.step("kills", "nothing is lost after %d kills", killer.kills());
       }
     }
-    if (pause.toSeconds() >= pauseSeconds) {
-      throw new HarnessException("writes paused for " + pauseSeconds + " s or longer");
+    if (pause.toSeconds() >= PAUSE_SECONDS_MAX) {
+      throw new HarnessException("writes paused for " + PAUSE_SECONDS_MAX + " s or longer");
     }
     Trees.delete(dir);
     narrator.say("PASSED");

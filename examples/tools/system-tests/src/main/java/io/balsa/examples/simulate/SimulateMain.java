@@ -2,18 +2,12 @@ package io.balsa.examples.simulate;
 
 import io.balsa.kv.simulator.upgrade.NextBuild;
 import io.balsa.kv.testkit.command.Commands;
-import io.balsa.kv.testkit.process.HarnessException;
-import io.balsa.raft.testkit.checker.HistoryFile;
-import io.balsa.raft.testkit.simulator.RegisterHistory;
 import io.balsa.raft.testkit.simulator.RunScope;
 import io.balsa.raft.testkit.simulator.SeedRunner;
 import io.balsa.raft.testkit.simulator.SeedRunner.Tracing;
-import io.balsa.raft.testkit.simulator.SimOptions;
 import io.balsa.raft.testkit.zoo.Patch;
 import io.balsa.raft.testkit.zoo.PlantedBug;
-import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -149,20 +143,6 @@ public final class SimulateMain implements Callable<Integer> {
       description = "Print only a hash of each seed's events, to compare two JVMs.")
   private boolean hashes;
 
-  @Option(
-      names = "--coverage",
-      paramLabel = "FILE",
-      description = "Print the line coverage, and write the uncovered lines to this file.")
-  private @Nullable Path coverage;
-
-  @Option(
-      names = "--history",
-      paramLabel = "FILE",
-      description =
-          "With --seed: write the clients' history (.edn or .jsonl) for"
-              + " examples/bin/check-history.")
-  private @Nullable Path history;
-
   @Spec private CommandSpec command = CommandSpec.create();
 
   SimulateMain() {}
@@ -185,13 +165,8 @@ public final class SimulateMain implements Callable<Integer> {
     if (nextBuild) {
       return new Patch(NextBuild.SIMULATED.edits())
           .apply(Workload.STORE, runner -> simulate(runner, out));
-    } else if (coverage == null) {
-      return simulate(selectedWorkload().get(), out);
     }
-    LineCoverage lines = LineCoverage.start();
-    int exitCode = simulate(selectedWorkload().get(), out);
-    lines.report(selectedWorkload() == Workload.STORE, coverage, out);
-    return exitCode;
+    return simulate(selectedWorkload().get(), out);
   }
 
   private void validate() {
@@ -205,13 +180,10 @@ public final class SimulateMain implements Callable<Integer> {
     rejectTogether("--store", "--workload", "--cluster");
     rejectTogether("--cluster", "--workload");
     rejectIf(nextBuild && !store, "--next-build requires --store");
-    rejectTogether("--next-build", "--bug", "--coverage");
+    rejectTogether("--next-build", "--bug");
     rejectIf(trace && seed == null, "--trace requires --seed");
-    rejectIf(
-        history != null && (seed == null || selectedWorkload() != Workload.REGISTER),
-        "--history requires --seed and the workload register");
-    rejectTogether("--bug", "--history", "--hashes", "--coverage");
-    rejectTogether("--hashes", "--history", "--shrink", "--trace");
+    rejectTogether("--bug", "--hashes");
+    rejectTogether("--hashes", "--shrink", "--trace");
     rejectIf(
         listBugs
             && command.commandLine().getParseResult().matchedOptions().size()
@@ -287,22 +259,7 @@ public final class SimulateMain implements Callable<Integer> {
       SeedBatch batch = new SeedBatch(runner, scope, replay, out);
       return hashes ? batch.printHashes(range) : batch.run(range, shrinks());
     }
-    int exitCode = new SingleSeed(runner, scope, replay, out).run(seed, shrinks(), tracing(out));
-    if (history != null) {
-      writeHistory(seed, scope, history, out);
-    }
-    return exitCode;
-  }
-
-  private static void writeHistory(long seed, RunScope scope, Path file, PrintWriter out) {
-    RegisterHistory observed = new RegisterHistory();
-    var unused = Workload.library(SimOptions.DEFAULT.withListener(observed)).run(seed, scope);
-    try {
-      HistoryFile.write(file, observed.events());
-    } catch (IOException e) {
-      throw new HarnessException("can't write the history to " + file + ": " + e);
-    }
-    out.println("Check: examples/bin/check-history " + RegisterHistory.ARGUMENTS + " " + file);
+    return new SingleSeed(runner, scope, replay, out).run(seed, shrinks(), tracing(out));
   }
 
   private List<PlantedBug> selectedBugs(List<String> patterns) {

@@ -9,13 +9,11 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Command line handling that runs no tests of etcd. */
 final class EtcdTestsMainTest {
-  @TempDir private Path dir;
 
   @ParameterizedTest
   @CsvSource(
@@ -24,8 +22,7 @@ final class EtcdTestsMainTest {
         "--run=Test(      | 2 | --run: Unclosed group",
         "--package=unit   | 2 | --package",
         "--unknown        | 2 | --unknown",
-        "--json=/dev/null/none/file | 2 | --json: the directory of /dev/null/none/file doesn't exist",
-        "--compare=/dev/null/none | 1 | can't read /dev/null/none"
+        "--json=/dev/null/none/file | 2 | --json: the directory of /dev/null/none/file doesn't exist"
       })
   void explainsInvalidOptions(String option, int code, String message) {
     StringWriter err = new StringWriter();
@@ -53,25 +50,11 @@ final class EtcdTestsMainTest {
   }
 
   @Test
-  void comparesResultsWithEarlierRun() {
-    Path file = dir.resolve("earlier.jsonl");
-    try (ResultFile earlier = new ResultFile(file)) {
-      earlier.add(
-          new TestResult("common", "TestA/NoTLS", Outcome.FAILED, 1.5, "a_test.go:1: \"x\""));
-      earlier.add(new TestResult("common", "TestB", Outcome.PASSED, 1, ""));
-      earlier.add(new TestResult("e2e", "TestC", Outcome.PASSED, 1, ""));
-    }
-    Summary summary = new Summary();
-    summary.add(new TestResult("common", "TestA/NoTLS", Outcome.PASSED, 1, ""));
-    summary.add(new TestResult("common", "TestB", Outcome.PASSED, 1, ""));
-    summary.add(new TestResult("common", "TestNew", Outcome.PASSED, 1, ""));
-
-    StringWriter out = new StringWriter();
-    summary.printChanges(new PrintWriter(out), ResultFile.read(file));
-
-    assertThat(out.toString())
-        .isEqualToNormalizingNewlines(
-            "\nChanges since the earlier run:\n  common/TestA/NoTLS: passed, was failed\n");
+  void resultIsOneLineOfJson() {
+    assertThat(new TestResult("e2e", "TestA", Outcome.FAILED, 1.5, "1 < 2\n").toJson())
+        .isEqualTo(
+            "{'suite':'e2e','test':'TestA','outcome':'failed','seconds':1.5,'detail':'1 < 2\\n'}"
+                .replace('\'', '"'));
   }
 
   @Test

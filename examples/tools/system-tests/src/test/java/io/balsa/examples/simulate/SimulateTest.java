@@ -3,22 +3,14 @@ package io.balsa.examples.simulate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.kv.testkit.command.Commands;
-import io.balsa.raft.testkit.checker.LinearizabilityChecker;
-import io.balsa.raft.testkit.checker.SearchLimits;
-import io.balsa.raft.testkit.checker.Verdict;
-import io.balsa.raft.testkit.simulator.RegisterHistory;
 import io.balsa.raft.testkit.simulator.RunScope;
 import io.balsa.raft.testkit.zoo.Patch;
 import io.balsa.raft.testkit.zoo.PlantedBug;
-import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -70,19 +62,6 @@ final class SimulateTest {
     assertThat(result.exitCode()).isZero();
     assertThat(result.last()).isEqualTo("1 passed, 0 failed");
     assertThat(simulate("--seed", "4")).isEqualTo(result);
-  }
-
-  @Test
-  void writesHistoryForCheckHistory(@TempDir Path directory) throws IOException {
-    Path file = directory.resolve("history.edn");
-    Result result = simulate("--seed", "4", "--history", file.toString());
-    assertThat(result.exitCode()).isZero();
-    assertThat(result.last())
-        .isEqualTo("Check: examples/bin/check-history " + RegisterHistory.ARGUMENTS + " " + file);
-    assertThat(
-            LinearizabilityChecker.check(
-                RegisterHistory.MODEL, file, SearchLimits.within(Duration.ofMinutes(1))))
-        .isEqualTo(new Verdict.Valid());
   }
 
   @Test
@@ -192,8 +171,7 @@ final class SimulateTest {
         "--store --majority-start",
         "--bug all --shrink",
         "--bug all --hashes",
-        "--list-bugs --seeds 1",
-        "--history h.edn"
+        "--list-bugs --seeds 1"
       })
   void wrongUsageIsOneClearLine(String line) {
     Result result = simulate(line.split(" "));

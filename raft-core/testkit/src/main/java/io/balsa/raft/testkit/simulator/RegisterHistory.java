@@ -20,9 +20,6 @@ public final class RegisterHistory implements ClientListener {
   public static final Model MODEL =
       Model.of(Model.Kind.REGISTER).withInitial(0L).withKeysCheckedSeparately();
 
-  /** The command-line arguments that select {@link #MODEL} in {@code check-history}. */
-  public static final String ARGUMENTS = "--model register --initial 0 --independent";
-
   private static final String WRITE = "write";
   private static final String READ = "read";
 

@@ -25,7 +25,7 @@ public final class Agent {
   }
 
   /** Returns empty if the JVM doesn't allow it. */
-  public static synchronized Optional<Instrumentation> instrumentation() {
+  static synchronized Optional<Instrumentation> instrumentation() {
     if (instrumentation == null && Boolean.getBoolean("jdk.attach.allowAttachSelf")) {
       try {
         VirtualMachine self = VirtualMachine.attach(String.valueOf(ProcessHandle.current().pid()));

@@ -82,12 +82,6 @@ public final class RaftCommand extends BenchCommand {
       description = "Proposals in flight (default: 1,64,1024,8192; quick: 1,1024).")
   private @Nullable List<Integer> inFlight;
 
-  @Option(
-      names = "--jvm",
-      paramLabel = "OPTION",
-      description = "An additional JVM option for all libraries; may be repeated.")
-  private List<String> jvmOptions = new ArrayList<>();
-
   public RaftCommand() {}
 
   @Override
@@ -103,7 +97,7 @@ public final class RaftCommand extends BenchCommand {
     atEnd(() -> Trees.delete(root));
     report.begin(COLUMNS);
     for (Contender contender : contenders) {
-      Trial trial = new Trial(contender, dist, root, jvmOptions);
+      Trial trial = new Trial(contender, dist, root);
       List<Row> rows = trial.run(report, plan());
       Map<String, List<Row>> cases = new LinkedHashMap<>();
       rows.forEach(row -> cases.computeIfAbsent(title(row), t -> new ArrayList<>()).add(row));

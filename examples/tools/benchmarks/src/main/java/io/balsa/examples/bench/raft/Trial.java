@@ -44,13 +44,11 @@ final class Trial {
   private final Contender contender;
   private final Path dist;
   private final Path root;
-  private final List<String> jvmOptions;
 
-  Trial(Contender contender, Path dist, Path root, List<String> jvmOptions) {
+  Trial(Contender contender, Path dist, Path root) {
     this.contender = contender;
     this.dist = dist;
     this.root = root;
-    this.jvmOptions = List.copyOf(jvmOptions);
   }
 
   /** Runs the JVM and returns one row per case and round. If the JVM fails, the exception contains its last output. */
@@ -109,7 +107,6 @@ final class Trial {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(JVM_OPTIONS);
-    command.addAll(jvmOptions);
     command.add("-cp");
     command.add(String.join(":", contender.classPath(dist)));
     command.add(TrialMain.class.getName());
