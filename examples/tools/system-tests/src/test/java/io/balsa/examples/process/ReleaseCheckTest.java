@@ -32,7 +32,7 @@ final class ReleaseCheckTest {
       mkdir -p target
       echo '<testcase name="compares" classname="io.balsa.EtcdTest" time="0">
         <skipped/>' >target/TEST-1.xml
-      [[ ${!#} != twice ]] || echo '<testcase name="compares" classname="io.balsa.EtcdTest" time="0"/>' >target/TEST-2.xml
+      [[ ${!#} != twice ]] || echo '<testcase name="compares" classname="io.balsa.EtcdTest(again)" time="0"/>' >target/TEST-2.xml
       """;
 
   @TempDir private Path dir;
