@@ -686,6 +686,40 @@
       </dependencies>
     </profile>
 
+    <!--
+      Provides the oldest supported protobuf runtime, against which a module must compile its messages. Otherwise, they link only with
+      the newest one (findings/protobuf-java-compiled-against-newer.sh).
+    -->
+    <profile>
+      <id>oldest-protobuf</id>
+      <activation>
+        <file>
+          <exists>src/main/proto</exists>
+        </file>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>oldest-protobuf</id>
+                <phase>generate-sources</phase>
+                <goals>
+                  <goal>copy</goal>
+                </goals>
+                <configuration>
+                  <artifact>com.google.protobuf:protobuf-java:${protoc.version}</artifact>
+                  <outputDirectory>${project.build.directory}/oldest-protobuf</outputDirectory>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+
     <!-- Runs only the tests with the tag "long"; see docs/internals/testing.md. -->
     <profile>
       <id>long</id>

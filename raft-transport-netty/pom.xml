@@ -112,17 +112,6 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
-          <execution>
-            <id>oldest-protobuf</id>
-            <phase>generate-sources</phase>
-            <goals>
-              <goal>copy</goal>
-            </goals>
-            <configuration>
-              <artifact>com.google.protobuf:protobuf-java:${protoc.version}</artifact>
-              <outputDirectory>${project.build.directory}/oldest-protobuf</outputDirectory>
-            </configuration>
-          </execution>
           <!-- ApplicationTest runs an application with these versions. -->
           <execution>
             <id>oldest-libraries</id>

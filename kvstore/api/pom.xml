@@ -57,6 +57,22 @@
           </execution>
         </executions>
       </plugin>
+      <!-- For the compiler, the oldest protobuf on the module path hides the new one on the class path. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-compile</id>
+            <configuration>
+              <compilerArgs combine.children="append">
+                <arg>--module-path=${project.build.directory}/oldest-protobuf/protobuf-java-${protoc.version}.jar</arg>
+                <arg>--add-modules=ALL-MODULE-PATH</arg>
+              </compilerArgs>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>

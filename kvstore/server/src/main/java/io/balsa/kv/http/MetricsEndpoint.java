@@ -55,7 +55,7 @@ public final class MetricsEndpoint implements HttpHandler {
         removeZeroFractions(body);
       }
       return new HttpReply(HttpResponseStatus.OK, format.getContentType(), body);
-    } catch (IOException | RuntimeException e) {
+    } catch (IOException | RuntimeException | LinkageError e) {
       body.release();
       log.error("can't collect metrics", e);
       return HttpReply.text(HttpResponseStatus.INTERNAL_SERVER_ERROR, "internal error\n");

@@ -60,12 +60,21 @@ final class EmbeddingIT {
         .noneMatch(name -> name.matches("balsa-raft-(server|objects).*"));
   }
 
+  /**
+   * Frameworks choose the version of protobuf. Messages that are compiled against 4.37.1 fail with older ones, first in the metrics:
+   * findings/protobuf-java-compiled-against-newer.sh.
+   */
   @Test
-  void applicationRunsWithTheseJarsAlone(@TempDir Path dir) throws Exception {
+  void applicationRunsWithTheseJarsAloneAndTheOldestProtobuf(@TempDir Path dir) throws Exception {
+    Path protobuf = Path.of("../api/target/oldest-protobuf");
+    assertThat(protobuf).isDirectoryContaining("glob:**.jar");
     String classPath =
-        Stream.concat(jars().stream(), Stream.of(locationOf(Application.class)))
-            .map(Path::toString)
-            .collect(Collectors.joining(File.pathSeparator));
+        protobuf
+            + "/*"
+            + File.pathSeparator
+            + Stream.concat(jars().stream(), Stream.of(locationOf(Application.class)))
+                .map(Path::toString)
+                .collect(Collectors.joining(File.pathSeparator));
     Path output = dir.resolve("output");
     Process process =
         new ProcessBuilder(
