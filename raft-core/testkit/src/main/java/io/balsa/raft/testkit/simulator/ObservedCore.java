@@ -28,6 +28,7 @@ final class ObservedCore implements CoreObserver {
   private final SimNode<?> node;
   private final Invariants invariants;
   private final AppendLimits appends;
+  private final LogRetention retention = new LogRetention();
   private final Set<Long> undecidedProposals = new HashSet<>();
 
   /** The commit index of the whole cluster at the start of each read. */
@@ -95,6 +96,7 @@ final class ObservedCore implements CoreObserver {
       onReceived(received.message());
     }
     appends.onInput(input);
+    retention.onInput(input);
     Objects.requireNonNull(events).onInput(input);
   }
 
@@ -116,6 +118,7 @@ final class ObservedCore implements CoreObserver {
     invariants.onStepped(node);
     simulation.changes().onStepped(node);
     appends.onReady(ready);
+    retention.onReady(before, status, ready);
     ready.install().ifPresent(meta -> invariants.onInstalled(node, meta));
     ready.apply().ifPresent(this::checkApplied);
     ready.compact().ifPresent(node.cache()::compact);
@@ -125,7 +128,6 @@ final class ObservedCore implements CoreObserver {
   }
 
   private void onReceived(Message message) {
-
     if (simulation.swarm().leases()) {
       simulation.leases().onReceived(node.id(), message);
     }
