@@ -105,15 +105,25 @@ public final class BackupFeature implements Feature {
 
   private Archiver.Target target(TimelineRow row) {
     Optional<String> parent = Optional.of(row.getParent()).filter(id -> !id.isEmpty());
-    Archiver.Mode first = row.getTakesOver() ? Archiver.Mode.TAKE_OVER : Archiver.Mode.BEGIN;
     return new Archiver.Target(
         new Timeline(row.getId(), row.getHistory(), parent, row.getBranchIndex()),
-        row.getIsArchived() ? Archiver.Mode.CONTINUE : first,
-        Optional.of(new Writers(member, row)));
+        mode(row),
+        Optional.of(new Writers(member, row, config.url())));
+  }
+
+  /** Lets a timeline begin only in the location of its first writer, whose uploads may not be recorded yet. */
+  private Archiver.Mode mode(TimelineRow row) {
+    if (row.getIsArchived()) {
+      return Archiver.Mode.CONTINUE;
+    } else if (row.getWritersCount() > 0 && !row.getUrl().equals(config.url())) {
+      return Archiver.Mode.JOIN;
+    }
+    return row.getTakesOver() ? Archiver.Mode.TAKE_OVER : Archiver.Mode.BEGIN;
   }
 
   /** Records the writers of a timeline in its row. */
-  private record Writers(MemberContext member, TimelineRow row) implements Writer.Registry {
+  private record Writers(MemberContext member, TimelineRow row, String url)
+      implements Writer.Registry {
     @Override
     public List<Writer> writers() {
       return TimelineTable.writers(row);
@@ -125,6 +135,7 @@ public final class BackupFeature implements Feature {
           TimelineStart.newBuilder()
               .setId(row.getId())
               .setClusterId(row.getClusterId())
+              .setUrl(url.equals(row.getUrl()) ? "" : url)
               .setWriter(TimelineTable.encode(writer));
       return member.router().propose(KvCommand.newBuilder().setTimelineStart(update));
     }

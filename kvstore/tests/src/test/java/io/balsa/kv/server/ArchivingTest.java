@@ -154,6 +154,26 @@ final class ArchivingTest {
     }
   }
 
+  @Test
+  void timelineWithUnrecordedUploadsMovesOnlyByAClaim() throws IOException {
+    // No snapshot can be uploaded, so the cluster never records that it is archived.
+    Files.writeString(Files.createDirectory(dir.resolve("archive")).resolve("parts"), "");
+    try (Cluster cluster = TestClusters.start(dir.resolve("cluster"), 1, flag())) {
+      ClusterMember member = cluster.member(0);
+      cluster.await(() -> Files.exists(dir.resolve("archive/claims")));
+      member.stop();
+
+      member.start("--balsa-backup-url=" + dir.resolve("other").toUri());
+
+      Path claims = dir.resolve("other/claims");
+      cluster.await(
+          () -> Files.exists(claims) || status(cluster).getError().contains("lacks timeline"));
+      assertThat(claims).doesNotExist();
+      Ctl.expectSuccess("backup", "claim", "--endpoints=" + member.endpoint());
+      assertThat(claims).exists();
+    }
+  }
+
   private static boolean hasRecordedArchive(ClusterMember member) {
     return member.server().node().readLog(1).join().commands().stream()
         .anyMatch(entry -> CommandCodec.decode(entry.payload()).getTimelineStart().getIsArchived());

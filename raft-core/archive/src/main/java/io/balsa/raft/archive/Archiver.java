@@ -88,6 +88,8 @@ public final class Archiver implements AutoCloseable {
     SUCCEED,
     /** Begins it as the owner, and fences the other timelines. */
     TAKE_OVER,
+    /** Refuses, because a leader with another location may have begun it. Unlike with {@link #CONTINUE}, it needn't exist yet. */
+    JOIN,
     /** Refuses, because the group has recorded that the timeline was archived. */
     CONTINUE
   }

@@ -90,14 +90,16 @@ final class UploadSession {
 
   /** Returns the snapshots. Refuses a location that lacks the timeline, such as the directory below a missing mount. Blocks. */
   List<ArchivedObject> requireLocation() throws IOException {
-    return archiver.hasMode(Archiver.Mode.CONTINUE) ? requirePresent(reader) : reader.snapshots();
+    return archiver.hasMode(Archiver.Mode.JOIN) || archiver.hasMode(Archiver.Mode.CONTINUE)
+        ? requirePresent(reader)
+        : reader.snapshots();
   }
 
   static List<ArchivedObject> requirePresent(TimelineReader reader) throws IOException {
     List<ArchivedObject> snapshots = reader.snapshots();
     if (snapshots.isEmpty()) {
       throw new RefusedException(
-          "this node's location lacks timeline %s, which the cluster has archived. Check the location and its mount"
+          "this node's location lacks timeline %s, which the cluster has already begun. Check the location and its mount"
               .formatted(reader.id()));
     }
     return snapshots;

@@ -76,7 +76,8 @@ public final class TimelineTable {
         next.addWriters(encode(writer));
       }
     }
-    if (!update.getUrl().isEmpty()) {
+    boolean isLaterWriter = update.hasWriter() && row.getWritersCount() > 0;
+    if (!update.getUrl().isEmpty() && !isLaterWriter) {
       next.setUrl(update.getUrl());
     }
     return next.setIsArchived(row.getIsArchived() || update.getIsArchived())
