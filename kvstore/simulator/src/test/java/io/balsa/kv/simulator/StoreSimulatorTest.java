@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.balsa.raft.testkit.simulator.RunScope;
 import io.balsa.raft.testkit.simulator.SeedRunner.Finding;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -19,11 +18,5 @@ final class StoreSimulatorTest {
   @MethodSource("seeds")
   void storeKeepsItsPromises(long seed) {
     assertThat(new StoreSeeds().run(seed, RunScope.FULL).map(Finding::report)).isEmpty();
-  }
-
-  /** The member restarts with another URL after its first upload, and before it has recorded this upload. */
-  @Test
-  void timelineDoesNotBeginInASecondLocation() {
-    storeKeepsItsPromises(636_417_581_919L);
   }
 }

@@ -108,7 +108,7 @@ final class ReleaseCheckTest {
     Trees.replace(dir.resolve("repository/examples/libexec/release-checks.txt"), table);
     commit("Main.java");
     assertThat(run(table.replace("echo b", "true"))).isOne();
-    assertThat(run(table, "--import", dir + "/work/results.md")).isEqualTo(2);
+    assertThat(run(table, "--import", dir.resolve("work/results.md").toString())).isEqualTo(2);
     assertThat(dir.resolve("output")).content().contains("with its own checks");
 
     assertThat(run(table, "--fresh", "--only", "b,c")).isOne();
@@ -124,6 +124,18 @@ final class ReleaseCheckTest {
     commit("Main.java");
     assertThat(run(table, "--fresh", "--import", results)).isEqualTo(2);
     assertThat(dir.resolve("output")).content().contains("more than Markdown has changed");
+  }
+
+  @Test
+  void repeatedCheckHasTheSameSeeds() throws Exception {
+    Trees.replace(dir.resolve("repository/examples/bin/simulate"), "echo $* >>../ran; false\n");
+    shell("chmod +x repository/examples/bin/simulate");
+    commit("Main.java");
+
+    assertThat(run("a | alone | | | seeds 9")).isOne();
+    assertThat(run("a | alone | | | seeds 9")).isOne();
+
+    assertThat(dir.resolve("work/ran")).content().matches("(.*--first \\d+ --seeds 9\n)\\1");
   }
 
   @Test
