@@ -31,12 +31,7 @@ import picocli.CommandLine.Option;
 final class SwapCommand implements Callable<Integer> {
   private static final Duration LOAD_TIME = Duration.ofSeconds(3);
   private static final int PAUSE_SECONDS_MAX = 10;
-
-  @Option(
-      names = "--megabytes",
-      paramLabel = "N",
-      description = "The data in etcd, as values of 4,000 bytes (default: 100).")
-  private int megabytes = 100;
+  private static final int MEGABYTES = 100;
 
   @Option(
       names = "--grace",
@@ -67,12 +62,12 @@ final class SwapCommand implements Callable<Integer> {
     try (Cluster store = Cluster.of(etcd).dir(spec.storeDir()).tls(tls).start();
         SwapLoad load = new SwapLoad(store, spec, keys)) {
       StoreUsers.enable(store.member(0).client().auth());
-      load.fill(megabytes);
+      load.fill(MEGABYTES);
       narrator.step(
           "etcd",
           "version %s with %d MB",
           store.member(0).client().status().getVersion(),
-          megabytes);
+          MEGABYTES);
       load.start(new CommandLines(spec, programs, keys).apiServer(store));
       store.runFor(LOAD_TIME);
       narrator.step("load", "through the API server, and directly");

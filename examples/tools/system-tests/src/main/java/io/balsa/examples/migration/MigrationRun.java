@@ -30,7 +30,10 @@ import java.util.stream.IntStream;
 /** One migration under load. */
 final class MigrationRun {
   private static final int WRITERS = 100;
+  private static final int WATCHERS = 100;
+  private static final int PUTS_PER_SECOND = 1_000;
   private static final Duration WARM_UP = Duration.ofSeconds(3);
+  private static final Duration FOLLOWING = Duration.ofSeconds(20);
   private static final Duration AFTERWARDS = Duration.ofSeconds(5);
   private static final Duration MOVE_DEADLINE = Duration.ofMinutes(1);
 
@@ -48,14 +51,14 @@ final class MigrationRun {
   /** Returns whether all checks have passed. */
   boolean run() {
     narrator.say("Moving three members of etcd to three members of Balsa");
-    Duration period = Duration.ofSeconds(1).dividedBy(plan.rate());
+    Duration period = Duration.ofSeconds(1).dividedBy(PUTS_PER_SECOND);
     try (Cluster etcd = Cluster.of(etcdHome).dir(plan.dir().resolve("etcd")).start();
         Cluster balsa = Cluster.of(balsaHome).dir(plan.dir().resolve("balsa")).build();
         Clients clients = new Clients(etcd.members());
         Watchers watchers = new Watchers(ranges(), new Recorder(), clients::forWatchers);
         WriteLoad load = WriteLoad.openLoop(WRITERS, period, clients::put)) {
       etcd.runFor(WARM_UP);
-      narrator.step("load", "%,d puts a second on etcd, %d watchers", plan.rate(), plan.watchers());
+      narrator.step("load", "%,d puts a second on etcd, %d watchers", PUTS_PER_SECOND, WATCHERS);
       startStandby(etcd, balsa);
       clients.addStandby(balsa.members());
       Duration pause = migrate(etcd, balsa, clients, load);
@@ -67,7 +70,7 @@ final class MigrationRun {
   }
 
   private List<WatchRange> ranges() {
-    return IntStream.range(0, plan.watchers())
+    return IntStream.range(0, WATCHERS)
         .mapToObj(Clients::prefix)
         .map(prefix -> new WatchRange(prefix, end(prefix), true, true, false, true))
         .toList();
@@ -103,7 +106,7 @@ final class MigrationRun {
             : Optional.empty();
     try {
       CompletableFuture<Void> following = CompletableFuture.runAsync(() -> process.run("follow"));
-      balsa.runFor(plan.following());
+      balsa.runFor(FOLLOWING);
       process.stop();
       following.join();
       narrator.step("follow", "%s", lastLine());

@@ -4,15 +4,11 @@ import io.balsa.kv.testkit.cluster.ServerProgram;
 import io.balsa.kv.testkit.command.Commands;
 import io.balsa.kv.testkit.process.Trees;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** The command line of {@code examples/bin/migration-test}. */
 @Command(
@@ -27,21 +23,6 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     sortOptions = false)
 public final class MigrationTestMain implements Callable<Integer> {
-  @Option(
-      names = "--seconds",
-      paramLabel = "S",
-      description = "How long Balsa follows etcd before the migration is finished (default: 20).")
-  private int seconds = 20;
-
-  @Option(
-      names = "--rate",
-      paramLabel = "R",
-      description = "Puts per second of all clients together (default: 1000).")
-  private int rate = 1_000;
-
-  @Option(names = "--watchers", paramLabel = "N", description = "Watchers (default: 100).")
-  private int watchers = 100;
-
   @Option(
       names = "--kill",
       description =
@@ -67,8 +48,6 @@ public final class MigrationTestMain implements Callable<Integer> {
           """)
   private @Nullable Path out;
 
-  @Spec private CommandSpec command = CommandSpec.create();
-
   private MigrationTestMain() {}
 
   public static void main(String[] args) {
@@ -76,16 +55,12 @@ public final class MigrationTestMain implements Callable<Integer> {
   }
 
   /** The options of a run. */
-  record Plan(Path dir, Duration following, int rate, int watchers, boolean kills, long seed) {}
+  record Plan(Path dir, boolean kills, long seed) {}
 
   @Override
   public Integer call() {
-    atLeast("--seconds", seconds);
-    atLeast("--rate", rate);
-    atLeast("--watchers", watchers);
     Path dir = out == null ? Trees.temporary("balsa-migration-") : Trees.create(out);
-    Plan plan =
-        new Plan(dir.toAbsolutePath(), Duration.ofSeconds(seconds), rate, watchers, kill, seed);
+    Plan plan = new Plan(dir.toAbsolutePath(), kill, seed);
     boolean passed = new MigrationRun(plan, ServerProgram.etcd(), ServerProgram.balsa()).run();
     System.out.println(passed ? "PASSED" : "FAILED" + (kill ? " with --seed=" + seed : ""));
     if (passed && out == null) {
@@ -94,12 +69,5 @@ public final class MigrationTestMain implements Callable<Integer> {
       System.out.println("files and logs: " + dir);
     }
     return passed ? 0 : 1;
-  }
-
-  private void atLeast(String option, int value) {
-    if (value < 1) {
-      throw new ParameterException(
-          command.commandLine(), option + " must be at least 1, not " + value);
-    }
   }
 }

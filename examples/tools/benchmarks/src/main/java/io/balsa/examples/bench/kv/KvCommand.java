@@ -61,6 +61,7 @@ public final class KvCommand extends BenchCommand {
           Column.ratio("toP99Millis", "×P99", "p99Millis"));
   private static final List<Integer> QUICK_CLIENTS = List.of(1, 64, 100);
   private static final int WARM_UP_CLIENTS_MAX = 256;
+  private static final int CONNECTIONS_MAX = 30;
   private static final long QUOTA_BYTES = 8L << 30;
 
   @Mixin private TargetOptions targets = new TargetOptions();
@@ -79,18 +80,6 @@ public final class KvCommand extends BenchCommand {
       paramLabel = "FLAG",
       description = "A flag for every member of both systems; may be repeated.")
   private List<String> serverFlags = new ArrayList<>();
-
-  @Option(
-      names = "--conns",
-      paramLabel = "N",
-      description = "The maximum number of connections (default: 30).")
-  private int connectionsMax = 30;
-
-  @Option(
-      names = "--members",
-      paramLabel = "N",
-      description = "The size of new clusters (default: 3).")
-  private int members = Subject.MEMBERS;
 
   @Option(
       names = "--clients",
@@ -134,7 +123,7 @@ public final class KvCommand extends BenchCommand {
     List<Subject> subjects = new ArrayList<>();
     for (String system : targets.chosen(report)) {
       report.progress("starting " + system);
-      Subject subject = Subject.open(system, members, flags);
+      Subject subject = Subject.open(system, Subject.MEMBERS, flags);
       atEnd(subject::close);
       subjects.add(subject);
     }
@@ -142,7 +131,7 @@ public final class KvCommand extends BenchCommand {
   }
 
   private Row run(Subject subject, Workload workload, Span span) {
-    int count = Math.min(connectionsMax, Math.max(subject.size(), workload.clients()));
+    int count = Math.min(CONNECTIONS_MAX, Math.max(subject.size(), workload.clients()));
     try (Connections connections = subject.connect(count)) {
       return new Row()
           .with("workload", workload.name())

@@ -37,6 +37,7 @@ import picocli.CommandLine.Parameters;
 public final class MassDelete implements Callable<Integer> {
   private static final int PUTS_PER_TXN = 1_000;
   private static final int VALUE_BYTES = 8;
+  private static final String HEAP = "80m";
 
   /** A member is killed once the deletion has taken this fraction of the CPU time that the puts took. */
   private static final int KILL_AT_ONE_IN = 10;
@@ -56,9 +57,6 @@ public final class MassDelete implements Callable<Integer> {
       paramLabel = "N",
       description = "The number of keys (default: 5000000).")
   private int count = 5_000_000;
-
-  @Option(names = "--heap", paramLabel = "SIZE", description = "Each member's heap (default: 80m).")
-  private String heap = "80m";
 
   @Option(
       names = "--kill",
@@ -84,11 +82,11 @@ public final class MassDelete implements Callable<Integer> {
   @Override
   public Integer call() {
     Testbed.require(count >= 1, "--keys must be at least 1, not %d", count);
-    ServerProgram server = ServerProgram.balsa().withEnvironment(Map.of("BALSA_HEAP", heap));
+    ServerProgram server = ServerProgram.balsa().withEnvironment(Map.of("BALSA_HEAP", HEAP));
     Cluster.Builder builder = Cluster.of(server).flags(List.of("--max-txn-ops=" + PUTS_PER_TXN));
     try (Cluster cluster = builder.flags(flags).start();
         Testbed testbed = new Testbed(cluster)) {
-      narrator.step("start", "%s; heap %s; files in %s", cluster, heap, cluster.dir());
+      narrator.step("start", "%s; heap %s; files in %s", cluster, HEAP, cluster.dir());
       Optional<String> violation = testbed.firstViolation(() -> run(testbed), () -> "");
       if (violation.isPresent()) {
         cluster.keepFiles();
