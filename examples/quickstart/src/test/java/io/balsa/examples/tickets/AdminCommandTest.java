@@ -46,6 +46,7 @@ class AdminCommandTest {
               "{'name':'own','places':['n1'],'ready':['n1'],'leader':'n1','deletedAt':null,"
                   .concat("'versions':{'finalized':0,'members':{}}}")
                   .replace('\'', '"'));
+      assertThat(run(1, "SEEDS release-name own")).contains("no deleted group");
       assertThat(run(1, "SEEDS remove-host n9")).contains("Nothing was changed");
     }
   }

@@ -29,7 +29,8 @@ public final class AdminCommand {
         undelete-group NAME [TIME]  brings back the last deleted group, or the one that existed at this time
         restore-group NAME [TIME [TIMELINE]]
                                     creates it from the archive, up to a time like 2030-01-31T12:00:00Z
-        release-name NAME           frees the name of a deleted group that removed or emptied hosts never stopped
+        release-name NAME           frees the name of a deleted group that removed or emptied hosts never stopped.
+                                    Their former directories MUST NEVER RUN AGAIN
         finalize-upgrade            enables the new commands; afterwards, no host can return to older code
         recover [LOST_HOST,...]     recovers groups without a majority; CAN LOSE COMMANDS.
                                     Recovered locks grant nothing for a minute
