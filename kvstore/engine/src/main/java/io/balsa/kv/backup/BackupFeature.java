@@ -107,18 +107,8 @@ public final class BackupFeature implements Feature {
     Optional<String> parent = Optional.of(row.getParent()).filter(id -> !id.isEmpty());
     return new Archiver.Target(
         new Timeline(row.getId(), row.getHistory(), parent, row.getBranchIndex()),
-        mode(row),
+        row.getTakesOver() ? Archiver.Mode.TAKE_OVER : Archiver.Mode.BEGIN,
         Optional.of(new Writers(member, row, config.url())));
-  }
-
-  /** Lets a timeline begin only in the location of its first writer, whose uploads may not be recorded yet. */
-  private Archiver.Mode mode(TimelineRow row) {
-    if (row.getIsArchived()) {
-      return Archiver.Mode.CONTINUE;
-    } else if (row.getWritersCount() > 0 && !row.getUrl().equals(config.url())) {
-      return Archiver.Mode.JOIN;
-    }
-    return row.getTakesOver() ? Archiver.Mode.TAKE_OVER : Archiver.Mode.BEGIN;
   }
 
   /** Records the writers of a timeline in its row. */
@@ -178,7 +168,7 @@ public final class BackupFeature implements Feature {
         .map(error -> error + CLAIM);
   }
 
-  /** Replicates what the leader has found out, so that a leader with other settings can't start afresh. */
+  /** Replicates what the leader has found out, so that all members can compare it with their settings. */
   private void record(TimelineRow row) {
     Optional<Archiver.Status> now =
         archiverStatus().filter(status -> status.timeline().equals(Optional.of(row.getId())));

@@ -30,6 +30,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Members with {@code --balsa-backup-url}. */
 @Timeout(120)
@@ -154,18 +156,21 @@ final class ArchivingTest {
     }
   }
 
-  @Test
-  void timelineWithUnrecordedUploadsMovesOnlyByAClaim() throws IOException {
+  /** With the same URL, the location is the directory below a missing mount. */
+  @ParameterizedTest
+  @ValueSource(strings = {"archive", "other"})
+  void timelineWithUnrecordedUploadsMovesOnlyByAClaim(String location) throws IOException {
     // No snapshot can be uploaded, so the cluster never records that it is archived.
     Files.writeString(Files.createDirectory(dir.resolve("archive")).resolve("parts"), "");
     try (Cluster cluster = TestClusters.start(dir.resolve("cluster"), 1, flag())) {
       ClusterMember member = cluster.member(0);
       cluster.await(() -> Files.exists(dir.resolve("archive/claims")));
       member.stop();
+      Files.move(dir.resolve("archive"), dir.resolve("unmounted"));
 
-      member.start("--balsa-backup-url=" + dir.resolve("other").toUri());
+      member.start("--balsa-backup-url=" + Files.createDirectory(dir.resolve(location)).toUri());
 
-      Path claims = dir.resolve("other/claims");
+      Path claims = dir.resolve(location).resolve("claims");
       cluster.await(
           () -> Files.exists(claims) || status(cluster).getError().contains("lacks timeline"));
       assertThat(claims).doesNotExist();

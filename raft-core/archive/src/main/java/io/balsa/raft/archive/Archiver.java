@@ -71,6 +71,7 @@ public final class Archiver implements AutoCloseable {
   private Optional<Timeline> wanted = Optional.empty();
   private boolean isReached;
   private @Nullable CompletableFuture<Void> takeover;
+  private boolean isRelocationRequested;
 
   /** The action whose error only an operator can end. */
   private @Nullable String refusal;
@@ -80,24 +81,21 @@ public final class Archiver implements AutoCloseable {
   private long failures;
   private boolean isClosed;
 
-  /** What a leader does if its location lacks the timeline. */
+  /** How a leader begins a timeline in an archive that has others. */
   public enum Mode {
     /** Begins it. It becomes the owner if the other timelines stay silent. */
     BEGIN,
     /** Begins it as the owner, because the others are known to have ended. If one continues, both report a conflict. */
     SUCCEED,
     /** Begins it as the owner, and fences the other timelines. */
-    TAKE_OVER,
-    /** Refuses, because a leader with another location may have begun it. Unlike with {@link #CONTINUE}, it needn't exist yet. */
-    JOIN,
-    /** Refuses, because the group has recorded that the timeline was archived. */
-    CONTINUE
+    TAKE_OVER
   }
 
   /**
    * The timeline that a group archives.
    *
-   * @param registry without one, a copy of the group stays unnoticed if it writes only entries that the group has compacted
+   * @param registry without one, a copy of the group stays unnoticed if it writes only entries that the group has compacted,
+   *     and a leader whose location lacks the timeline begins it there again
    */
   public record Target(Timeline timeline, Mode mode, Optional<Writer.Registry> registry) {}
 
@@ -208,6 +206,15 @@ public final class Archiver implements AutoCloseable {
   }
 
   /**
+   * Like {@link #takeOver}, but also in a location that lacks the timeline, where it continues with a new snapshot. Check this node's
+   * mount first. Delete what remains in the former location, because a restore from it would return outdated data.
+   */
+  public synchronized CompletableFuture<Void> relocate() {
+    isRelocationRequested = true;
+    return takeOver();
+  }
+
+  /**
    * Uploads without delay. The future completes when the node's current state or a later one is restorable, so it
    * waits while the store is down. It fails with an {@link IllegalStateException} once this node neither leads nor
    * has entries of its leadership to upload, or is closed. Its continuations must not block.
@@ -280,6 +287,7 @@ public final class Archiver implements AutoCloseable {
   private void endTakeover(@Nullable String failure) {
     CompletableFuture<Void> result = takeover;
     takeover = null;
+    isRelocationRequested = false;
     if (result != null && failure == null) {
       result.complete(null);
     } else if (result != null) {
@@ -316,6 +324,10 @@ public final class Archiver implements AutoCloseable {
 
   synchronized boolean isTakeoverRequested() {
     return takeover != null;
+  }
+
+  synchronized boolean isRelocationRequested() {
+    return isRelocationRequested;
   }
 
   synchronized void onTakenOver() {

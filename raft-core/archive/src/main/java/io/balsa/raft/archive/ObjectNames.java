@@ -15,6 +15,7 @@ import java.util.regex.Pattern;
  * log/ID/LAST-FIRST-TIME-SIZE-WRITER     a segment; slashes in LAST keep directories small
  * snapshots/ID/LAST-0-TIME-SIZE-WRITER   a snapshot's manifest, written after its parts
  * forks/ID/LAST-0-TIME-0-WRITER          marks that two logs have written the entries after LAST
+ * origins/ID-WRITER                      marks the location that the timeline's first writer has chosen
  * moves/ID                               says, unencrypted, in which location the group continues
  * claims/EPOCH-KIND-ID                   a {@link Claim}
  * parts/ID/LAST-UPLOAD/NUMBER            a part of a snapshot
@@ -46,6 +47,10 @@ record ObjectNames(String id) {
 
   String head() {
     return HEADS + id;
+  }
+
+  String origin(Writer first) {
+    return "origins/%s-%x-%x".formatted(id, first.term(), first.nonce());
   }
 
   String move() {

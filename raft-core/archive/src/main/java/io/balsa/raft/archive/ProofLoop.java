@@ -146,7 +146,8 @@ final class ProofLoop {
   }
 
   private Finding inspect(LogPoint end, Position afterGap, long comparedIndex) throws IOException {
-    List<ArchivedObject> snapshots = session.requireLocation();
+    session.requireLocation();
+    List<ArchivedObject> snapshots = session.reader.snapshots();
     Optional<String> conflict = session.claimant.check(session.archiver.archive.ownership());
     return new Finding(
         end, new Inspection(session.reader, snapshots, afterGap, comparedIndex), conflict);

@@ -1,6 +1,7 @@
 package io.balsa.raft.archive;
 
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
@@ -49,8 +50,9 @@ final class ProofWatch {
   private Optional<Long> readProof(Archiver.Target target) throws IOException {
     TimelineReader reader = archiver.archive.read(target.timeline().id());
     Optional<TimelineHead> head = reader.intactHead();
-    if (head.isEmpty() && target.mode() == Archiver.Mode.CONTINUE) {
-      var unused = UploadSession.requirePresent(reader);
+    List<Writer> writers = target.registry().map(Writer.Registry::writers).orElse(List.of());
+    if (head.isEmpty() && !writers.isEmpty()) {
+      UploadSession.requireLocation(reader, writers.get(0));
     }
     return head.map(TimelineHead::provenMillis);
   }

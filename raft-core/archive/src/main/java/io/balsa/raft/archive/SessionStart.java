@@ -3,6 +3,7 @@ package io.balsa.raft.archive;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.RaftNode;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -14,6 +15,8 @@ import java.util.function.BooleanSupplier;
  *
  * <pre>
  * start ──► register ──► open ──► compareWithLog ──► claim ──► LogUploader
+ *   ▲           │ the timeline has no writer yet
+ *   └──── markOrigin
  * </pre>
  */
 final class SessionStart {
@@ -26,6 +29,11 @@ final class SessionStart {
   private CompletableFuture<String> registration = CompletableFuture.completedFuture("");
 
   private int registrationPolls;
+
+  /** The writer that this node proposes in its current term. */
+  private Writer candidate = Writer.NONE;
+
+  private boolean hasMarkedOrigin;
 
   SessionStart(UploadSession session) {
     this.session = session;
@@ -50,15 +58,26 @@ final class SessionStart {
 
   /**
    * Waits until the group has recorded a writer in this term, which no copy of the group can know. A node that loses its quorum
-   * before that still uploads what it has acknowledged, as the last recorded writer. Such a session ends if the node continues to lead.
+   * before that still uploads what it has acknowledged, as the last recorded writer, if there is one. Such a session ends if the
+   * node continues to lead.
    */
   private void register(Writer.Registry registry) {
     NodeStatus now = node.status();
-    Optional<Writer> last = registry.writers().stream().reduce((earlier, later) -> later);
+    List<Writer> writers = registry.writers();
+    if (candidate.term() != now.term()) {
+      candidate = new Writer(now.term(), node.runtime().secureRandom().nextLong());
+      hasMarkedOrigin = false;
+    }
+    if (writers.isEmpty() && now.isLeader() && !hasMarkedOrigin) {
+      markOrigin(candidate);
+      return;
+    }
+    Optional<Writer> last = writers.stream().reduce((earlier, later) -> later);
     boolean isSlow = ++registrationPolls > UploadSession.READS_PER_UPLOAD / 2;
     boolean isEnding = !now.isLeader() || (isSlow && session.archiver.isFlushRequested());
     if (last.isPresent() && (last.get().term() >= session.term || isEnding)) {
       session.archiver.onOutcome(REGISTER, null);
+      session.firstWriter = writers.get(0);
       session.writer = last.get();
       session.hasEarlierWriter = last.get().term() < session.term;
       open();
@@ -72,12 +91,29 @@ final class SessionStart {
     if (now.isLeader() && registration.isDone()) {
       registration =
           registry
-              .add(new Writer(now.term(), node.runtime().secureRandom().nextLong()))
+              .add(candidate)
               .handle(
                   (result, failure) ->
                       String.valueOf(failure == null ? result : UploadSession.cause(failure)));
     }
     session.pause(this::start);
+  }
+
+  /** Precedes the proposal of a first writer, so that exactly one location has the origin of whichever the group records. */
+  private void markOrigin(Writer first) {
+    session.then(
+        Archiver.OPEN,
+        session.blocking(
+            () -> {
+              var unused = session.open(); // Refuses another cluster's archive.
+              session.markOrigin(first);
+              return true;
+            }),
+        isMarked -> {
+          hasMarkedOrigin = isMarked;
+          start();
+        },
+        this::start);
   }
 
   private void open() {

@@ -53,6 +53,7 @@ final class SnapshotUpload {
             session.putVerified(prefix + parts++, part);
             sizeBytes += part.size();
           });
+      session.requireLocation(); // A mount may have gone during the upload.
     } catch (IOException | RuntimeException e) {
       release();
       session.deleteBefore(prefix, prefix + Character.MAX_VALUE);

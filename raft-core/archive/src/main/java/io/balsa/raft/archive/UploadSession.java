@@ -37,6 +37,9 @@ final class UploadSession {
   /** Set before the first upload. */
   volatile Writer writer = Writer.NONE;
 
+  /** The timeline's first writer, whose origin marks the location. Set together with {@link #writer}. */
+  volatile Writer firstWriter = Writer.NONE;
+
   /** Whether the writer is that of an earlier term, which a copy of the group may know, too. */
   volatile boolean hasEarlierWriter;
 
@@ -56,7 +59,9 @@ final class UploadSession {
 
   /** Checks that the timeline belongs in this location, and returns its head unless that is missing or damaged. Blocks. */
   Optional<TimelineHead> open() throws IOException {
-    var unused = requireLocation();
+    if (!archiver.isRelocationRequested()) {
+      requireLocation();
+    }
     Ownership all = archiver.archive.ownership();
     for (String id : all.timelines()) {
       if (all.head(id)
@@ -75,8 +80,18 @@ final class UploadSession {
     return all.head(timeline.id());
   }
 
+  /** Makes this the timeline's location, provided that the group records this writer as its first. Blocks. */
+  void markOrigin(Writer first) throws IOException {
+    if (!isLocation(reader, first)) {
+      putVerified(reader.names.origin(first), Bytes.EMPTY);
+    }
+  }
+
   /** Claims the archive before the first write. Blocks. */
   void claim() throws IOException {
+    if (archiver.isRelocationRequested()) {
+      markOrigin(firstWriter);
+    }
     Ownership now = archiver.archive.ownership();
     boolean isNew =
         now.claimOf(timeline.id()).isEmpty() && !now.timelines().contains(timeline.id());
@@ -88,21 +103,34 @@ final class UploadSession {
     }
   }
 
-  /** Returns the snapshots. Refuses a location that lacks the timeline, such as the directory below a missing mount. Blocks. */
-  List<ArchivedObject> requireLocation() throws IOException {
-    return archiver.hasMode(Archiver.Mode.JOIN) || archiver.hasMode(Archiver.Mode.CONTINUE)
-        ? requirePresent(reader)
-        : reader.snapshots();
+  /** Refuses a location that lacks the timeline, such as the directory below a missing mount. Blocks. */
+  void requireLocation() throws IOException {
+    requireLocation(reader, firstWriter);
   }
 
-  static List<ArchivedObject> requirePresent(TimelineReader reader) throws IOException {
-    List<ArchivedObject> snapshots = reader.snapshots();
-    if (snapshots.isEmpty()) {
+  static void requireLocation(TimelineReader reader, Writer first) throws IOException {
+    if (!isLocation(reader, first)) {
       throw new RefusedException(
           "this node's location lacks timeline %s, which the cluster has already begun. Check the location and its mount"
               .formatted(reader.id()));
     }
-    return snapshots;
+  }
+
+  /**
+   * Returns whether the timeline belongs here; always if it has no first writer. A complete snapshot stands in for a lost origin.
+   * Other objects don't, because they may have been written just after a mount had gone.
+   */
+  private static boolean isLocation(TimelineReader reader, Writer first) throws IOException {
+    if (first.equals(Writer.NONE)
+        || reader.archive.store.get(reader.names.origin(first)).isPresent()) {
+      return true;
+    }
+    for (ArchivedObject snapshot : reader.snapshots()) {
+      if (reader.complete(snapshot).isPresent()) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Corrects a mark that a copy of the group has left, or the group itself before it returned. The next check retries a failure. */

@@ -6,7 +6,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * A leader that archives. Its group records it before its first upload, and the names of its objects contain it. An object of an
- * unrecorded writer therefore reveals a copy of the group, even after the log was compacted (decision 78).
+ * unrecorded writer therefore reveals a copy of the group, even after the log was compacted (decision 78). The first writer also
+ * determines the location of the timeline.
  *
  * @param nonce a random number, because a copy can reach the same term
  */
@@ -25,20 +26,23 @@ public record Writer(long term, long nonce) {
     CompletableFuture<?> add(Writer writer);
   }
 
-  /** Returns the writers with this one at the end, unless its term is too old. Keeps the last 32. */
+  /** Returns the writers with this one at the end, unless its term is too old. Keeps the first and the last 31. */
   public List<Writer> addedTo(List<Writer> writers) {
     if (!writers.isEmpty() && writers.get(writers.size() - 1).term() >= term) {
       return writers;
     }
     List<Writer> all = new ArrayList<>(writers);
     all.add(this);
-    return List.copyOf(all.subList(Math.max(0, all.size() - RECORDED_MAX), all.size()));
+    if (all.size() > RECORDED_MAX) {
+      all.remove(1);
+    }
+    return List.copyOf(all);
   }
 
   /** Returns whether the group with these writers has certainly never recorded this one. */
   boolean isForeignTo(List<Writer> writers) {
     boolean isUnknowable =
-        writers.isEmpty() || (writers.size() >= RECORDED_MAX && term < writers.get(0).term());
+        writers.isEmpty() || (writers.size() >= RECORDED_MAX && term < writers.get(1).term());
     return !equals(NONE) && !isUnknowable && !writers.contains(this);
   }
 }

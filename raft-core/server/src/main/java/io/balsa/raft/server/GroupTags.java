@@ -36,7 +36,7 @@ final class GroupTags {
             new Archiver.Target(
                 new Timeline(tag.getTimeline(), tag.getHistory(), parent, tag.getBranchIndex()),
                 tag.getSucceeds() ? Archiver.Mode.SUCCEED : Archiver.Mode.BEGIN,
-                Optional.of(new Writers(node))));
+                Optional.of(new Writers(node, tag.getTimeline()))));
   }
 
   /** Returns the tag of a group that continues another timeline after the entry {@code index}. */
@@ -51,10 +51,11 @@ final class GroupTags {
   }
 
   /** Records the writers of a group's archive in its tag. */
-  private record Writers(RaftNode<?> node) implements Writer.Registry {
+  private record Writers(RaftNode<?> node, String timeline) implements Writer.Registry {
     @Override
     public List<Writer> writers() {
-      return writersOf(of(node.status().committedMembership()));
+      GroupTag committed = of(node.status().committedMembership());
+      return committed.getTimeline().equals(timeline) ? writersOf(committed) : List.of();
     }
 
     @Override

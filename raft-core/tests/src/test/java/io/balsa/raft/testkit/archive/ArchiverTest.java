@@ -101,7 +101,7 @@ final class ArchiverTest {
     Member old = group.leader();
     old.archiver().close();
     var lateObjects = Map.copyOf(store.objects);
-    store.objects.clear();
+    deleteAllButTheOrigin();
     group.write(5);
     runtime.join(old.node().transferLeadership());
     group.write(5);
@@ -339,10 +339,14 @@ final class ArchiverTest {
     assertThat(reader.snapshots()).hasSize(1);
   }
 
+  private void deleteAllButTheOrigin() {
+    store.objects.keySet().removeIf(name -> !name.startsWith("origins/"));
+  }
+
   @Test
-  void deletedArchiveIsWrittenAgain() throws IOException {
+  void deletedObjectsAreWrittenAgain() throws IOException {
     ArchivedGroup group = start(1);
-    store.objects.clear();
+    deleteAllButTheOrigin();
     long last = group.write(50);
     group.flush();
     assertThat(group.restore(reader, LogPoint.LATEST).index()).isEqualTo(last);

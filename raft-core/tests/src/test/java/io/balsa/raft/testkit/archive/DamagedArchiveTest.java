@@ -51,6 +51,7 @@ final class DamagedArchiveTest {
       reader.segments(index).forEach(each -> restorable.put(each.name(), each.firstIndex() - 1));
     }
 
+    store.objects.keySet().removeIf(name -> name.startsWith("origins/")); // No restore needs it.
     int cases = 0;
     for (String name : List.copyOf(store.objects.tailMap("log/").keySet())) {
       Bytes original = store.objects.remove(name);

@@ -106,6 +106,24 @@ final class MishapTest {
   }
 
   @Test
+  void hostsThatRestartWithoutTheirArchiveDoNotBeginAnother() throws IOException {
+    useArchives();
+    servers.install();
+    world.sleep(5 * World.SECOND);
+    servers.crash("n1", "n2", "n3");
+    archives.clear();
+
+    FIRST.forEach(servers::start);
+    world.sleep(30 * World.SECOND);
+
+    assertThat(archives.get("a").timelineIds()).isEmpty();
+    for (String host : FIRST) {
+      assertThat(servers.server(host).archivers().get("a").status().error().orElse(""))
+          .contains("lacks timeline");
+    }
+  }
+
+  @Test
   void serverClosesWhileItsRestoreHangs() {
     useArchives();
     servers.seeds = "n1=n1";
