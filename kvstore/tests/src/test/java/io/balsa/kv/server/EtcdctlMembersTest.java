@@ -2,11 +2,9 @@ package io.balsa.kv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.balsa.kv.model.MemberId;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.kv.testkit.process.Programs;
-import io.balsa.raft.NodeStatus;
 import io.balsa.test.Prerequisite;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -52,7 +50,6 @@ final class EtcdctlMembersTest {
           .contains("can only promote a learner member which is in sync with leader");
       cluster.member(third).launch(ClusterMember.JOIN);
       cluster.member(third).awaitReady();
-      awaitHeld(cluster, id);
       assertThat(etcdctl(cluster, 0, "member", "promote", id))
           .containsPattern("Member +" + id + " promoted in cluster");
       assertThat(etcdctl(cluster, third, "member", "list", "-w", "table").replace('│', '|'))
@@ -77,16 +74,6 @@ final class EtcdctlMembersTest {
       assertThat(etcdctl(cluster, 0, "member", "remove", id))
           .contains("etcdserver: member not found");
     }
-  }
-
-  private static void awaitHeld(Cluster cluster, String id) {
-    cluster.await(
-        () -> {
-          NodeStatus leader = cluster.awaitLeader().server().node().status();
-          Long held =
-              leader.matchIndex().get(new MemberId(Long.parseUnsignedLong(id, 16)).toNodeId());
-          return held != null && held >= leader.lastIndex();
-        });
   }
 
   private String etcdctl(Cluster cluster, int member, String... args) throws Exception {

@@ -172,9 +172,20 @@ final class MemberChangesTest {
     var back = client(0).memberUpdate(id, cluster.member(learner).peerUrl());
     assertThat(back.getMembersList()).hasSize(2);
 
-    promoteWhenReady(0, id);
+    promote(0, id);
     awaitVoters(2);
     assertThat(client(learner).get("k")).isEqualTo("v");
+  }
+
+  /** TestReproduce20340 of etcd 3.7.4 promotes a learner as soon as it is ready, and doesn't retry. */
+  @Test
+  void readyLearnerIsPromotedBeforeNextHeartbeat() throws Exception {
+    cluster = TestClusters.start(dir, 1, "--heartbeat-interval=700", "--election-timeout=3500");
+    ClusterMember learner = cluster.newMember();
+    long id = client(0).memberAdd(learner.peerUrl(), true).getMember().getID();
+    learner.launch(ClusterMember.JOIN);
+    learner.awaitReady();
+    promote(0, id);
   }
 
   @Test
@@ -186,7 +197,7 @@ final class MemberChangesTest {
     assertFails(KvError.LEARNER_NOT_READY, () -> client(follower).memberPromote(id));
     cluster.member(learner).launch(ClusterMember.JOIN);
     cluster.member(learner).awaitReady();
-    promoteWhenReady(follower, id);
+    promote(follower, id);
     awaitVoters(3);
   }
 
@@ -501,14 +512,7 @@ final class MemberChangesTest {
     return added;
   }
 
-  private void promoteWhenReady(int through, long id) {
-    // The leader may receive the last acknowledgement after the learner is ready.
-    cluster.await(
-        () -> {
-          NodeStatus leader = cluster.awaitLeader().server().node().status();
-          Long held = leader.matchIndex().get(new MemberId(id).toNodeId());
-          return held != null && held >= leader.lastIndex();
-        });
+  private void promote(int through, long id) {
     assertThat(client(through).memberPromote(id).getMembersList()).noneMatch(Member::getIsLearner);
   }
 

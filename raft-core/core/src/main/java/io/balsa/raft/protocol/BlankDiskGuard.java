@@ -15,37 +15,36 @@ import java.util.SplittableRandom;
 /** Keeps a node with a blank disk from contradicting the votes and acknowledgements that it may have lost. */
 final class BlankDiskGuard {
   /*
-  * A node that lost its disk has lost the record of its votes and the entries that it acknowledged. If the node
-  * participated again under the same id, it could vote twice in a term, or help to elect a leader that lacks a
-  * committed entry (traps M13, D10). A node with a blank disk can't tell whether it lost its data or starts for the
-  * first time, but the other members can.
-  *
-  * Initial voters. The first membership names the directory of each voter, or refers to the founders of the cluster. A blank
-  * node with this directory has lost nothing, and participates at once (see KIP-853).
-  *
-  * Every other blank voter has lost its disk, or has missed the bootstrap. It asks its leader for admission, and the leader
-  * makes it a promotable learner (MembershipChanger#demoteLostVoter).
-  *
-  * Members that are added later start as learners, and become voters only after they have acknowledged an entry. A blank learner
-  * asks its leader for a read index, with a request id that is unique to this start. The response proves that its
-  * sender was still the leader after this start, so the node can't have followed a leader of a higher term before this
-  * start. The node is admitted if the membership that makes it a learner is committed at the read index. If an earlier
-  * incarnation was a voter, all committed entries that depend on its acknowledgements precede the entry of that
-  * membership. The node records a vote for this leader in the leader's term. Until the node's log reaches the read
-  * index, the node compares the logs of candidates with the entry at the read index instead of its own last entry.
-  * During this time, the node also doesn't start elections, because an old membership in its incomplete log may still
-  * list the node as a voter.
-  *
-  * A replica that returns after its deletion is blank too. It has kept its term and its vote, and is no initial voter.
-  *
-
-  * The leader may not notice that a learner has lost its disk. For commits, the leader therefore ignores the
-  * acknowledgements of learners. After it has promoted a learner, the leader ignores acknowledgements below the entry
-  * that made the node a voter (Progress#trustFrom). If the node loses its disk after it has stored this entry, the
-  * rules for blank voters apply.
-  *
-  * A blank node refuses pre-votes, ignores vote requests, acknowledges no entries and adopts no term.
-  */
+   * A node that lost its disk has lost the record of its votes and the entries that it acknowledged. If the node
+   * participated again under the same id, it could vote twice in a term, or help to elect a leader that lacks a
+   * committed entry (traps M13, D10). A node with a blank disk can't tell whether it lost its data or starts for the
+   * first time, but the other members can.
+   *
+   * Initial voters. The first membership names the directory of each voter, or refers to the founders of the cluster. A blank
+   * node with this directory has lost nothing, and participates at once (see KIP-853).
+   *
+   * Every other blank voter has lost its disk, or has missed the bootstrap. It asks its leader for admission, and the leader
+   * makes it a promotable learner (MembershipChanger#demoteLostVoter).
+   *
+   * Members that are added later start as learners, and become voters only after they have acknowledged an entry. A blank learner
+   * asks its leader for a read index, with a request id that is unique to this start. The response proves that its
+   * sender was still the leader after this start, so the node can't have followed a leader of a higher term before this
+   * start. The node is admitted if the membership that makes it a learner is committed at the read index. If an earlier
+   * incarnation was a voter, all committed entries that depend on its acknowledgements precede the entry of that
+   * membership. The node records a vote for this leader in the leader's term. Until the node's log reaches the read
+   * index, the node compares the logs of candidates with the entry at the read index instead of its own last entry.
+   * During this time, the node also doesn't start elections, because an old membership in its incomplete log may still
+   * list the node as a voter.
+   *
+   * A replica that returns after its deletion is blank too. It has kept its term and its vote, and is no initial voter.
+   *
+   * The leader may not notice that a learner has lost its disk. For commits, the leader therefore ignores the
+   * acknowledgements of learners. After it has promoted a learner, the leader ignores acknowledgements below the entry
+   * that made the node a voter (Progress#trustFrom). If the node loses its disk after it has stored this entry, the
+   * rules for blank voters apply.
+   *
+   * A blank node refuses pre-votes, ignores vote requests, acknowledges no entries and adopts no term.
+   */
   private final CoreState state;
 
   private boolean isPending;
@@ -139,7 +138,8 @@ final class BlankDiskGuard {
       state.voteFor(leader);
     }
     state.recordLostThrough(lostThrough);
+    // Starts the replication, and reports the version, which the leader needs for a promotion.
     state.outbox.sendAfterPersist(
-        leader, new HeartbeatResponse(state.term(), 0, false)); // starts the replication
+        leader, new HeartbeatResponse(state.term(), 0, false, false, state.version));
   }
 }
