@@ -48,7 +48,7 @@ import picocli.CommandLine.Spec;
     footerHeading = "%nEnvironment:%n",
     footer = {
       "  BALSA_SERVER   another server to test, such as etcd itself",
-      "  EXPECT_DEBUG   with --verbose: set to true to print the output of the servers"
+      "  EXPECT_DEBUG   set to true to add the output of the servers to that of the tests"
     })
 public final class EtcdTestsMain implements Callable<Integer> {
   private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(5);
@@ -80,12 +80,15 @@ public final class EtcdTestsMain implements Callable<Integer> {
 
   @Option(
       names = {"-v", "--verbose"},
-      description = "Print the output of the tests.")
+      description = "Print the output of all tests, not only of those that fail.")
   private boolean verbose;
 
   @Spec private CommandSpec command = CommandSpec.create();
 
   private final Summary summary = new Summary();
+
+  /** The lines of the current test that haven't been printed. */
+  private final List<String> output = new ArrayList<>();
 
   EtcdTestsMain() {}
 
@@ -113,7 +116,7 @@ public final class EtcdTestsMain implements Callable<Integer> {
       Path server = ServerProgram.balsa().executable();
       module.build(suites);
       try (TestRunner runner =
-          new TestRunner(module, server, subprocesses, verbose ? out::println : line -> {})) {
+          new TestRunner(module, server, subprocesses, verbose ? out::println : output::add)) {
         if (list) {
           selected(runner, pattern).forEach(test -> out.println(test.id()));
           return 0;
@@ -177,7 +180,13 @@ public final class EtcdTestsMain implements Callable<Integer> {
                     test.id(),
                     summary.count(Outcome.PASSED),
                     summary.count(Outcome.FAILED)));
-        for (TestResult result : results(runner, test, pattern, exclusions)) {
+        output.clear();
+        List<TestResult> results = results(runner, test, pattern, exclusions);
+        if (results.stream().anyMatch(result -> result.outcome() == Outcome.FAILED)) {
+          progress.erase();
+          output.forEach(command.commandLine().getOut()::println);
+        }
+        for (TestResult result : results) {
           summary.add(result);
           file.write(result.toJson() + "\n");
           file.flush();
