@@ -196,9 +196,9 @@ public final class Engine {
       ready.completeExceptionally(failure);
     } else {
       log.warn(
-          "{}: {}. Retrying",
-          gate.refusal().orElse("not ready"),
-          KvException.unwrap(failure).getMessage());
+          "can't publish the client URLs ({}), retrying; {}",
+          KvException.unwrap(failure).getMessage(),
+          gate.refusal().orElse("not ready"));
       context.timers().schedule(PUBLISH_RETRY, () -> publish(self));
     }
   }
