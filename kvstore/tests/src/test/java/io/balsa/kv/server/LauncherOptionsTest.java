@@ -110,12 +110,25 @@ final class LauncherOptionsTest {
     assertThat(jvmArguments(Map.of("BALSA_HEAP", "2g"), dir.resolve("bin/balsa"))).contains(trim);
   }
 
+  @Test
+  void preparationKeepsTheCacheAfterHelpOrUnknownArguments() throws IOException {
+    install(dir);
+    Path cache = Files.createFile(dir.resolve("lib/balsa.aot"));
+    Path script = dir.resolve("bin/balsa-prepare");
+
+    assertThat(jvmArguments(script, "--help")).startsWith("Usage: balsa-prepare [--native]");
+    assertThat(jvmArguments(script, "--native", "now"))
+        .containsExactly(
+            "balsa-prepare: invalid arguments '--native now'; see balsa-prepare --help");
+    assertThat(cache).exists();
+  }
+
   /** Installs the scripts with a program in place of Java that prints its arguments. */
   private static void install(Path home) throws IOException {
     for (String directory : new String[] {"bin", "lib", "runtime/bin"}) {
       Files.createDirectories(home.resolve(directory));
     }
-    for (String script : new String[] {"bin/balsa", "bin/balsactl"}) {
+    for (String script : new String[] {"bin/balsa", "bin/balsactl", "bin/balsa-prepare"}) {
       Path installed =
           Files.copy(Path.of("../packaging/src/main/dist").resolve(script), home.resolve(script));
       assertThat(installed.toFile().setExecutable(true)).isTrue();
