@@ -46,6 +46,10 @@ public final class RaftSession<R> {
    * session table then discards the results of the completed commands. The numbers of the pending commands span at most
    * commandsMax; a new command beyond this range stays in the queue and has no number yet. This limits the commands in
    * flight, the commands that wait for a retry, and the results in the table.
+   *
+   * An attempt that has timed out may still be in the log. If retries arrived faster than the group commits them, every
+   * further attempt would time out, too. After a command's second unknown outcome, or if its caller gives up after the
+   * first, the session therefore probes: it suspends its commands, and sends only keep-alives until the group responds.
    */
   static final int KEEP_ALIVES_PER_TTL = 8;
 
@@ -67,6 +71,7 @@ public final class RaftSession<R> {
   private boolean queueScheduled;
   private long lastResponseAt;
   private int keepAlivesInFlight;
+  private boolean probing;
   private boolean closing;
   private @Nullable Throwable end;
 
@@ -282,6 +287,11 @@ public final class RaftSession<R> {
   }
 
   private void send(Pending pending, DeferredActions effects) {
+    if (probing && pending.number > 0) {
+      maybeSendKeepAlive(1, effects);
+      retry(pending, effects);
+      return;
+    }
     Bytes attempt = pending.attempt().encode();
     effects.add(
         () -> {
@@ -312,6 +322,7 @@ public final class RaftSession<R> {
     } else if (outcome instanceof Outcome.Refused<SessionResult<R>> refused) {
       refuse(pending, refused.reason(), effects);
     } else {
+      probing |= pending.mayBeApplied && outcome instanceof Outcome.Unknown;
       pending.mayBeApplied |= outcome instanceof Outcome.Unknown;
       retry(pending, effects);
     }
@@ -327,7 +338,7 @@ public final class RaftSession<R> {
   }
 
   private void onResult(Pending pending, SessionResult<R> result, DeferredActions effects) {
-    onResponse(result);
+    onResponse(result, effects);
     if (result instanceof SessionResult.Applied<R> applied) {
       settle(pending, () -> pending.future.complete(applied.result()), effects);
     } else if (result instanceof SessionResult.Refused<R> refused) {
@@ -350,10 +361,20 @@ public final class RaftSession<R> {
     }
   }
 
-  private void onResponse(SessionResult<R> result) {
+  private void onResponse(SessionResult<R> result, DeferredActions effects) {
     time.update(result.logTime());
     backoff.succeeded();
     lastResponseAt = timer.nanoTime();
+    if (!(result instanceof SessionResult.Expired)) {
+      endProbing(effects);
+    }
+  }
+
+  private void endProbing(DeferredActions effects) {
+    if (probing) {
+      probing = false;
+      sendWaiting(effects);
+    }
   }
 
   private void retry(Pending pending, DeferredActions effects) {
@@ -365,16 +386,21 @@ public final class RaftSession<R> {
     if (!retryScheduled) {
       retryScheduled = true;
       long delay = backoff.next();
-      effects.add(() -> timer.after(delay, () -> change(this::sendWaiting)));
+      effects.add(() -> timer.after(delay, () -> change(this::onBackoffExpired)));
     }
   }
 
-  private void sendWaiting(DeferredActions effects) {
+  private void onBackoffExpired(DeferredActions effects) {
     retryScheduled = false;
+    sendWaiting(effects);
+  }
+
+  private void sendWaiting(DeferredActions effects) {
     List<Pending> due = List.copyOf(waiting);
     waiting.clear();
     for (Pending pending : due) {
       if (pending.future.isDone()) { // the caller has given up
+        probing |= pending.mayBeApplied;
         settle(pending, () -> {}, effects);
       } else {
         send(pending, effects);
@@ -403,8 +429,12 @@ public final class RaftSession<R> {
     maybeClose(effects);
   }
 
+  private boolean isReadyToClose() {
+    return closing && unsettled.isEmpty() && queue.isEmpty();
+  }
+
   private void maybeClose(DeferredActions effects) {
-    if (closing && end == null && unsettled.isEmpty() && queue.isEmpty()) {
+    if (end == null && isReadyToClose()) {
       send(new Pending(0, Bytes.EMPTY, new CompletableFuture<>()), effects);
     }
   }
@@ -464,21 +494,29 @@ public final class RaftSession<R> {
     if (end != null) {
       return;
     }
-    boolean silent = timer.nanoTime() - lastResponseAt >= tickNanos() / 2;
-    if (silent && keepAlivesInFlight < KEEP_ALIVES_PER_TTL) {
-      keepAlivesInFlight++;
-      Bytes keepAlive = new SessionCommand.KeepAlive(header()).encode();
-      effects.add(
-          () -> {
-            var unused =
-                proposer
-                    .apply(keepAlive)
-                    .whenComplete(
-                        (outcome, failure) ->
-                            change(then -> onKeepAliveOutcome(outcome, failure, then)));
-          });
+    long silence = timer.nanoTime() - lastResponseAt;
+    if (silence >= tickNanos() / 2 && !isReadyToClose()) {
+      // Concurrent keep-alives bypass a member that hangs. If none has helped, they only add load.
+      maybeSendKeepAlive(probing && silence > limits.ttlNanos() ? 1 : KEEP_ALIVES_PER_TTL, effects);
     }
     effects.add(() -> timer.after(tickNanos(), () -> change(this::tick)));
+  }
+
+  private void maybeSendKeepAlive(int inFlightMax, DeferredActions effects) {
+    if (keepAlivesInFlight >= inFlightMax) {
+      return;
+    }
+    keepAlivesInFlight++;
+    Bytes keepAlive = new SessionCommand.KeepAlive(header()).encode();
+    effects.add(
+        () -> {
+          var unused =
+              proposer
+                  .apply(keepAlive)
+                  .whenComplete(
+                      (outcome, failure) ->
+                          change(then -> onKeepAliveOutcome(outcome, failure, then)));
+        });
   }
 
   /** A failed keep-alive isn't retried, because the next tick sends another one. */
@@ -490,10 +528,14 @@ public final class RaftSession<R> {
     if (failure != null) {
       endAll(failure, effects);
     } else if (outcome instanceof Outcome.Committed<SessionResult<R>> committed) {
-      onResponse(committed.result());
-      if (committed.result() instanceof SessionResult.Expired) {
+      onResponse(committed.result(), effects);
+      if (committed.result() instanceof SessionResult.Expired && !isReadyToClose()) {
         expire(effects);
       }
+    } else if (outcome instanceof Outcome.Refused
+        || (outcome instanceof Outcome.Rejected<SessionResult<R>> rejected
+            && rejected.reason() == RejectReason.NOT_A_MEMBER)) {
+      endProbing(effects); // The commands will fail for the same reason.
     }
   }
 

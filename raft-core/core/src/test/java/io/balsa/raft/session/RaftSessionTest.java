@@ -37,6 +37,7 @@ final class RaftSessionTest {
 
   private final List<Runnable> late = new ArrayList<>();
   private int attempts;
+  private long linkBusyUntil;
 
   /** The outcome of one attempt. */
   private enum Fate {
@@ -47,6 +48,8 @@ final class RaftSessionTest {
     UNKNOWN_LOST,
     /** Reported as unknown, and committed only when the test runs {@link #late}. */
     UNKNOWN_LATE,
+    /** Committed and answered when the test runs {@link #late}. */
+    LATE,
     NO_ANSWER,
     REFUSED,
     TOO_LARGE,
@@ -78,10 +81,20 @@ final class RaftSessionTest {
         future.complete(new Outcome.Unknown<>());
       }
       case UNKNOWN_LOST -> future.complete(new Outcome.Unknown<>());
+      case LATE -> late.add(() -> future.complete(propose(attempt).join()));
       case NO_ANSWER -> {}
       case REFUSED -> future.complete(new Outcome.Refused<>("too new"));
       case STOPPED -> future.completeExceptionally(new NodeStoppedException("by the test"));
     }
+    return future;
+  }
+
+  /** Commits 20 kB a second, in order. An attempt times out after 5 s, but stays in the log. */
+  private CompletableFuture<Outcome<SessionResult<String>>> proposeSlowly(Bytes attempt) {
+    CompletableFuture<Outcome<SessionResult<String>>> future = new CompletableFuture<>();
+    linkBusyUntil = Math.max(linkBusyUntil, timer.nanoTime()) + attempt.size() * SECOND / 20_000;
+    timer.after(linkBusyUntil - timer.nanoTime(), () -> future.complete(propose(attempt).join()));
+    timer.after(5 * SECOND, () -> future.complete(new Outcome.Unknown<>()));
     return future;
   }
 
@@ -108,6 +121,74 @@ final class RaftSessionTest {
     timer.pass(SECOND);
     assertThat(result).isCompletedWithValue("1:x");
     assertThat(replica.journal.lines()).containsExactly("x");
+  }
+
+  @Test
+  void retriesDoNotKeepSlowGroupOverloaded() {
+    CompletableFuture<RaftSession<String>> opening =
+        RaftSession.open(this::proposeSlowly, SessionLimits.DEFAULT, timer);
+    timer.pass(SECOND);
+    Bytes command = Bytes.utf8("x".repeat(1000));
+    List<CompletableFuture<String>> results =
+        IntStream.range(0, 240).mapToObj(i -> opening.join().propose(command)).toList();
+    timer.pass(120 * SECOND);
+    assertThat(results.stream().filter(result -> !result.isDone()).count()).isZero();
+    assertThat(results).noneMatch(CompletableFuture::isCompletedExceptionally);
+    assertThat(replica.journal.lines()).hasSize(240);
+  }
+
+  @Test
+  void commandsWaitForProbeAndResumeWithItsResponse() {
+    RaftSession<String> session = open();
+    fates.addAll(List.of(Fate.UNKNOWN_LOST, Fate.LATE));
+    session.propose(Bytes.utf8("x")).cancel(false);
+    timer.pass(SECOND);
+    var unused = session.propose(Bytes.utf8("y"));
+    unused = session.propose(Bytes.utf8("z"));
+    timer.pass(SECOND);
+    assertThat(replica.journal.lines()).isEmpty();
+    late.forEach(Runnable::run);
+    assertThat(replica.journal.lines()).containsExactly("y", "z");
+  }
+
+  @Test
+  void hangingProbeDoesNotStopKeepAlives() {
+    RaftSession<String> session = open();
+    fates.addAll(List.of(Fate.UNKNOWN_LOST, Fate.UNKNOWN_LOST, Fate.NO_ANSWER));
+    CompletableFuture<String> result = session.propose(Bytes.utf8("x"));
+    timer.pass(10 * SECOND);
+    assertThat(result).isCompletedWithValue("1:x");
+  }
+
+  @Test
+  void closeThatOvertakesKeepAliveIsNotReportedAsExpiry() {
+    RaftSession<String> session = open();
+    fates.addAll(List.of(Fate.LATE, Fate.UNKNOWN_COMMITTED));
+    timer.pass(5 * SECOND);
+    CompletableFuture<Void> closed = session.close();
+    late.forEach(Runnable::run);
+    timer.pass(SECOND);
+    assertThat(closed).isCompleted();
+  }
+
+  @Test
+  void suspendedRetryFailsIfNodeIsRemoved() {
+    RaftSession<String> session = open();
+    fates.addAll(Collections.nCopies(2, Fate.UNKNOWN_LOST));
+    fates.addAll(Collections.nCopies(100, Fate.NOT_A_MEMBER));
+    CompletableFuture<String> result = session.propose(Bytes.utf8("x"));
+    timer.pass(SECOND);
+    assertThat(failure(result).reason()).isEqualTo(SessionException.Reason.NOT_A_MEMBER);
+  }
+
+  @Test
+  void closeWithUnknownOutcomeIsNotReportedAsExpiry() {
+    RaftSession<String> session = open();
+    timer.pass(4 * SECOND - 1); // The next keep-alive is due before the retry.
+    fates.add(Fate.UNKNOWN_COMMITTED);
+    CompletableFuture<Void> closed = session.close();
+    timer.pass(SECOND);
+    assertThat(closed).isCompleted();
   }
 
   @Test
