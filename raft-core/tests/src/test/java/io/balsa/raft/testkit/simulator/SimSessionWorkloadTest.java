@@ -207,7 +207,7 @@ final class SimSessionWorkloadTest {
     assertThat(report(Mistake.ROOM_OF_ENDED_SESSION_STAYS_OCCUPIED))
         .startsWith("seed ")
         .contains(": the check of the state has failed: ")
-        .containsPattern("\n  ended sessions   \\[\\d+]\n  state before     \\{");
+        .containsPattern("\n  ended sessions   \\[\\d+(, \\d+)*]\n  state before     \\{");
   }
 
   @Test
