@@ -77,7 +77,7 @@ final class ArchivingTest {
       leader.stop();
       assertArchived(revision, Optional.empty());
       assertThat(leader.config().raft().keepBytes()).isPositive();
-      assertThat(leader.config("--snapshot-catchup-entries=9").raft().keepBytes()).isZero();
+      assertThat(leader.config("--snapshot-catchup-entries=9").raft().keepBytes()).isPositive();
     }
   }
 

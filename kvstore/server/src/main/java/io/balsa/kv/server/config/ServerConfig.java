@@ -376,7 +376,6 @@ public record ServerConfig(
     // Two followers may be catching up with different entries.
     long inflightBytes =
         Math.min(RaftConfig.DEFAULT.inflightBytesMax(), memory.bytes(Part.SEND_QUEUES) / 2);
-    long kept = flags.number("snapshot-catchup-entries", 0, Long.MAX_VALUE);
     boolean waitsForAll = flags.oneOf("balsa-bootstrap-quorum", "majority", "all").equals("all");
     long snapshotRate = flags.number("balsa-snapshot-bytes-per-second", 0, Long.MAX_VALUE);
     try {
@@ -395,10 +394,10 @@ public record ServerConfig(
               .appendBytesMax(Math.min(RaftConfig.DEFAULT.appendBytesMax(), inflightBytes / 2))
               .snapshotChunkBytes((int) (memory.snapshotBytes() / SNAPSHOT_CHUNKS))
               .snapshotEveryEntries(flags.numberOrDefault("snapshot-count", 1, Long.MAX_VALUE))
-              .keepEntries(kept)
+              .keepEntries(flags.number("snapshot-catchup-entries", 0, Long.MAX_VALUE))
               .logEntriesMax(logEntriesMax(flags, memory))
               .logBytesMax(new DiskPlan(quota(flags), Long.MAX_VALUE).logBytes(false))
-              .keepBytes(kept < RaftConfig.DEFAULT.keepEntries() ? 0 : memory.archiveLogBytes())
+              .keepBytes(memory.archiveLogBytes())
               .snapshotBytesPerSecond(snapshotRate == 0 ? Long.MAX_VALUE : snapshotRate)
               .bootstrapQuorum(waitsForAll ? BootstrapQuorum.ALL : BootstrapQuorum.MAJORITY)
               .quiesceAfter(Duration.ZERO); // Quiescence only helps hosts with many groups.

@@ -126,6 +126,10 @@ final class SeededLimits {
   /** Leaves the budgets to the memory plan. */
   private RaftConfig.Builder tuneRaft(RaftConfig.Builder config) {
     RaftConfig usual = config.build();
+    if (usual.keepEntries() < RaftConfig.DEFAULT.keepEntries()) {
+      // A few small entries, so that the archive gets gaps under load.
+      config.keepBytes(Math.min(usual.keepBytes(), 256));
+    }
     return config
         .appendEntriesMax((int) choose("append entries", usual.appendEntriesMax(), 4))
         .inflightAppendsMax((int) choose("appends in flight", usual.inflightAppendsMax(), 4))
