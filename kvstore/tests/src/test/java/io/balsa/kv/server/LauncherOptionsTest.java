@@ -49,6 +49,25 @@ final class LauncherOptionsTest {
         .noneMatch(option -> option.contains("warmUp") || option.contains("AOTCompileEagerly"));
   }
 
+  /** All members convert at once, and the compiler would prolong the outage. */
+  @Test
+  void memberThatConvertsEtcdDataDoesNotCompileEagerly() throws IOException {
+    install(dir);
+    Files.createFile(dir.resolve("lib/balsa.aot"));
+    Files.createFile(dir.resolve("lib/balsa.classes"));
+    Files.createDirectories(dir.resolve("data/member/snap"));
+    Path server = dir.resolve("bin/balsa");
+    String data = dir.resolve("data").toString();
+    String eager = "-XX:+AOTCompileEagerly";
+
+    assertThat(jvmArguments(server, "--data-dir=" + data)).doesNotContain(eager);
+    assertThat(jvmArguments(server, "--data-dir", data)).doesNotContain(eager).endsWith(data);
+    assertThat(jvmArguments(Map.of("ETCD_DATA_DIR", data), server)).doesNotContain(eager);
+
+    Files.createDirectory(dir.resolve("data/member/balsa"));
+    assertThat(jvmArguments(server, "--data-dir=" + data)).contains(eager);
+  }
+
   @Test
   void chosenCollectorReplacesTheDefault() throws IOException {
     install(dir);
