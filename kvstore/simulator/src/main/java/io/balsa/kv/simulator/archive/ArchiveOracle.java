@@ -5,14 +5,13 @@ import io.balsa.kv.backup.ArchiveReplay;
 import io.balsa.kv.backup.ArchivedRevisions;
 import io.balsa.kv.backup.Checkpoint;
 import io.balsa.kv.backup.Moment;
-import io.balsa.kv.engine.Engine;
+import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.simulator.archive.Recording.Content;
 import io.balsa.kv.simulator.archive.Recording.Step;
 import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.ReadView;
 import io.balsa.raft.NodeStatus;
-import io.balsa.raft.RaftNode;
 import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.ArchiverConfig;
 import io.balsa.raft.archive.LogPoint;
@@ -44,6 +43,7 @@ final class ArchiveOracle {
   private final long retentionMillis;
   private final Map<String, Recording> timelines = new LinkedHashMap<>();
   private final Map<String, List<Interval>> offered = new HashMap<>();
+  private final Map<Step, Long> appliedNanos = new HashMap<>();
   final SimObjectStore bucket;
   final Archive archive;
   final ArchiverConfig config;
@@ -55,14 +55,6 @@ final class ArchiveOracle {
 
   /** By the fastest clock, the moments before this time have expired. */
   private long cutoffMillis;
-
-  /** The last entry that a compaction may have kept from the archive. */
-  private long compactedIndex;
-
-  /** The last node of each member. A stopping member no longer offers its engine, but still compacts and uploads. */
-  private final Map<String, Writer> writers = new HashMap<>();
-
-  private record Writer(RaftNode<?> node, String timeline) {}
 
   ArchiveOracle(StoreRun run, long retentionMillis) {
     this.run = run;
@@ -119,19 +111,15 @@ final class ArchiveOracle {
 
   private void onCall(SimProcess caller) {
     cutoffMillis = Math.max(cutoffMillis, caller.currentTimeMillis() - retentionMillis);
-    run.cluster().members().stream()
-        .filter(member -> member.name().equals(caller.host()))
-        .flatMap(member -> member.engine().stream())
-        .map(Engine::context)
-        .forEach(
-            member ->
-                writers.put(
-                    caller.host(), new Writer(member.node(), member.state().timeline().getId())));
-    Optional.ofNullable(writers.get(caller.host()))
-        .ifPresent(writer -> noteCompaction(writer.node().status(), writer.timeline()));
+    for (Recording cluster : timelines.values()) {
+      Optional.ofNullable(cluster.members.get(caller))
+          .ifPresent(member -> noteCompaction(cluster, member));
+    }
   }
 
-  private void noteCompaction(NodeStatus node, String timeline) {
+  private void noteCompaction(Recording cluster, MemberContext member) {
+    NodeStatus node = member.node().status();
+    String timeline = member.state().timeline().getId();
     long compacted = node.firstIndex() - 1;
     try {
       // The archiver may then skip as far as its current state.
@@ -139,7 +127,8 @@ final class ArchiveOracle {
           compacted > 0
               && !timeline.isEmpty()
               && archive.read(timeline).segments(compacted - 1).isEmpty();
-      compactedIndex = Math.max(compactedIndex, isBehind ? node.lastIndex() : compacted);
+      cluster.compactedIndex =
+          Math.max(cluster.compactedIndex, isBehind ? node.lastIndex() : compacted);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -157,6 +146,7 @@ final class ArchiveOracle {
       timelines.putIfAbsent(id, cluster);
     }
     Step step = cluster.at(cluster.lastIndex());
+    appliedNanos.putIfAbsent(step, run.now());
     long nowMillis = SimProcess.EPOCH_MILLIS + run.now() / World.MILLI;
     run.check(
         !step.isTimely() || step.timeMillis() - nowMillis <= Entry.SKEW_MILLIS,
@@ -181,9 +171,10 @@ final class ArchiveOracle {
   }
 
   /** Returns whether the entries after this one may be missing for a good reason. */
-  boolean mayLoseAfter(Step step) {
+  boolean mayLoseAfter(Recording cluster, long index) {
+    Step step = cluster.at(index);
     return bucket.wasDisturbed()
-        || step.index() < compactedIndex
+        || step.index() < cluster.compactedIndex
         || step.timeMillis() <= cutoffMillis;
   }
 
@@ -198,7 +189,7 @@ final class ArchiveOracle {
           parts.remove(0);
         }
         if (!bucket.wasDisturbed() && !hasBeenContested && !isRehearsal(id)) {
-          checkListing(offered(id), parts);
+          checkListing(Objects.requireNonNull(timelines.get(id)), offered(id), parts);
         }
         offered.put(id, parts);
         for (int i = 0; i < moments && !parts.isEmpty() && !bucket.hasUnnoticedDamage(); i++) {
@@ -215,7 +206,7 @@ final class ArchiveOracle {
     return timelines.size() > 1 && archive.ownership().role(id) == Ownership.Role.REHEARSAL;
   }
 
-  private void checkListing(List<Interval> before, List<Interval> now) {
+  private void checkListing(Recording cluster, List<Interval> before, List<Interval> now) {
     for (Interval old : before) {
       LogPoint start =
           now.stream()
@@ -225,8 +216,12 @@ final class ArchiveOracle {
               .orElse(LogPoint.LATEST);
       if (start.index() > old.first().index()) {
         run.reach("archive expired");
-        run.check(
-            start.timeMillis() <= cutoffMillis, "RetentionHolds", "%s has become %s", before, now);
+        // After a clock has stepped back, only the true age shows that earlier moments have
+        // expired.
+        long age = run.now() - Objects.requireNonNull(appliedNanos.get(cluster.at(start.index())));
+        boolean isOld = !start.equals(LogPoint.LATEST) && age >= retentionMillis * World.MILLI;
+        boolean hasExpired = isOld || start.timeMillis() <= cutoffMillis;
+        run.check(hasExpired, "RetentionHolds", "%s has become %s", before, now);
       }
     }
     // The segments before the newest snapshot may still be on their way.
@@ -234,11 +229,11 @@ final class ArchiveOracle {
       if (now.get(i).last().index() > now.get(i).first().index()) {
         run.reach("archive with a gap");
         run.check(
-            now.get(i - 1).last().index() < compactedIndex,
+            now.get(i - 1).last().index() < cluster.compactedIndex,
             "NoGapWithoutCause",
             "%s, but no compaction explains a gap after entry %d",
             now,
-            compactedIndex);
+            cluster.compactedIndex);
       }
     }
   }

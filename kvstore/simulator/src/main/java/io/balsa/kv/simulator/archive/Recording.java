@@ -3,6 +3,7 @@ package io.balsa.kv.simulator.archive;
 import io.balsa.kv.backup.Checkpoint;
 import io.balsa.kv.engine.Engine;
 import io.balsa.kv.proto.command.FollowedAuth;
+import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.simulator.member.MemberListener;
 import io.balsa.kv.simulator.member.MemberProcess;
 import io.balsa.kv.state.KvStateConfig;
@@ -13,6 +14,7 @@ import io.balsa.kv.state.store.StoreSnapshot;
 import io.balsa.kv.state.store.StoreWrites;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.Entry;
+import io.balsa.raft.testkit.world.SimProcess;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -29,8 +31,11 @@ final class Recording implements MemberListener {
   private final Runnable onStep;
   private final Map<MemberProcess, RaftNode<?>> nodes = new LinkedHashMap<>();
 
-  /** Until the first command. A stopping process may apply it when its engine is no longer offered. */
-  private final Map<MemberProcess, KvStateMachine> opened = new HashMap<>();
+  /** A stopping process no longer offers its engine, but still applies, compacts and uploads. */
+  final Map<SimProcess, MemberContext> members = new HashMap<>();
+
+  /** The last entry that a compaction may have kept from the archive. */
+  long compactedIndex;
 
   private long wrongClockIndex;
 
@@ -61,17 +66,14 @@ final class Recording implements MemberListener {
   @Override
   public void onOpened(MemberProcess process, Engine engine) {
     nodes.put(process, engine.context().node());
-    if (steps.isEmpty()) {
-      opened.put(process, engine.context().state());
-    }
+    members.put(process.runtime(), engine.context());
   }
 
   @Override
   public void onApplying(MemberProcess process, List<Entry> commands) {
     for (Entry entry : commands) {
       if (steps.isEmpty()) {
-        state = copy(Objects.requireNonNull(opened.get(process)));
-        opened.clear();
+        state = copy(Objects.requireNonNull(members.get(process.runtime())).state());
       }
       if (entry.index() > lastIndex()) {
         var unused = state.applyAll(List.of(entry), entry.id());

@@ -92,8 +92,7 @@ final class SecondSite {
         run.await(machine.restore(state, isStandby));
       } catch (CompletionException e) {
         run.check(
-            e.getCause() instanceof IOException
-                && (mayFail || oracle.mayLoseAfter(source.at(index))),
+            e.getCause() instanceof IOException && (mayFail || oracle.mayLoseAfter(source, index)),
             ArchiveOracle.RESTORES,
             "%s",
             e);
@@ -139,7 +138,7 @@ final class SecondSite {
           poll(follower);
         }
       } catch (ArchiveException e) {
-        run.check(oracle.mayLoseAfter(source.at(start.getIndex())), FOLLOWS, "%s", e);
+        run.check(oracle.mayLoseAfter(source, start.getIndex()), FOLLOWS, "%s", e);
         isFollowing = false;
       } catch (SimObjectStore.Unavailable e) {
         run.sleep(200 * MILLI);
