@@ -182,6 +182,28 @@ final class RaftSessionTest {
   }
 
   @Test
+  void suspendedRetryFailsIfProbeIsRefused() {
+    RaftSession<String> session = open();
+    fates.addAll(Collections.nCopies(2, Fate.UNKNOWN_LOST));
+    fates.addAll(Collections.nCopies(100, Fate.REFUSED));
+    CompletableFuture<String> result = session.propose(Bytes.utf8("x"));
+    timer.pass(SECOND);
+    assertThat(failure(result).mayBeApplied()).isTrue();
+  }
+
+  @Test
+  void onlyOneProbeIsInFlightAfterTtlWithoutResponse() {
+    RaftSession<String> session = open();
+    fates.addAll(Collections.nCopies(10_000, Fate.UNKNOWN_LOST));
+    var unused = session.propose(Bytes.utf8("x"));
+    timer.pass(LIMITS.ttlNanos());
+    fates.addFirst(Fate.NO_ANSWER);
+    int before = attempts;
+    timer.pass(LIMITS.ttlNanos());
+    assertThat(attempts).isEqualTo(before + 1);
+  }
+
+  @Test
   void closeWithUnknownOutcomeIsNotReportedAsExpiry() {
     RaftSession<String> session = open();
     timer.pass(4 * SECOND - 1); // The next keep-alive is due before the retry.

@@ -22,6 +22,7 @@ import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
@@ -30,6 +31,8 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -54,6 +57,7 @@ final class ArchivedGroup {
   final NavigableMap<Long, Long> states = new TreeMap<>(Map.of(0L, 0L));
 
   boolean hasStalledRegistry;
+  Duration clockError = Duration.ZERO;
 
   /** Stands in for a part of the state, so that the tests' indexes don't depend on it. */
   private final Optional<Writer.Registry> registry =
@@ -138,7 +142,7 @@ final class ArchivedGroup {
       Hash machine = new Hash();
       RaftNode<Long> node =
           RaftHost.builder(id)
-              .runtime(runtime)
+              .runtime(runtimeWithClockError())
               .config(raft)
               .transport(network.transport(id))
               .logStore(new MemoryLogStore())
@@ -156,6 +160,16 @@ final class ArchivedGroup {
       members.add(new Member(node, machine, archiver));
     }
     runtime.advance(SECOND.multipliedBy(3));
+  }
+
+  private RaftRuntime runtimeWithClockError() {
+    InvocationHandler handler =
+        (proxy, method, arguments) ->
+            method.getName().equals("currentTimeMillis")
+                ? runtime.currentTimeMillis() + clockError.toMillis()
+                : method.invoke(runtime, arguments);
+    Class<?>[] types = {RaftRuntime.class};
+    return (RaftRuntime) Proxy.newProxyInstance(getClass().getClassLoader(), types, handler);
   }
 
   Member leader() {

@@ -29,6 +29,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Timeout(60)
 final class ArchiverTest {
@@ -384,6 +386,22 @@ final class ArchiverTest {
     assertThat(archive.readLatest().segments(0).get(0).firstIndex()).isGreaterThan(40);
     assertThat(reader.snapshots()).hasSize(1);
     assertThat(old.restore(archive.readAt(before), LogPoint.LATEST).index()).isEqualTo(end);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"30, 40", "30, 160", "-30, 40", "-30, 160"})
+  void wrongClockExpiresNothing(int errorDays, int writes) throws IOException {
+    ArchivedGroup group = start(1);
+    long first = group.write(1);
+    group.write(100);
+    group.clockError = Duration.ofDays(errorDays);
+    group.write(writes);
+    group.clockError = Duration.ZERO;
+    group.write(160);
+    group.flush();
+
+    assertThat(reader.snapshots()).hasSizeGreaterThan(5);
+    assertThat(group.restore(reader, LogPoint.ofIndex(first)).index()).isEqualTo(first);
   }
 
   @Test
