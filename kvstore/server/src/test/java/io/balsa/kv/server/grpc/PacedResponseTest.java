@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -47,6 +48,8 @@ final class PacedResponseTest {
 
   /** The calls with long responses. */
   private final List<WeakReference<Object>> answered = new CopyOnWriteArrayList<>();
+
+  private final Semaphore longResponses = new Semaphore(0);
 
   private Scheduler scheduler;
   private ClientPort port;
@@ -100,6 +103,13 @@ final class PacedResponseTest {
     return KVGrpc.newFutureStub(channel).range(RangeRequest.newBuilder().setLimit(bytes).build());
   }
 
+  /** Returns once the service has responded, because a channel that is still connecting can reorder calls. */
+  private Future<RangeResponse> pacedRange(int bytes) throws InterruptedException {
+    Future<RangeResponse> response = range(bytes);
+    assertThat(longResponses.tryAcquire(30, TimeUnit.SECONDS)).isTrue();
+    return response;
+  }
+
   private static boolean hasValue(Future<RangeResponse> response, int bytes) throws Exception {
     ByteString value = response.get(30, TimeUnit.SECONDS).getKvs(0).getValue();
     return value.equals(LONG_VALUE.substring(0, bytes));
@@ -109,8 +119,8 @@ final class PacedResponseTest {
   @ValueSource(ints = {64 << 10, MIB, 1 << 30})
   void pacedResponsesArriveCompletely(int windowBytes) throws Exception {
     open(windowBytes);
-    Future<RangeResponse> first = range(8 * MIB);
-    Future<RangeResponse> second = range(3 * MIB + 1);
+    Future<RangeResponse> first = pacedRange(8 * MIB);
+    Future<RangeResponse> second = pacedRange(3 * MIB + 1);
     assertThat(hasValue(range(1), 1)).isTrue();
     runtime.advance(Duration.ofSeconds(1));
     assertThat(hasValue(first, 8 * MIB)).isTrue();
@@ -121,7 +131,7 @@ final class PacedResponseTest {
   @Test
   void otherCallsOfTheConnectionOvertakePacedResponse() throws Exception {
     open(1 << 30);
-    Future<RangeResponse> paced = range(3 * MIB);
+    Future<RangeResponse> paced = pacedRange(3 * MIB);
     assertThat(hasValue(range(3 * MIB / 2), 3 * MIB / 2)).isTrue();
     SnapshotResponse backup =
         MaintenanceGrpc.newBlockingStub(channel)
@@ -138,7 +148,7 @@ final class PacedResponseTest {
   void cancelledCallsLeaveNoMemoryBehind() throws Exception {
     open(1 << 30);
     for (int call = 0; call < 3; call++) {
-      Future<RangeResponse> paced = range(3 * MIB);
+      Future<RangeResponse> paced = pacedRange(3 * MIB);
       assertThat(hasValue(range(1), 1)).isTrue();
       assertThat(paced.cancel(true)).isTrue();
       assertThat(hasValue(range(1), 1)).isTrue();
@@ -158,12 +168,13 @@ final class PacedResponseTest {
     @Override
     public void range(RangeRequest request, StreamObserver<RangeResponse> observer) {
       ByteString value = LONG_VALUE.substring(0, (int) request.getLimit());
-      if (value.size() > MIB) {
-        answered.add(new WeakReference<>(observer));
-      }
       observer.onNext(
           RangeResponse.newBuilder().addKvs(KeyValue.newBuilder().setValue(value)).build());
       observer.onCompleted();
+      if (value.size() > MIB) {
+        answered.add(new WeakReference<>(observer));
+        longResponses.release();
+      }
     }
   }
 
