@@ -35,6 +35,9 @@ public final class UpgradeWorkload implements Workload {
   private boolean mayBeFinalized;
   private boolean isFinalized;
 
+  /** The old members because of which the latest premature finalization must fail, unless they are removed meanwhile. */
+  private List<SimMember> blockers = List.of();
+
   public UpgradeWorkload(StoreRun run) {
     this.run = run;
     this.random = run.random();
@@ -54,6 +57,9 @@ public final class UpgradeWorkload implements Workload {
   }
 
   private void act() {
+    if ((isWaiting || isFinalized) && blockers.stream().noneMatch(this::blocksFinalization)) {
+      giveUpRollback();
+    }
     List<SimMember> running = run.cluster().running();
     run.check(
         mayBeFinalized
@@ -73,14 +79,19 @@ public final class UpgradeWorkload implements Workload {
     if (random.nextInt(4) == 0 && !mayBeFinalized) {
       restart(running.get(random.nextInt(running.size())), StoreVersion.FIRST);
     } else if (old.isEmpty()) {
-      run.machines().setRelease(NextBuild.VERSION);
-      mayBeFinalized = true;
+      giveUpRollback();
       finalizeUpgrade();
     } else if (random.nextInt(5) == 0 && old.stream().anyMatch(this::blocksFinalization)) {
+      blockers = old.stream().filter(this::blocksFinalization).toList();
       finalizeUpgrade();
     } else {
       restart(old.get(random.nextInt(old.size())), NextBuild.VERSION);
     }
+  }
+
+  private void giveUpRollback() {
+    run.machines().setRelease(NextBuild.VERSION);
+    mayBeFinalized = true;
   }
 
   private boolean blocksFinalization(SimMember old) {
@@ -120,8 +131,7 @@ public final class UpgradeWorkload implements Workload {
       run.reach("finalization refused");
     } else if (!reply.isOk()) {
       // The request may still arrive, so the operator finishes the upgrade.
-      run.machines().setRelease(NextBuild.VERSION);
-      mayBeFinalized = true;
+      giveUpRollback();
     }
   }
 
