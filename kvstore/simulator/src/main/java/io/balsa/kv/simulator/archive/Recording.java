@@ -12,12 +12,10 @@ import io.balsa.kv.state.store.HeapStore;
 import io.balsa.kv.state.store.StoreCursor;
 import io.balsa.kv.state.store.StoreSnapshot;
 import io.balsa.kv.state.store.StoreWrites;
-import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.testkit.world.SimProcess;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -29,7 +27,6 @@ final class Recording implements MemberListener {
   KvStateMachine state = emptyState();
   private final NavigableMap<Long, Step> steps = new TreeMap<>();
   private final Runnable onStep;
-  private final Map<MemberProcess, RaftNode<?>> nodes = new LinkedHashMap<>();
 
   /** A stopping process no longer offers its engine, but still applies, compacts and uploads. */
   final Map<SimProcess, MemberContext> members = new HashMap<>();
@@ -65,7 +62,6 @@ final class Recording implements MemberListener {
 
   @Override
   public void onOpened(MemberProcess process, Engine engine) {
-    nodes.put(process, engine.context().node());
     members.put(process.runtime(), engine.context());
   }
 
@@ -92,24 +88,22 @@ final class Recording implements MemberListener {
 
   private boolean isTimely(Entry entry) {
     return entry.index() > wrongClockIndex
-        && nodes.entrySet().stream()
-            .filter(
-                node ->
-                    node.getValue().status().isLeader()
-                        && node.getValue().status().term() == entry.term())
-            .anyMatch(leader -> leader.getKey().runtime().hasRightWallClock());
+        && members.entrySet().stream()
+            .filter(member -> member.getKey().hasRightWallClock())
+            .map(member -> member.getValue().node().status())
+            .anyMatch(status -> status.isLeader() && status.term() == entry.term());
   }
 
   /** Distrusts the times of all entries so far. They may be applied after the correction. */
   void onClockCorrected() {
-    wrongClockIndex =
-        nodes.values().stream().mapToLong(node -> node.status().lastIndex()).max().orElse(0) + 1;
+    var indexes = members.values().stream().mapToLong(member -> member.node().status().lastIndex());
+    wrongClockIndex = indexes.max().orElse(0) + 1;
   }
 
   /** Returns whether any process of the cluster has had a wrong clock. */
   boolean hadWrongClock() {
     return wrongClockIndex > 0
-        || nodes.keySet().stream().anyMatch(process -> !process.runtime().hasRightWallClock());
+        || !members.keySet().stream().allMatch(SimProcess::hasRightWallClock);
   }
 
   Collection<Step> steps() {
