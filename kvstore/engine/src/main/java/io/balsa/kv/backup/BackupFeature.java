@@ -229,7 +229,12 @@ public final class BackupFeature implements Feature {
     }
   }
 
+  /** Waits for a read barrier, because another member may have acknowledged a promotion or a new timeline. */
   private CompletableFuture<ClaimBackupResponse> claim(ClaimBackupRequest request, Call call) {
+    return member.router().commandBarrier().thenCompose(passed -> claimNow(request, call));
+  }
+
+  private CompletableFuture<ClaimBackupResponse> claimNow(ClaimBackupRequest request, Call call) {
     if (isStandby() || config.archive().isEmpty()) {
       throw new CallException(
           Code.FAILED_PRECONDITION,

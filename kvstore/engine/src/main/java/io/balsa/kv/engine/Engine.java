@@ -31,6 +31,7 @@ import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.admin.MemberDetails;
 import io.balsa.kv.quota.PrefixQuotas;
 import io.balsa.kv.quota.RateLimiter;
+import io.balsa.kv.request.AdmissionControl;
 import io.balsa.kv.request.ClusterMemory;
 import io.balsa.kv.request.Feature;
 import io.balsa.kv.request.MemberContext;
@@ -87,11 +88,12 @@ public final class Engine {
     Scheduler reads =
         Scheduler.ofMember(runtime, parts.processors(), config.quotas().listBytesPerSecondMin());
     resources.add("the read threads", reads::close);
-    this.prefixQuotas = new PrefixQuotas(runtime, config.quotas(), state, reads, parts.memory());
-    resources.add("the quotas of prefixes", prefixQuotas::close);
     RequestRouter router =
         new RequestRouter(
             runtime, parts.replica(), parts.clusterId(), parts.self(), config.requestLimits());
+    this.prefixQuotas =
+        new PrefixQuotas(runtime, config.quotas(), state, router, reads, parts.memory());
+    resources.add("the quotas of prefixes", prefixQuotas::close);
     resources.add("the request router", router::close);
     parts.node().addListener(router::onStatus);
     QuotaEnforcer quota =
@@ -100,7 +102,8 @@ public final class Engine {
         new DiskMonitor(
             runtime, parts.node(), parts.self(), peers, parts.volumes(), quota.quotaBytes());
     // The store's quota comes last, because it counts each command that it admits.
-    RequestRouter admitting = router.withAdmission(quota.after(prefixQuotas.and(disk::refusal)));
+    RequestRouter admitting =
+        router.withAdmission(quota.after(prefixQuotas.and(AdmissionControl.of(disk::refusal))));
     ClusterMembers members = new ClusterMembers(parts.self(), known, parts.replica());
     this.context = newContext(parts, members, admitting, reads);
     resources.add("the timers", context.timers()::shutdown);

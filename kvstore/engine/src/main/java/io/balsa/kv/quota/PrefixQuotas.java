@@ -3,13 +3,13 @@ package io.balsa.kv.quota;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
 import io.balsa.kv.api.KvError;
-import io.balsa.kv.api.KvException;
 import io.balsa.kv.model.LogLimiter;
 import io.balsa.kv.model.SpaceCost;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.proto.command.KvCommandOrBuilder;
 import io.balsa.kv.request.AdmissionControl;
+import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.rpc.ClientRejections;
 import io.balsa.kv.rpc.MemoryBudget;
@@ -43,6 +43,7 @@ public final class PrefixQuotas implements AdmissionControl, AutoCloseable {
   private final Map<ByteString, Long> quotas;
   private final RaftRuntime runtime;
   private final KvStateMachine state;
+  private final RequestRouter router;
   private final Executor reads;
   private final PrefixSizes sizes;
   private final ClientRejections rejections;
@@ -57,11 +58,13 @@ public final class PrefixQuotas implements AdmissionControl, AutoCloseable {
       RaftRuntime runtime,
       QuotaSettings settings,
       KvStateMachine state,
+      RequestRouter router,
       Executor reads,
       ClientMemory memory) {
     this.quotas = settings.prefixBytes();
     this.runtime = runtime;
     this.state = state;
+    this.router = router;
     this.reads = reads;
     this.rejections = memory.rejections();
     this.waitingChecks = new MemoryBudget(memory.requests().bytesMax());
@@ -81,7 +84,10 @@ public final class PrefixQuotas implements AdmissionControl, AutoCloseable {
     return sizes.bytes(prefix);
   }
 
-  /** Reads the current values only if the command wouldn't fit in addition to them. */
+  /**
+   * Reads the current values only if the command wouldn't fit in addition to them. A read barrier comes first, because another
+   * member may have acknowledged a deletion.
+   */
   @Override
   public CompletableFuture<Optional<KvError>> check(KvCommand.Builder command) {
     if (quotas.isEmpty() || excess(command, key -> 0).isEmpty()) {
@@ -90,20 +96,14 @@ public final class PrefixQuotas implements AdmissionControl, AutoCloseable {
     KvCommand built = command.build();
     // The command stays in the queue of reads even if its call is cancelled.
     MemoryBudget.Reservation memory = waitingChecks.open();
-    try {
-      if (!memory.tryExtend(CHECK_BYTES + 2L * built.getSerializedSize())) {
-        throw KvError.TOO_MANY_REQUESTS.exception();
-      }
-      return CompletableFuture.supplyAsync(
-          () -> {
-            memory.close();
-            return checkExactly(built);
-          },
-          reads);
-    } catch (KvException overloaded) {
+    if (!memory.tryExtend(CHECK_BYTES + 2L * built.getSerializedSize())) {
       memory.close();
-      return CompletableFuture.failedFuture(overloaded);
+      return CompletableFuture.failedFuture(KvError.TOO_MANY_REQUESTS.exception());
     }
+    return router
+        .commandBarrier()
+        .thenApplyAsync(passed -> checkExactly(built), reads)
+        .whenComplete((refusal, failure) -> memory.close());
   }
 
   private Optional<KvError> checkExactly(KvCommand command) {

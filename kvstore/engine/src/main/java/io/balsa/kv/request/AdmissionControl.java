@@ -17,8 +17,16 @@ public interface AdmissionControl {
   CompletableFuture<Optional<KvError>> check(KvCommand.Builder command);
 
   /** Returns a control that also asks {@code next} about the commands that this one admits. */
-  default AdmissionControl and(Function<KvCommand.Builder, Optional<KvError>> next) {
-    return command -> check(command).thenApply(refusal -> refusal.or(() -> next.apply(command)));
+  default AdmissionControl and(AdmissionControl next) {
+    return command -> {
+      CompletableFuture<Optional<KvError>> first = check(command);
+      return first.thenCompose(refusal -> refusal.isPresent() ? first : next.check(command));
+    };
+  }
+
+  /** Returns a control that decides at once. */
+  static AdmissionControl of(Function<KvCommand.Builder, Optional<KvError>> refusal) {
+    return command -> CompletableFuture.completedFuture(refusal.apply(command));
   }
 
   /** Returns the result of a check that admits a command. */

@@ -208,7 +208,7 @@ public final class RequestRouter implements AutoCloseable {
     return readBarrier(KvError.TIMEOUT, loop);
   }
 
-  /** Returns a barrier for reads that are commands in etcd. Without a leader, it fails with the error of a command. */
+  /** Returns a barrier for checks of commands, and for reads that are commands in etcd. Without a leader, it fails with the error of a command. */
   public CompletableFuture<Void> commandBarrier() {
     return readBarrier(KvError.NOT_PROPOSED, null);
   }

@@ -28,10 +28,13 @@ import io.balsa.kv.state.store.HeapStore;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** A single member with an in-memory store, which is measured on demand. */
 class QuotaEnforcerTest {
@@ -64,28 +67,44 @@ class QuotaEnforcerTest {
   void putFailsWhenItReachesTheQuota() {
     long sizeAfter = SpaceCost.of(put("a"));
     QuotaEnforcer above = enforcer(sizeAfter + 1, false);
-    assertThat(above.refusal(put("a"))).isEmpty();
+    assertThat(refusal(above, put("a"))).isEmpty();
     QuotaEnforcer at = enforcer(sizeAfter, false);
-    assertThat(at.refusal(put("a"))).contains(KvError.NO_SPACE);
+    assertThat(refusal(at, put("a"))).contains(KvError.NO_SPACE);
     assertThat(noSpaceRaised()).isTrue();
-    assertThat(above.refusal(put("a")))
+    assertThat(refusal(above, put("a")))
         .as("NOSPACE applies to every member")
         .contains(KvError.NO_SPACE);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"NOSPACE", "CORRUPT"})
+  void memberThatHasYetToApplyADisarmingAdmitsAPut(AlarmType type) {
+    KvCommand.Builder alarm = alarm(AlarmRequest.AlarmAction.ACTIVATE);
+    alarm.getAlarmBuilder().setAlarm(type);
+    done(alarm);
+    CompletableFuture<Void> caughtUp = replica.holdBarriers();
+    CompletableFuture<KvResult> result = admittedBy(enforcer(10_000, false)).propose(put("a"));
+
+    alarm.getAlarmBuilder().setAction(AlarmRequest.AlarmAction.DEACTIVATE);
+    done(alarm);
+    caughtUp.complete(null);
+
+    assertThat(result).isCompletedWithValueMatching(KvResult.Ok.class::isInstance);
   }
 
   @Test
   void putFailsWhenItExceedsTheQuota() {
     long sizeAfter = SpaceCost.of(put("a"));
-    assertThat(enforcer(sizeAfter - 1, false).refusal(put("a"))).contains(KvError.NO_SPACE);
+    assertThat(refusal(enforcer(sizeAfter - 1, false), put("a"))).contains(KvError.NO_SPACE);
   }
 
   @Test
   void admittedPutsCountUntilTheNextMeasurement() {
     long cost = SpaceCost.of(put("a"));
     QuotaEnforcer enforcer = enforcer(2 * cost + 1, false);
-    assertThat(enforcer.refusal(put("a"))).isEmpty();
-    assertThat(enforcer.refusal(put("a"))).isEmpty();
-    assertThat(enforcer.refusal(put("a"))).contains(KvError.NO_SPACE);
+    assertThat(refusal(enforcer, put("a"))).isEmpty();
+    assertThat(refusal(enforcer, put("a"))).isEmpty();
+    assertThat(refusal(enforcer, put("a"))).contains(KvError.NO_SPACE);
   }
 
   @Test
@@ -111,7 +130,7 @@ class QuotaEnforcerTest {
       assertThat(noSpaceRaised()).isFalse();
     }
 
-    assertThat(enforcer.refusal(put("at once"))).isEmpty();
+    assertThat(refusal(enforcer, put("at once"))).isEmpty();
   }
 
   @Test
@@ -129,7 +148,7 @@ class QuotaEnforcerTest {
   @Test
   void negativeQuotaMeansUnlimited() {
     QuotaEnforcer enforcer = enforcer(-1, false);
-    assertThat(enforcer.refusal(put("a"))).isEmpty();
+    assertThat(refusal(enforcer, put("a"))).isEmpty();
     enforcer.measure();
     assertThat(noSpaceRaised()).isFalse();
   }
@@ -180,7 +199,7 @@ class QuotaEnforcerTest {
       done(compact());
       while (state.compactStep()) {}
       enforcer.measure();
-      assertThat(enforcer.refusal(put("again"))).isEmpty();
+      assertThat(refusal(enforcer, put("again"))).isEmpty();
     }
   }
 
@@ -205,10 +224,12 @@ class QuotaEnforcerTest {
     QuotaEnforcer full = enforcer(10_000, true);
     full.measure();
     assertThat(noSpaceRaised()).as("only a rejected command raises the alarm").isFalse();
-    assertThat(full.refusal(put("z"))).contains(KvError.NO_SPACE);
+    assertThat(refusal(full, put("z"))).contains(KvError.NO_SPACE);
     assertThat(noSpaceRaised()).isTrue();
     done(alarm(AlarmRequest.AlarmAction.DEACTIVATE));
-    assertThat(enforcer.refusal(put("z"))).as("the store is still full").contains(KvError.NO_SPACE);
+    assertThat(refusal(enforcer, put("z")))
+        .as("the store is still full")
+        .contains(KvError.NO_SPACE);
     assertThat(noSpaceRaised()).isTrue();
   }
 
@@ -229,7 +250,7 @@ class QuotaEnforcerTest {
     done(compact());
     QuotaEnforcer slow = enforcer(10_000, false);
     slow.measure();
-    assertThat(slow.refusal(put("a"))).contains(KvError.NO_SPACE);
+    assertThat(refusal(slow, put("a"))).contains(KvError.NO_SPACE);
     assertThat(noSpaceRaised()).isFalse();
   }
 
@@ -256,10 +277,10 @@ class QuotaEnforcerTest {
             .setSpaceReport(SpaceReport.newBuilder().setMemberId(8).setFull(true)));
     QuotaEnforcer enforcer = enforcer(10_000, false);
     for (int i = 0; i < QuotaEnforcer.PATIENCE; i++) {
-      assertThat(enforcer.refusal(put("a"))).contains(KvError.NO_SPACE);
+      assertThat(refusal(enforcer, put("a"))).contains(KvError.NO_SPACE);
       enforcer.measure();
     }
-    assertThat(enforcer.refusal(put("a"))).isEmpty();
+    assertThat(refusal(enforcer, put("a"))).isEmpty();
   }
 
   /** Overwrites a key until its history fills the store. */
@@ -280,6 +301,10 @@ class QuotaEnforcerTest {
         SELF,
         new QuotaConfig(quotaBytes, manualDisarm),
         new PrefixTraffic(List.of()));
+  }
+
+  private static Optional<KvError> refusal(QuotaEnforcer quota, KvCommand.Builder command) {
+    return quota.after(any -> AdmissionControl.admitted()).check(command).join();
   }
 
   private boolean noSpaceRaised() {

@@ -6,6 +6,7 @@ import static io.balsa.kv.server.MemberClient.rangeRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.proto.DeleteRangeRequest;
 import io.balsa.kv.proto.LeaseGrantRequest;
@@ -81,6 +82,21 @@ final class QuotaTest {
               "balsa_client_rejections_total{reason=\"prefix_quota\"} 3",
               "balsa_prefix_used_bytes{prefix=\"ada/\"} 95",
               "balsa_prefix_quota_bytes{prefix=\"ada/\"} 100");
+    }
+  }
+
+  @Test
+  void deletionMakesRoomOnALaggingMember() throws Exception {
+    try (Cluster cluster = TestClusters.start(dir, 3, QUOTAS);
+        MemberClient client = new MemberClient(cluster, 0)) {
+      client.put("ada/1", value(95));
+
+      LaggingMember.callAfter(
+          cluster,
+          () -> client.kv().deleteRange(KeySpan.ofPrefix("ada/").delete().build()),
+          lagging -> lagging.put("ada/2", "fits"));
+
+      assertThat(client.get("ada/2")).isEqualTo("fits");
     }
   }
 

@@ -8,6 +8,8 @@ import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.client.WatchQueue;
 import io.balsa.kv.ctl.Ctl;
+import io.balsa.kv.proto.admin.AdminGrpc;
+import io.balsa.kv.proto.admin.ClaimBackupRequest;
 import io.balsa.kv.proto.command.FollowedChanges;
 import io.balsa.kv.proto.standby.StandbyGrpc;
 import io.balsa.kv.testkit.cluster.Cluster;
@@ -52,6 +54,24 @@ final class StandbyTest {
       Ctl.expectFailure("the archive is on timeline", args(second, "standby follow " + from));
       assertThat(ctl(second, "standby promote --force"))
           .contains("after revision " + (2 * BUMP + 1));
+    }
+  }
+
+  @Test
+  void laggingMemberClaimsTheArchiveAfterThePromotion() throws Exception {
+    String backup = "--balsa-backup-url=" + dir.resolve("archive").toUri();
+    try (Cluster source = TestClusters.start(dir.resolve("source"), 1);
+        Cluster standby = TestClusters.stopped(dir.resolve("standby"), 3, backup)) {
+      restore(standby, "snapshot restore " + snapshot(source));
+      var request = ClaimBackupRequest.newBuilder().setForce(true).build();
+
+      var claim =
+          LaggingMember.callAfter(
+              standby,
+              () -> follow(standby, FollowedChanges.newBuilder().setPromoteBump(1)),
+              lagging -> AdminGrpc.newBlockingStub(lagging.channel()).claimBackup(request));
+
+      assertThat(claim.getTimeline()).isNotEmpty();
     }
   }
 
@@ -259,14 +279,17 @@ final class StandbyTest {
   }
 
   private static void restore(Cluster standby, String command) {
-    Ctl.expectSuccess(
-        "%s --standby --name=m0 --initial-cluster=%s --initial-advertise-peer-urls=%s --data-dir=%s"
-            .formatted(
-                command,
-                standby.initialCluster(),
-                standby.member(0).peerUrl(),
-                standby.member(0).dataDir())
-            .split(" ", -1));
+    for (var member : standby.members()) {
+      Ctl.expectSuccess(
+          "%s --standby --name=m%d --initial-cluster=%s --initial-advertise-peer-urls=%s --data-dir=%s"
+              .formatted(
+                  command,
+                  member.number(),
+                  standby.initialCluster(),
+                  member.peerUrl(),
+                  member.dataDir())
+              .split(" ", -1));
+    }
     standby.startAll();
   }
 

@@ -1,11 +1,14 @@
 package io.balsa.kv.simulator.standby;
 
 import com.google.protobuf.Message;
+import io.balsa.kv.api.KvError;
 import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.FollowedChanges;
+import io.balsa.kv.rpc.CallStatus;
 import io.balsa.kv.simulator.client.CallOracle;
 import io.balsa.kv.simulator.client.SimCall;
+import io.balsa.kv.simulator.client.Statuses;
 import io.balsa.kv.simulator.history.History;
 import io.balsa.kv.simulator.history.MessageText;
 import io.balsa.kv.simulator.lease.LeaseOracle;
@@ -33,6 +36,7 @@ final class StandbyOracle implements CallOracle, MemberListener, History.Listene
   private final Source source;
   private final LeaseOracle leases;
   private final Set<Long> revokedIds = new HashSet<>();
+  private final Set<SimCall> earlyCalls = new HashSet<>();
   private boolean isPromotionRequested;
   private boolean isPromoted;
   private long appliedIndex;
@@ -57,6 +61,9 @@ final class StandbyOracle implements CallOracle, MemberListener, History.Listene
 
   @Override
   public void onRequest(SimCall call, Message request) {
+    if (!isPromoted) {
+      earlyCalls.add(call);
+    }
     if (request instanceof FollowedChanges changes) {
       revokedIds.addAll(changes.getRevokedLeasesList());
       isPromotionRequested |= changes.getPromoteAt() == source.history().revision();
@@ -82,6 +89,12 @@ final class StandbyOracle implements CallOracle, MemberListener, History.Listene
       }
       default -> {}
     }
+  }
+
+  @Override
+  public void onMemberEnd(SimCall call, CallStatus status) {
+    boolean isRight = earlyCalls.remove(call) || !Statuses.is(status, KvError.STANDBY);
+    run.check(isRight, PROMOTION, "%s is refused after the promotion", call);
   }
 
   @Override
