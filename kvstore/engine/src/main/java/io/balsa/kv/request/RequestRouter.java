@@ -138,7 +138,7 @@ public final class RequestRouter implements AutoCloseable {
   /**
    * Proposes a command and completes with its result once this member has applied it. A client's command must start as
    * {@link io.balsa.kv.call.Call#command}. After a TIMEOUT, the command may still be applied. Fails with
-   * NOT_PROPOSED if this member finds no leader in time.
+   * NOT_PROPOSED if this member finds no leader, or can't check the command, in time.
    */
   public CompletableFuture<KvResult> propose(KvCommand.Builder command) {
     return propose(command, Function.identity());
@@ -177,24 +177,9 @@ public final class RequestRouter implements AutoCloseable {
 
   private <T> CompletableFuture<T> admit(
       KvCommand.Builder command, Bytes encoded, Function<KvResult, T> response) {
-    CompletableFuture<Optional<KvError>> check = admission.check(command);
-    // Nearly all checks are complete, and then need no further future.
-    return check.isDone() && !check.isCompletedExceptionally()
-        ? start(check.join(), encoded, response)
-        : check.thenCompose(refusal -> start(refusal, encoded, response));
-  }
-
-  private <T> CompletableFuture<T> start(
-      Optional<KvError> refusal, Bytes encoded, Function<KvResult, T> response) {
-    if (refusal.isPresent()) {
-      return CompletableFuture.failedFuture(refusal.get().exception());
-    }
-    if (pending.sum() >= limits.proposalsMax()) {
-      return CompletableFuture.failedFuture(KvError.TOO_MANY_REQUESTS.exception());
-    }
     Proposal<T> proposal = new Proposal<>(encoded, response);
-    pending.increment();
-    proposal.run();
+    var unused =
+        admission.check(command).thenAccept(proposal::start).exceptionally(proposal::onCheckFailed);
     return proposal;
   }
 
@@ -377,6 +362,23 @@ public final class RequestRouter implements AutoCloseable {
 
       this.command = command;
       this.response = response;
+    }
+
+    void start(Optional<KvError> refusal) {
+      if (refusal.isPresent() || pending.sum() >= limits.proposalsMax()) {
+        completeExceptionally(refusal.orElse(KvError.TOO_MANY_REQUESTS).exception());
+      } else {
+        pending.increment();
+        run();
+      }
+    }
+
+    /** Reports the timeout of a check as NOT_PROPOSED, because the command has no effect. */
+    @Nullable Void onCheckFailed(Throwable failure) {
+      Throwable cause = KvException.unwrap(failure);
+      boolean isTimeout = cause instanceof KvException kv && kv.error() == KvError.TIMEOUT;
+      completeExceptionally(isTimeout ? KvError.NOT_PROPOSED.exception() : cause);
+      return null;
     }
 
     @Override

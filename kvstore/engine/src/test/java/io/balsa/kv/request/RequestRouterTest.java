@@ -187,6 +187,33 @@ final class RequestRouterTest {
   }
 
   @Test
+  void cancellationEndsTheRetriesOfAProposalThatWaitedForAdmission() {
+    ManualRuntime time = new ManualRuntime(1);
+    var limits = new RequestRouter.Limits(1 << 20, Duration.ofSeconds(30));
+    CompletableFuture<Optional<KvError>> check = new CompletableFuture<>();
+    router.close();
+    router =
+        new RequestRouter(time, replica, 1, new MemberId(2), limits)
+            .withAdmission(command -> check);
+    CompletableFuture<KvResult> result = propose();
+    check.complete(Optional.empty());
+
+    result.cancel(false);
+    time.advance(Duration.ofSeconds(1));
+
+    assertThat(replica.proposals).hasValue(1);
+    assertThat(router.pendingProposals()).isZero();
+  }
+
+  @Test
+  void timeoutOfTheAdmissionSaysThatNothingWasProposed() {
+    router =
+        router.withAdmission(
+            command -> CompletableFuture.failedFuture(KvError.TIMEOUT.exception()));
+    failsWith(KvError.NOT_PROPOSED, propose());
+  }
+
+  @Test
   void closeFailsWaitingAndNewProposals() {
     CompletableFuture<KvResult> waiting = propose();
     router.close();
