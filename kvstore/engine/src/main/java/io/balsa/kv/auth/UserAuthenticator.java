@@ -29,6 +29,11 @@ public record UserAuthenticator(
   }
 
   @Override
+  public CompletableFuture<Void> readBarrier() {
+    return router.readBarrier();
+  }
+
+  @Override
   public Optional<CompletableFuture<Void>> catchUp(Credentials credentials) {
     String token = credentials.token();
     return token != null && tokens.mayBeUnapplied(token, state())

@@ -10,6 +10,9 @@ public interface Authenticator {
   /** Returns this member's current users and roles. */
   AuthState state();
 
+  /** Completes when {@link #state} has all changes that any member has acknowledged. */
+  CompletableFuture<Void> readBarrier();
+
   /** Returns a read barrier to wait for, if this member may not have applied the entry that issued the token. */
   Optional<CompletableFuture<Void>> catchUp(Credentials credentials);
 

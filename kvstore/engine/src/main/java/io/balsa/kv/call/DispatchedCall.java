@@ -260,11 +260,10 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
       Code asInEtcd = rpc.isUnary() ? Code.UNKNOWN : Code.INTERNAL;
       throw new CallException(asInEtcd, "Half-closed without a request");
     }
-    dispatcher.authorize(this, single); // The client can delay the half-close at will.
     if (access.kind() != Access.Kind.READ) {
       request = null;
     }
-    dispatcher.handlers().run(single, this);
+    dispatcher.handle(this, single);
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.balsa.kv.call;
 import com.google.protobuf.Message;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvError.Code;
+import io.balsa.kv.api.KvException;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.rpc.CallException;
@@ -22,13 +23,14 @@ import java.util.function.Consumer;
  * no method blocks.
  *
  * <pre>
- *   headers         memory for headers, readiness (may wait), leader, learner, cancelled calls and token (may wait)
- *   each request    elements, memory for decoding (may wait), learner, user and permission, rate limit
- *   half-close      user and permission again, before the handler receives a single request
+ *   headers         memory for headers, readiness (may wait), leader, learner, cancelled calls and user (may wait)
+ *   each request    elements, memory for decoding (may wait), learner, user, permission in a stream of requests, rate limit
+ *   half-close      user again and permission (may wait), before the handler receives a single request
  *   each response   permission, for reads
  * </pre>
  *
- * <p>No permission is decided at the headers, because a client can keep a call open for any time (decision 35).
+ * <p>No permission is decided at the headers, because a client can keep a call open for any time (decision 35). A read
+ * barrier precedes a denial, except for the calls that even a learner answers from its own state.
  *
  * @param rateLimit counts a call of a client, and throws if the client exceeds its limit
  */
@@ -87,11 +89,23 @@ public record Dispatcher(
     Optional<CompletableFuture<Void>> barrier =
         call.access().kind() == Access.Kind.OPEN
             ? Optional.empty()
-            : auth.catchUp(call.credentials());
+            : auth.catchUp(call.credentials()).or(() -> catchUpWithoutUser(call));
     if (barrier.isPresent()) {
       call.afterWork(barrier.get(), call::open);
     } else {
       call.open();
+    }
+  }
+
+  /** Returns a read barrier if a call without a token would be denied: authentication may be disabled, or its certificate's user added. */
+  private Optional<CompletableFuture<Void>> catchUpWithoutUser(DispatchedCall call) {
+    try {
+      if (call.credentials().token() == null && !call.rpc().has(Rpc.Trait.LEARNER)) {
+        auth.requireUser(call.credentials());
+      }
+      return Optional.empty();
+    } catch (KvException denial) {
+      return Optional.of(auth.readBarrier());
     }
   }
 
@@ -105,24 +119,47 @@ public record Dispatcher(
     if (call.rpc().has(Rpc.Trait.STALE) && !((RangeRequest) request).getSerializable()) {
       requireVoter();
     }
-    authorize(call, request);
+    Optional<Permissions> user = identify(call, request);
+    if (call.rpc().has(Rpc.Trait.BIDI)) {
+      authorize(call, user, request);
+    }
     if (call.rpc().has(Rpc.Trait.LIMITED)) {
       rateLimit.accept(call.client());
     }
   }
 
-  /** Identifies the caller by the current users and roles, and throws unless this user may send the request. */
-  void authorize(DispatchedCall call, Message request) {
-    Access access = call.access();
-    Caller caller = null;
-    if (access.needsUser(request, call.credentials())) {
-      AuthState now = auth.state();
-      if (now.enabled()) {
-        caller = auth.resolve(call.credentials(), now);
-        access.check().accept(Permissions.of(now, caller), request);
+  /** Passes a call's single request to its handler, if the user may send it. */
+  void handle(DispatchedCall call, Message request) {
+    // Again, because the client can delay the half-close at will.
+    Optional<Permissions> user = identify(call, request);
+    try {
+      authorize(call, user, request);
+    } catch (KvException denial) {
+      if (call.rpc().has(Rpc.Trait.LEARNER)) {
+        throw denial;
       }
+      call.afterWork(
+          auth.readBarrier(),
+          () -> {
+            checkResponse(call, request);
+            handlers.run(request, call);
+          });
+      return;
     }
+    handlers.run(request, call);
+  }
+
+  /** Identifies the caller by the current users and roles. Returns empty if the request needs no user. */
+  private Optional<Permissions> identify(DispatchedCall call, Message request) {
+    AuthState now = auth.state();
+    boolean needsUser = now.enabled() && call.access().needsUser(request, call.credentials());
+    Caller caller = needsUser ? auth.resolve(call.credentials(), now) : null;
     call.setCaller(caller);
+    return needsUser ? Optional.of(Permissions.of(now, caller)) : Optional.empty();
+  }
+
+  private static void authorize(DispatchedCall call, Optional<Permissions> user, Message request) {
+    user.ifPresent(permissions -> call.access().check().accept(permissions, request));
   }
 
   /**

@@ -79,6 +79,11 @@ public final class TestMember implements Authenticator {
   }
 
   @Override
+  public CompletableFuture<Void> readBarrier() {
+    return CompletableFuture.completedFuture(null);
+  }
+
+  @Override
   public Optional<CompletableFuture<Void>> catchUp(Credentials credentials) {
     return barrier;
   }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.proto.AuthDisableRequest;
 import io.balsa.kv.proto.AuthGrpc;
 import io.balsa.kv.proto.AuthenticateRequest;
 import io.balsa.kv.proto.KVGrpc;
@@ -12,6 +13,7 @@ import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseGrpc;
 import io.balsa.kv.proto.LeaseTimeToLiveRequest;
 import io.balsa.kv.proto.RangeRequest;
+import io.balsa.kv.proto.lock.LockRequest;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.etcd.jetcd.Auth;
 import io.etcd.jetcd.ByteSequence;
@@ -158,6 +160,35 @@ final class AuthClusterTest {
     assertThat(join(root.getAuthClient().userList()).getUsers()).containsExactly("ada", "root");
     join(root.getAuthClient().authDisable());
     join(connect().getKVClient().put(bytes("secret"), bytes("free")));
+  }
+
+  @Test
+  void laggingMemberAcceptsANewPermission() throws Exception {
+    AuthClient root = new AuthClient(channel(0)).enableAuth();
+    String ada = root.logIn("ada", "pw-ada");
+    root.revokeRole("ada", "hers");
+    var request = LockRequest.newBuilder().setName(ByteString.copyFromUtf8("ada/lock")).build();
+
+    var lock =
+        LaggingMember.callAfter(
+            cluster,
+            () -> root.grantRole("ada", "hers"),
+            lagging -> new AuthClient(lagging.channel()).withToken(ada).locks().lock(request));
+
+    assertThat(lock.getKey().toStringUtf8()).startsWith("ada/lock/");
+  }
+
+  @Test
+  void laggingMemberNeedsNoUserOnceAuthenticationIsDisabled() throws Exception {
+    AuthClient root = new AuthClient(channel(0)).enableAuth();
+
+    long revision =
+        LaggingMember.callAfter(
+            cluster,
+            () -> root.auth().authDisable(AuthDisableRequest.getDefaultInstance()),
+            lagging -> lagging.put("free", "1"));
+
+    assertThat(revision).isEqualTo(2);
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.balsa.kv.server;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.balsa.kv.proto.AuthStatusRequest;
 import io.balsa.kv.testkit.cluster.Cluster;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
@@ -25,7 +26,8 @@ final class LaggingMember {
     CompletableFuture<Void> held = new CompletableFuture<>();
     CompletableFuture<Void> released = new CompletableFuture<>();
     try (MemberClient client = new MemberClient(cluster, follower)) {
-      client.get("any"); // The follower now has all earlier changes.
+      // Connects, and lets the follower apply all earlier changes.
+      new AuthClient(client.channel()).auth().authStatus(AuthStatusRequest.getDefaultInstance());
       var unused =
           node.queryApplied(
               applied -> {
