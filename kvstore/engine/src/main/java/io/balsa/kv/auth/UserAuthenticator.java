@@ -11,7 +11,9 @@ import io.balsa.kv.state.auth.Permissions;
 import io.balsa.kv.watch.WatchAuthorizer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Identifies the users of calls and watches by their tokens or certificates. Thread-safe; doesn't block.
@@ -29,8 +31,8 @@ public record UserAuthenticator(
   }
 
   @Override
-  public CompletableFuture<Void> readBarrier() {
-    return router.readBarrier();
+  public CompletableFuture<Void> readBarrier(@Nullable Executor loop) {
+    return router.readBarrier(loop);
   }
 
   @Override

@@ -4,14 +4,16 @@ import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.state.auth.AuthState;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /** Identifies the users of calls. Thread-safe; no method blocks. */
 public interface Authenticator {
   /** Returns this member's current users and roles. */
   AuthState state();
 
-  /** Completes when {@link #state} has all changes that any member has acknowledged. */
-  CompletableFuture<Void> readBarrier();
+  /** Completes, usually on the event loop, when {@link #state} has all changes that any member has acknowledged. */
+  CompletableFuture<Void> readBarrier(@Nullable Executor loop);
 
   /** Returns a read barrier to wait for, if this member may not have applied the entry that issued the token. */
   Optional<CompletableFuture<Void>> catchUp(Credentials credentials);

@@ -59,7 +59,7 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
   private volatile @Nullable CompletableFuture<?> work;
 
   // Whichever of the two is set second, the thread that sets it checks that the call has a user.
-  private volatile boolean isOpen;
+  private volatile boolean checksLargeInput;
   private volatile boolean hasLargeInput;
 
   /** Written while holding the lock, which also serializes the responses. */
@@ -146,10 +146,15 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
     }
   }
 
+  /** From now on, large input needs a user. Throws if the call has such input already, but no user. */
+  void checkLargeInput() {
+    checksLargeInput = true;
+    identify();
+  }
+
   /** Begins to accept requests. */
   void open() {
-    isOpen = true;
-    identify();
+    checkLargeInput();
     if (rpc.has(Rpc.Trait.BIDI)) {
       dispatcher.handlers().run(Empty.getDefaultInstance(), this);
     } else {
@@ -176,7 +181,7 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
   @Override
   public boolean acceptsLargeInput() {
     hasLargeInput = true;
-    if (isOpen) {
+    if (checksLargeInput) {
       run(this::identify);
     }
     return !isClosed;

@@ -30,7 +30,7 @@ import java.util.function.Consumer;
  * </pre>
  *
  * <p>No permission is decided at the headers, because a client can keep a call open for any time (decision 35). A read
- * barrier precedes a denial, except for the calls that even a learner answers from its own state.
+ * barrier precedes a denial, except for calls with {@link Rpc.Trait#LEARNER}.
  *
  * @param rateLimit counts a call of a client, and throws if the client exceeds its limit
  */
@@ -86,26 +86,28 @@ public record Dispatcher(
   }
 
   private void open(DispatchedCall call) {
+    boolean needsUser = call.access().kind() != Access.Kind.OPEN;
     Optional<CompletableFuture<Void>> barrier =
-        call.access().kind() == Access.Kind.OPEN
-            ? Optional.empty()
-            : auth.catchUp(call.credentials()).or(() -> catchUpWithoutUser(call));
+        needsUser ? auth.catchUp(call.credentials()) : Optional.empty();
     if (barrier.isPresent()) {
       call.afterWork(barrier.get(), call::open);
+    } else if (needsUser && isDeniedWithoutToken(call)) {
+      // Another member may have disabled authentication, or added the certificate's user.
+      call.checkLargeInput();
+      call.after(cancelled.anonymousBarrier(), call::open);
     } else {
       call.open();
     }
   }
 
-  /** Returns a read barrier if a call without a token would be denied: authentication may be disabled, or its certificate's user added. */
-  private Optional<CompletableFuture<Void>> catchUpWithoutUser(DispatchedCall call) {
+  private boolean isDeniedWithoutToken(DispatchedCall call) {
     try {
       if (call.credentials().token() == null && !call.rpc().has(Rpc.Trait.LEARNER)) {
         auth.requireUser(call.credentials());
       }
-      return Optional.empty();
+      return false;
     } catch (KvException denial) {
-      return Optional.of(auth.readBarrier());
+      return true;
     }
   }
 
@@ -139,9 +141,9 @@ public record Dispatcher(
         throw denial;
       }
       call.afterWork(
-          auth.readBarrier(),
+          auth.readBarrier(call.loop()),
           () -> {
-            checkResponse(call, request);
+            authorize(call, Optional.of(Permissions.of(auth.state(), call.caller())), request);
             handlers.run(request, call);
           });
       return;

@@ -245,6 +245,31 @@ final class DispatcherTest {
   }
 
   @Test
+  void callThatWaitsWithoutAUserMayNotSendLargeInput() {
+    enableAuthentication();
+    member.readBarrier = new CompletableFuture<>();
+    ScriptedClient client = start(Rpc.PUT);
+
+    assertThat(client.events.acceptsLargeInput()).isFalse();
+    assertThat(client.end).isCompletedWithValue(NO_USER);
+  }
+
+  @Test
+  void fewCallsWaitWithoutAUserAndTheirCancellationDelaysNobody() {
+    enableAuthentication();
+    member.readBarrier = new CompletableFuture<>();
+    for (int i = 0; i < TestMember.CALLS_MAX; i++) {
+      start(Rpc.HASH).events.onEnd();
+    }
+    assertThat(start(Rpc.HASH).pulled).hasPositiveValue();
+
+    member.readBarrier.completeExceptionally(KvError.TIMEOUT.exception());
+    member.readBarrier = new CompletableFuture<>();
+
+    assertThat(start(Rpc.HASH).pulled).as("the next call waits again").hasValue(0);
+  }
+
+  @Test
   void largeInputIsRefusedOnceItsCallTurnsOutToHaveNoUser() {
     enableAuthentication();
     member.barrier = Optional.of(new CompletableFuture<>());

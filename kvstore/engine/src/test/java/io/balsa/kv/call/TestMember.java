@@ -15,7 +15,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** A real dispatcher in virtual time, for the handlers that a test adds. The member is ready, and a token is a user's name. */
 public final class TestMember implements Authenticator {
@@ -79,8 +81,8 @@ public final class TestMember implements Authenticator {
   }
 
   @Override
-  public CompletableFuture<Void> readBarrier() {
-    return CompletableFuture.completedFuture(null);
+  public CompletableFuture<Void> readBarrier(@Nullable Executor loop) {
+    return readBarrier;
   }
 
   @Override
