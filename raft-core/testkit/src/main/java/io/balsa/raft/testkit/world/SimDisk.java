@@ -26,6 +26,8 @@ public final class SimDisk {
   private MemoryDisk files = new MemoryDisk();
   private @Nullable SimProcess user;
   private long flushNanos;
+  private long slowMinNanos;
+  private long slowMaxNanos;
   private long stalledUntil;
   private long fullUntil;
   private boolean isCopyOnWrite;
@@ -144,12 +146,19 @@ public final class SimDisk {
     flushNanos = meanNanos;
   }
 
-  /** Cancels {@link #beforeChange}, {@link #failCall}, {@link #fill} and {@link #stall}. */
+  /** Makes each flush take a random time within these bounds, until {@link #heal}. */
+  public void slowDown(long minNanos, long maxNanos) {
+    slowMinNanos = minNanos;
+    slowMaxNanos = maxNanos;
+  }
+
+  /** Cancels {@link #beforeChange}, {@link #slowDown}, {@link #failCall}, {@link #fill} and {@link #stall}. */
   public void heal() {
     changesUntilAction = 0;
     callsUntilError = 0;
     fullUntil = 0;
     stalledUntil = 0;
+    slowDown(0, 0);
   }
 
   private final class Mount extends InterceptedDisk {
@@ -183,7 +192,11 @@ public final class SimDisk {
       }
       SimPool pool = world.scheduler.current;
       if (call == Call.FORCE && pool != null) {
-        pool.charge(random.nextLong(flushNanos + 1), random.nextLong(flushNanos + 1));
+        long nanos =
+            slowMaxNanos > 0
+                ? random.nextLong(slowMinNanos, slowMaxNanos + 1)
+                : random.nextLong(flushNanos + 1);
+        pool.charge(nanos, random.nextLong(flushNanos + 1));
         if (world.now() < stalledUntil) {
           process.stall(pool.name, stalledUntil - world.now());
         }
