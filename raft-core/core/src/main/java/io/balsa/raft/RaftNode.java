@@ -22,6 +22,7 @@ import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.spi.Transport;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -218,7 +219,8 @@ public final class RaftNode<R> implements AutoCloseable {
   /**
    * Transfers leadership to another voter. The future completes when this node has become a follower of the new leader.
    *
-   * <p>A transfer takes at most an election timeout. Meanwhile, the leader rejects proposals with
+   * <p>A transfer takes at most an election timeout, plus the time of four flushes on this node.
+   * Meanwhile, the leader rejects proposals with
    * {@link io.balsa.raft.model.RejectReason#LEADERSHIP_TRANSFER}. The future fails with an
    * {@link IllegalStateException} if this node isn't the leader, if the target is this node or isn't a voter, if a
    * transfer is already in progress, or if the target doesn't become the leader in time.
@@ -233,10 +235,18 @@ public final class RaftNode<R> implements AutoCloseable {
    * in applying commands is chosen only if no other voter is ready.
    *
    * <p>The future completes when another voter leads, or at once if this node isn't the leader or if no voter can replace
-   * it. It fails with an {@link IllegalStateException} if the transfer doesn't succeed within an election timeout.
+   * it. It fails with an {@link IllegalStateException} if the transfer doesn't succeed in time.
    */
   public CompletableFuture<Void> transferLeadership() {
-    return driver.transferLeadership();
+    return driver.transferLeadership(voter -> true);
+  }
+
+  /**
+   * Like {@link #transferLeadership()}, but chooses only among these voters. Use it if your application knows more than
+   * the library, such as which members have free disk space. A transfer that is already in progress keeps its target.
+   */
+  public CompletableFuture<Void> transferLeadership(Set<NodeId> candidates) {
+    return driver.transferLeadership(Set.copyOf(candidates)::contains);
   }
 
   /**

@@ -12,10 +12,11 @@ import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -199,22 +200,14 @@ public final class DiskMonitor {
 
   /** A leader with a full disk would stall writes until it steps down, and couldn't capture snapshots for its followers. */
   private void transferLeadership(NodeStatus status) {
-    List<NodeId> others =
+    Set<NodeId> withRoom =
         status.membership().voters().stream()
-            .filter(voter -> !voter.equals(status.self()))
-            .toList();
-    others.stream()
-        .filter(peers::hasRoom)
-        .max(Comparator.comparing(voter -> status.matchIndex().getOrDefault(voter, 0L)))
-        .ifPresent(
-            longest -> {
-              LOG.info("transferring the leadership to a member whose disk has room");
-              nextTransferNanos = runtime.nanoTime() + TRANSFER_PAUSE.toNanos();
-              // If it has a free choice, the node avoids a member that lags or has just restarted.
-              var unused =
-                  others.stream().allMatch(peers::hasRoom)
-                      ? node.transferLeadership()
-                      : node.transferLeadership(longest);
-            });
+            .filter(voter -> !voter.equals(status.self()) && peers.hasRoom(voter))
+            .collect(Collectors.toSet());
+    if (!withRoom.isEmpty()) {
+      LOG.info("transferring the leadership to a member whose disk has room");
+      nextTransferNanos = runtime.nanoTime() + TRANSFER_PAUSE.toNanos();
+      var unused = node.transferLeadership(withRoom);
+    }
   }
 }

@@ -34,6 +34,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -202,12 +203,12 @@ public final class GroupDriver<R> {
   }
 
   /** Transfers leadership to the most suitable voter, if this node leads and another voter can replace it. */
-  public CompletableFuture<Void> transferLeadership() {
+  public CompletableFuture<Void> transferLeadership(Predicate<NodeId> isCandidate) {
     CompletableFuture<Void> future = new NodeFuture<>(this);
     put(
         loop -> {
           if (loop.owns(eventHandler)) {
-            eventHandler.transferLeadership(future, loop.now());
+            eventHandler.transferLeadership(isCandidate, future, loop.now());
           } else {
             future.complete(null);
           }

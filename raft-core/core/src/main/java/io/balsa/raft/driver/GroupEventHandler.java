@@ -30,12 +30,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Handles one group's events: passes inputs to its core, and carries out the resulting effects. Runs on the event loop
  * unless documented otherwise.
  */
 final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEventHandler<?>> {
+  private static final Logger log = LoggerFactory.getLogger(GroupEventHandler.class);
 
   /**
    * The maximum number of times that messages are queued behind one write. Further messages are dropped, because a write
@@ -113,7 +117,6 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
       GroupApplier<R> applier,
       SnapshotSender snapshotSender,
       PublishedStatus publishedStatus) {
-    HostContext host = context.host();
     this.context = context;
     this.core = core;
     this.applier = applier;
@@ -124,7 +127,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     this.kindCheck = new MemberKindCheck(context);
 
     this.clockSkewLog = new ClockSkewLog(context.host(), context.group());
-    this.transfers = new PendingTransfers(host.config().electionTimeoutNanos());
+    this.transfers = new PendingTransfers();
     this.publishedStatus = publishedStatus;
     this.progress = new ProgressMonitor(context, core, applier);
     this.durableTerm = core.status().participation() == Participation.BLANK ? 0 : core.term();
@@ -255,7 +258,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
       future.completeExceptionally(new IllegalStateException(rejection.get()));
       return;
     }
-    transfers.add(target, future, now);
+    transfers.add(target, future, now + core.transferTimeoutNanos());
     step(new Input.TransferLeadership(target), now);
   }
 
@@ -263,11 +266,11 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
    * Transfers leadership to the most suitable voter. The future completes at once if this node isn't the leader, or if no
    * other voter could replace it.
    */
-  void transferLeadership(CompletableFuture<Void> future, long now) {
+  void transferLeadership(Predicate<NodeId> isCandidate, CompletableFuture<Void> future, long now) {
     Optional<NodeId> current = core.transferTarget();
-    Optional<NodeId> successor = core.successor();
+    Optional<NodeId> successor = core.successor(isCandidate);
     if (current.isPresent()) {
-      transfers.add(current.get(), future, now);
+      transfers.add(current.get(), future, now + core.transferTimeoutNanos());
     } else if (successor.isPresent()) {
       transferLeadership(successor.get(), future, now);
     } else {
@@ -339,6 +342,23 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     core.step(now, input);
   }
 
+  /** Runs the core's timers, and tells the operator about a transfer that no caller has requested. */
+  private void passTime(long now) {
+    boolean wasTransferring = core.transferTarget().isPresent();
+    feed(new Input.TimePassed(), now);
+    if (!wasTransferring) {
+      core.transferTarget()
+          .ifPresent(
+              target ->
+                  log.info(
+                      "{}/{}: transferring the leadership to {}, which is faster or has a higher priority; a write of this node's log takes up to {} ms",
+                      context.host().self(),
+                      group(),
+                      target,
+                      core.writeTime().toMillis()));
+    }
+  }
+
   private void feedProposals(long now) {
     if (!commands.isEmpty()) {
       feed(new Input.Propose(firstProposalId, commands), now);
@@ -383,7 +403,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
   private void persistCommitHintIfIdle(long now) {
     if (core.commitIndex() != knownCommitIndex) {
       knownCommitIndex = core.commitIndex();
-      commitHintDueAt = now + context.host().config().electionTimeoutNanos();
+      commitHintDueAt = now + core.commitHintDelayNanos();
     } else if (commitHintDueAt <= now) {
       persistCommitHint();
     }
@@ -399,7 +419,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     feedReads(leaseReads, true, now);
     progress.update(now);
     if (core.nextDeadline() <= now) {
-      feed(new Input.TimePassed(), now);
+      passTime(now);
     }
     context.proposals().expire(now);
     context.changes().expire(now);

@@ -327,7 +327,9 @@ public final class HostDriver implements AutoCloseable {
    */
   private void transferLeadership(Collection<GroupDriver<?>> stopping) {
     CompletableFuture<?>[] transfers =
-        stopping.stream().map(GroupDriver::transferLeadership).toArray(CompletableFuture<?>[]::new);
+        stopping.stream()
+            .map(group -> group.transferLeadership(voter -> true))
+            .toArray(CompletableFuture<?>[]::new);
     awaitBriefly(CompletableFuture.allOf(transfers), "all leadership transfers");
     List<GroupId> led = new ArrayList<>();
     for (GroupDriver<?> group : stopping) {

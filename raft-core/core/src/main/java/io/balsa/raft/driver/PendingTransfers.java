@@ -13,15 +13,11 @@ import org.jspecify.annotations.Nullable;
 
 /** One group's pending leadership transfers. Thread-safe. */
 final class PendingTransfers {
-  private final long timeoutNanos;
+
   private final List<Waiter> waiters = new ArrayList<>();
   private @Nullable NodeStoppedException stopped;
 
   private record Waiter(NodeId target, long deadlineNanos, CompletableFuture<Void> future) {}
-
-  PendingTransfers(long timeoutNanos) {
-    this.timeoutNanos = timeoutNanos;
-  }
 
   /** Returns why leadership can't be transferred to the target, or empty if it can. */
   static Optional<String> rejectionReason(
@@ -46,12 +42,12 @@ final class PendingTransfers {
   }
 
   /** Adds a pending transfer. Called only on the event loop. */
-  void add(NodeId target, CompletableFuture<Void> future, long nowNanos) {
+  void add(NodeId target, CompletableFuture<Void> future, long deadlineNanos) {
     NodeStoppedException reason;
     synchronized (this) {
       reason = stopped;
       if (reason == null) {
-        waiters.add(new Waiter(target, nowNanos + timeoutNanos, future));
+        waiters.add(new Waiter(target, deadlineNanos, future));
       }
     }
     if (reason != null) {
@@ -91,7 +87,11 @@ final class PendingTransfers {
   }
 
   synchronized long nextDeadline() {
-    return waiters.isEmpty() ? Long.MAX_VALUE : waiters.get(0).deadlineNanos();
+    long next = Long.MAX_VALUE;
+    for (Waiter waiter : waiters) {
+      next = Math.min(next, waiter.deadlineNanos());
+    }
+    return next;
   }
 
   /** Fails all pending and future transfers. Thread-safe; idempotent. */

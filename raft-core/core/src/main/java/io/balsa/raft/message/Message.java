@@ -109,14 +109,20 @@ public sealed interface Message {
    * @param lagging whether the follower would delay requests as the leader: it is restoring a snapshot, is far behind in
    *     applying entries, or is or just was {@linkplain io.balsa.raft.model.Role.Stall stalled}
    * @param version the version of the follower's state machine, or {@link #NO_VERSION}
+   * @param writeNanos the duration of the slowest recent write of the follower's log, including one in flight; 0 if unknown
    */
   record HeartbeatResponse(
-      long term, long readSequence, boolean quiescent, boolean lagging, int version)
+      long term,
+      long readSequence,
+      boolean quiescent,
+      boolean lagging,
+      int version,
+      long writeNanos)
       implements Message {
     public static final int NO_VERSION = -1;
 
     public HeartbeatResponse(long term, long readSequence, boolean quiescent) {
-      this(term, readSequence, quiescent, false, NO_VERSION);
+      this(term, readSequence, quiescent, false, NO_VERSION, 0);
     }
   }
 

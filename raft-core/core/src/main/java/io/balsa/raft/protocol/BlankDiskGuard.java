@@ -140,6 +140,6 @@ final class BlankDiskGuard {
     state.recordLostThrough(lostThrough);
     // Starts the replication, and reports the version, which the leader needs for a promotion.
     state.outbox.sendAfterPersist(
-        leader, new HeartbeatResponse(state.term(), 0, false, false, state.version));
+        leader, new HeartbeatResponse(state.term(), 0, false, false, state.version, 0));
   }
 }

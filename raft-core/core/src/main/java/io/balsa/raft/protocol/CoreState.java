@@ -75,6 +75,9 @@ final class CoreState {
   /** This node's vote in the current term (Figure 2). Persistent. Invariant: set at most once per term. */
   private Optional<NodeId> votedFor;
 
+  /** The number of the batch with this node's latest vote; 0 if it hasn't voted since its start. */
+  private long votePersistId;
+
   /** Persistent; see {@link HardState#lostThrough}. */
   private EntryId lostThrough;
 
@@ -306,6 +309,7 @@ final class CoreState {
 
   void voteFor(NodeId candidate) {
     if (votedFor.isEmpty()) {
+      votePersistId = writes.latestId() + 1;
       votedFor = Optional.of(candidate);
       persistHardState();
     }
@@ -314,6 +318,11 @@ final class CoreState {
         "can't vote in term %d for a second candidate, %s",
         term,
         candidate);
+  }
+
+  /** Returns whether this node has cast a vote that isn't durable yet, and so hasn't been sent or counted. */
+  boolean isWritingVote() {
+    return !writes.isDurable(votePersistId);
   }
 
   /** Records that this node lost its disk and may have acknowledged entries up to {@code through}. */
@@ -339,6 +348,17 @@ final class CoreState {
     boolean isCorrection = lastTimeMillis - wallClockMillis > Entry.SKEW_MILLIS;
     append(
         entry.withTime(isCorrection ? wallClockMillis : Math.max(lastTimeMillis, wallClockMillis)));
+  }
+
+  /**
+   * Appends a leader's empty entry, which tests the disks. Does nothing until the previous entry is applied, or probes
+   * would exceed the log's limit during a long stall.
+   */
+  void appendProbe() {
+    long lastIndex = log.lastIndex();
+    if (writes.persistedIndex() == lastIndex && positions.appliedIndex() == lastIndex) {
+      appendNew(Entry.noop(new EntryId(term, lastIndex + 1)));
+    }
   }
 
   /** Appends an entry. If the log already contains entries from this index on, they are replaced. */

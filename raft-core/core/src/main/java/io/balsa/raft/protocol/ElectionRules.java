@@ -7,7 +7,6 @@ import io.balsa.raft.message.Message.VoteRequest;
 import io.balsa.raft.message.Message.VoteResponse;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.NodeId;
-import io.balsa.raft.model.Role.Stall;
 import io.balsa.raft.protocol.RoleState.CandidateState;
 import io.balsa.raft.protocol.RoleState.FollowerState;
 import io.balsa.raft.protocol.RoleState.LeaderState;
@@ -16,6 +15,9 @@ import java.util.Optional;
 
 /** The rules for candidates and voters (paper §5.2; thesis §4.2.3, §9.6). */
 final class ElectionRules {
+  /** The writes for which an election waits: a voter's write in flight, its vote, and one more as a margin. */
+  private static final int VOTE_WRITES = 3;
+
   private final CoreState state;
   private final RoleTransitions roles;
 
@@ -33,6 +35,14 @@ final class ElectionRules {
    * and the responses tell this node if it was removed.
    */
   void onTimeout() {
+    if (state.isWritingVote() && state.role.leader().isEmpty()) {
+      // The election can't have failed yet, and another would only queue a further write.
+      state.electionTimer.postponeUntil(state.now + state.config.electionTimeoutNanos());
+      return;
+    }
+    if (state.role instanceof CandidateState candidate && !candidate.isPreVote) {
+      state.electionTimer.backOff();
+    }
     if (state.stickiness.blocksVoteFor(state.self(), state.now)) {
       state.electionTimer.postponeUntil(state.stickiness.expiresAt());
       return;
@@ -50,27 +60,31 @@ final class ElectionRules {
   }
 
   /**
-   * Returns whether this node leaves the election to the other voters. If its log is stalled, neither its vote nor its
+   * Returns whether this node leaves the election to the other voters. If its log hangs, neither its vote nor its
    * entries would become durable (trap L16). With any other stall it yields once per term, because it may be the only
    * voter that can win.
    */
   private boolean yieldsElection() {
-    if (state.isStalled() && yieldedInTerm != state.term()) {
+    if (state.health.isHung(state.now) && yieldedInTerm != state.term()) {
       yieldedInTerm = state.term();
       return true;
     }
-    return state.isStalledIn(Stall.Kind.LOG_WRITE);
+    return state.health.isLogHung(state.now);
   }
 
   void becomeLeaderless() {
     roles.clearLeader(roles.becomeFollower(state.term(), Optional.empty()));
   }
 
-  /** Responds to a pre-vote request without changing this node's term, vote or election timer (trap V9). */
+  /**
+   * Responds to a pre-vote request without changing this node's term, vote or election timer (trap V9). A node that is
+   * still writing a vote refuses, so that a rival doesn't interrupt an election that only waits for slow disks.
+   */
   void onPreVoteRequest(NodeId from, PreVoteRequest request) {
     boolean granted =
         request.term() > state.term()
             && VoteRules.isUpToDate(request.last(), state.lastForVoting())
+            && !state.isWritingVote()
             && !hasActiveLeaderOtherThan(from)
             && !state.stickiness.blocksVoteFor(from, state.now)
             && !takesPrecedenceOver(from, request);
@@ -139,6 +153,7 @@ final class ElectionRules {
         VoteRules.canVoteFor(state.votedFor(), from)
             && VoteRules.isUpToDate(request.last(), state.lastForVoting());
     if (granted) {
+      roles.becomeFollower(state.term(), Optional.empty()); // ends its own pre-vote
       state.voteFor(from);
       state.electionTimer.restart(state.now);
     }
@@ -152,10 +167,17 @@ final class ElectionRules {
     }
   }
 
-  /** Counts the candidate's vote for itself once that vote is durable. */
-  void onPersisted(CandidateState candidate, long persistId) {
-    if (!candidate.isPreVote && persistId >= candidate.ownVotePersistId) {
+  /**
+   * Starts the wait for the election's result, because the vote or the requests for votes leave only now. A candidate
+   * also counts its own vote.
+   */
+  void onVoteDurable() {
+    long allowanceNanos = state.health.allowanceNanos(VOTE_WRITES);
+    if (state.role instanceof CandidateState candidate && !candidate.isPreVote) {
+      state.electionTimer.restartForVote(state.now, allowanceNanos);
       countVote(candidate, state.self(), true);
+    } else if (state.role.leader().isEmpty() && state.electionTimer.failedLeader().isEmpty()) {
+      state.electionTimer.restart(state.now + allowanceNanos);
     }
   }
 
@@ -174,7 +196,7 @@ final class ElectionRules {
     boolean fromOwnLeader =
         state.role instanceof FollowerState follower && follower.leader().equals(Optional.of(from));
     boolean mayLead = state.isVoter() && !state.isWitness() && state.hasRecoveredLog();
-    if (fromOwnLeader && mayLead && !state.isStalled()) {
+    if (fromOwnLeader && mayLead && !state.health.isHung(state.now)) {
       roles.becomeCandidate(true);
     }
   }

@@ -45,6 +45,7 @@ final class FollowerRules {
     follower.lastLeaderContactAt = state.now;
     state.stickiness.onLeaderContact(leader, state.now);
     state.electionTimer.restart(state.now);
+    state.electionTimer.resetBackoff();
     return follower;
   }
 
@@ -132,7 +133,12 @@ final class FollowerRules {
     state.outbox.send(
         from,
         new HeartbeatResponse(
-            state.term(), request.readSequence(), follower.isQuiescent, isLagging, state.version));
+            state.term(),
+            request.readSequence(),
+            follower.isQuiescent,
+            isLagging,
+            state.version,
+            state.health.writeNanos(state.now)));
   }
 
   /** Returns whether the log contains the committed entry. All logs are identical through the commit index. */

@@ -217,6 +217,7 @@ final class LeaderRules {
     progress.onContact(state.now);
     progress.onLagReported(response.lagging(), state.now);
     progress.onVersionReported(response.version());
+    progress.onWriteTimeReported(response.writeNanos());
     if (progress.mayCheckAppends(state.now, state.config.heartbeatIntervalNanos())) {
       checkAppends(leader, from, progress);
     }
@@ -521,15 +522,10 @@ final class LeaderRules {
   /**
    * Appends an empty entry while the backlog of other groups keeps this group from writing. Without a pending entry, the
    * leader wouldn't notice that its disk is stalled, and would reject proposals instead of stepping down (trap L16).
-   * A probe waits until the previous entry is applied, or probes would exceed the log's limit during a long stall.
    */
   private void probeDisk(LeaderState leader) {
-    long lastIndex = state.log.lastIndex();
-    if (state.isLogBacklogFull
-        && leader.transfer.isEmpty()
-        && state.writes.persistedIndex() == lastIndex
-        && state.positions.appliedIndex() == lastIndex) {
-      state.appendNew(Entry.noop(new EntryId(state.term(), lastIndex + 1)));
+    if (state.isLogBacklogFull && leader.transfer.isEmpty()) {
+      state.appendProbe();
     }
   }
 

@@ -10,9 +10,13 @@ final class LocalHealth {
   /** The number of election timeouts after a reported stall in which a node doesn't offer to lead. */
   private static final int RECOVERY_TIMEOUTS = 5;
 
+  /** Limits {@link #allowanceNanos}, in election timeouts, so that a disk that has recovered doesn't leave long timers behind. */
+  private static final int ALLOWANCE_TIMEOUTS_MAX = 30;
+
   private final PendingWrites writes;
   private final long timeoutNanos;
   private Optional<Stall.Kind> reported = Optional.empty();
+  private long reportedAt;
   private long recoveredAt;
 
   LocalHealth(PendingWrites writes, long electionTimeoutNanos, long now) {
@@ -25,6 +29,8 @@ final class LocalHealth {
   void report(Optional<Stall.Kind> stall, long now) {
     if (reported.isPresent()) {
       recoveredAt = now + RECOVERY_TIMEOUTS * timeoutNanos;
+    } else {
+      reportedAt = now;
     }
     reported = stall;
   }
@@ -35,8 +41,39 @@ final class LocalHealth {
 
   /** Returns for how long writes are pending and none has completed; empty unless this is an election timeout or more. */
   Optional<Duration> logWriteStall(long now) {
-    long nanos = now - writes.stalledSince().orElse(now);
+    long nanos = pendingNanos(now);
     return nanos >= timeoutNanos ? Optional.of(Duration.ofNanos(nanos)) : Optional.empty();
+  }
+
+  private long pendingNanos(long now) {
+    return now - writes.stalledSince().orElse(now);
+  }
+
+  /** Returns for how long the current stall has lasted at least. The driver reports one after an election timeout. */
+  long stalledNanos(long now) {
+    return Math.max(pendingNanos(now), reported.isPresent() ? now - reportedAt + timeoutNanos : 0);
+  }
+
+  /** Returns the duration of the slowest recent write, including the one in flight. */
+  long writeNanos(long now) {
+    return Math.max(
+        pendingNanos(now), writes.times().slowestNanos(now - RECOVERY_TIMEOUTS * timeoutNanos));
+  }
+
+  /** Returns the time that a timer must add for this number of consecutive writes, if all disks are like this node's. */
+  long allowanceNanos(int writeCount) {
+    return Math.min(
+        writeCount * writes.times().fastestNanos(), ALLOWANCE_TIMEOUTS_MAX * timeoutNanos);
+  }
+
+  /** Returns whether the log is stalled for longer than the usual speed of its disk explains. */
+  boolean isLogHung(long now) {
+    return pendingNanos(now) >= timeoutNanos + allowanceNanos(2);
+  }
+
+  /** Returns whether this node would be a useless leader. A disk that is merely slow may be as good as any other. */
+  boolean isHung(long now) {
+    return reported.isPresent() || isLogHung(now);
   }
 
   /** Returns whether this node is stalled or has just recovered. Nodes that stall in turn must not trade the leadership. */

@@ -290,7 +290,7 @@ final class MembershipChanger {
     if (isSettled && current.membership().isJoint()) {
       append(leader, MembershipRules.leave(current.membership()));
     } else if (isSettled && !state.isVoter()) {
-      successor(leader, current.id().index()).ifPresent(this::transferTo);
+      new Successors(state, leader).afterRemoval(current.id().index()).ifPresent(this::transferTo);
     } else if (isSettled && leader.transfer.isEmpty()) {
       Optional<Membership> upgraded =
           MemberVersions.updated(state.membership(), state.self(), state.version, leader.progress);
@@ -323,17 +323,6 @@ final class MembershipChanger {
     state.outbox.sendAfterPersist(successor, new TimeoutNow(state.term()));
     roles.becomeFollower(state.term(), Optional.empty());
     state.removal.onExcluded(state.memberships.current().id(), false);
-  }
-
-  /**
-   * Returns the most suitable voter. Only voters that have stored the entry at {@code committedIndex}, and to which the
-   * leader has sent this commit index, are eligible.
-   */
-  private Optional<NodeId> successor(LeaderState leader, long committedIndex) {
-    return Successors.best(
-        state,
-        leader,
-        voter -> voter.commitSent() >= committedIndex && voter.matchIndex() >= committedIndex);
   }
 
   private void completeRemovals(LeaderState leader) {

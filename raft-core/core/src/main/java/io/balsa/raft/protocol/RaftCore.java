@@ -26,7 +26,6 @@ import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.Role;
 import io.balsa.raft.model.Role.Stall;
-import io.balsa.raft.protocol.RoleState.CandidateState;
 import io.balsa.raft.protocol.RoleState.FollowerState;
 import io.balsa.raft.protocol.RoleState.LeaderState;
 import io.balsa.raft.protocol.membership.Epochs;
@@ -35,6 +34,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * The Raft protocol as a deterministic state machine. This class dispatches inputs and compares terms. The rules are in
@@ -44,6 +44,9 @@ import java.util.TreeMap;
 public final class RaftCore {
   /** If the commit hint is this many entries behind, the next batch includes a new one. */
   private static final int COMMIT_HINT_LAG = 100;
+
+  /** A flush for the commit hint alone follows only a pause as long as this number of writes. */
+  private static final int COMMIT_HINT_IDLE_WRITES = 10;
 
   private final CoreState state;
   private final RoleTransitions roles;
@@ -122,6 +125,12 @@ public final class RaftCore {
     state.persistCommitHint(1);
   }
 
+  /** Returns how long a group must commit nothing to count as idle. On a slow disk, a needless flush delays the next entry. */
+  public long commitHintDelayNanos() {
+    return state.config.electionTimeoutNanos()
+        + state.health.allowanceNanos(COMMIT_HINT_IDLE_WRITES);
+  }
+
   /** Sets the time of the restored log's last entry. Call this method before the first input. */
   public void restoreLastTime(long timeMillis) {
     state.lastTimeMillis = timeMillis;
@@ -151,6 +160,11 @@ public final class RaftCore {
   /** Returns for how long the log has completed no write; empty unless this is a stall. */
   public Optional<Duration> logWriteStall() {
     return state.health.logWriteStall(state.now);
+  }
+
+  /** Returns the duration of the slowest recent write of the log. */
+  public Duration writeTime() {
+    return Duration.ofNanos(state.health.writeNanos(state.now));
   }
 
   /** Returns the effects of all inputs since the last call. */
@@ -233,11 +247,16 @@ public final class RaftCore {
         : Optional.empty();
   }
 
-  /** Returns the voter that should lead if this node stops; empty if this node isn't the leader or no voter is ready. */
-  public Optional<NodeId> successor() {
+  /** Returns the candidate that should replace this node; empty if this node isn't the leader or no candidate is ready. */
+  public Optional<NodeId> successor(Predicate<NodeId> isCandidate) {
     return state.role instanceof LeaderState leader
-        ? leadershipTransfer.readySuccessor(leader)
+        ? new Successors(state, leader).onRequest(isCandidate)
         : Optional.empty();
+  }
+
+  /** Returns how long a leadership transfer that starts now may take. */
+  public long transferTimeoutNanos() {
+    return leadershipTransfer.timeoutNanos();
   }
 
   public long commitIndex() {
@@ -366,11 +385,12 @@ public final class RaftCore {
   }
 
   private void onPersisted(long persistId) {
+    boolean wasWritingVote = state.isWritingVote();
     state.writes.onPersisted(persistId, state.now);
     if (state.role instanceof LeaderState leader) {
       leaderRules.onPersisted(leader);
-    } else if (state.role instanceof CandidateState candidate) {
-      electionRules.onPersisted(candidate, persistId);
+    } else if (wasWritingVote && !state.isWritingVote()) {
+      electionRules.onVoteDurable();
     }
   }
 

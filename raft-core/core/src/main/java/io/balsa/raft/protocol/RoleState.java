@@ -70,23 +70,18 @@ sealed interface RoleState {
 
     final long startedAt;
 
-    /** The number of the batch that contains this node's vote for itself. */
-    final long ownVotePersistId;
-
-    private CandidateState(
-        boolean isPreVote, VoteTally tally, long startedAt, long ownVotePersistId) {
+    private CandidateState(boolean isPreVote, VoteTally tally, long startedAt) {
       this.isPreVote = isPreVote;
       this.tally = tally;
       this.startedAt = startedAt;
-      this.ownVotePersistId = ownVotePersistId;
     }
 
     static CandidateState forPreVote(JointQuorum quorum, long now) {
-      return new CandidateState(true, new VoteTally(quorum), now, 0);
+      return new CandidateState(true, new VoteTally(quorum), now);
     }
 
-    static CandidateState forVote(JointQuorum quorum, long now, long ownVotePersistId) {
-      return new CandidateState(false, new VoteTally(quorum), now, ownVotePersistId);
+    static CandidateState forVote(JointQuorum quorum, long now) {
+      return new CandidateState(false, new VoteTally(quorum), now);
     }
 
     @Override

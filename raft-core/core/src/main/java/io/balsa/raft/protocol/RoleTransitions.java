@@ -117,11 +117,10 @@ final class RoleTransitions {
     leaveRole();
     state.enterTerm(state.term() + 1);
     state.voteFor(state.self());
-    CandidateState candidate =
-        CandidateState.forVote(state.quorum(), state.now, state.writes.latestId() + 1);
+    CandidateState candidate = CandidateState.forVote(state.quorum(), state.now);
     discountFailedLeader(candidate);
     state.role = candidate;
-    state.electionTimer.restartForVote(state.now);
+    state.electionTimer.restartForVote(state.now, 0);
     VoteRequest request = new VoteRequest(state.term(), state.log.last(), leadershipTransfer);
     for (NodeId peer : state.peers()) {
       if (state.membership().isVoter(peer)) {
@@ -146,6 +145,7 @@ final class RoleTransitions {
       leader.progress.put(peer, new Progress(noop.index(), state.inflightWindow(), state.now));
     }
     state.role = leader;
+    state.electionTimer.resetBackoff();
     state.deduplicator = new ProposalDeduplicator(state.term());
     state.appendNew(Entry.noop(noop));
   }

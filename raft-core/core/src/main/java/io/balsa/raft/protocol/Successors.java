@@ -1,15 +1,20 @@
 package io.balsa.raft.protocol;
 
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.Role.Stall;
 import io.balsa.raft.protocol.RoleState.LeaderState;
 import io.balsa.raft.protocol.replication.Progress;
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.Map;
+import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/** Decides which voters can replace a leader. All leadership transfers without a given target use these rules. */
+/**
+ * Chooses the voter that replaces a leader, with one method for each reason (decision 83). A leader that could stay
+ * gets a successor only if that voter is clearly better: where all disks are slow, an election only adds an outage.
+ */
 final class Successors {
   /** The maximum lag of the next leader, in entries. While it receives these entries, the group accepts no proposals. */
   private static final int LAG_MAX = 1_000;
@@ -17,59 +22,201 @@ final class Successors {
   /** How long a JVM under load needs to reach its full speed. */
   private static final long WARM_UP_NANOS = Duration.ofMinutes(1).toNanos();
 
-  private Successors() {}
+  private final CoreState state;
+  private final LeaderState leader;
+
+  Successors(CoreState state, LeaderState leader) {
+    this.state = state;
+    this.leader = leader;
+  }
+
+  // ---- Reasons
+
+  /**
+   * Returns the candidate that can take over soonest, if possible one that hasn't just restarted. Voters that are
+   * unreachable or receive a snapshot aren't considered.
+   */
+  Optional<NodeId> onRequest(Predicate<NodeId> isCandidate) {
+    Predicate<NodeId> isReady =
+        isCandidate.and(
+            voter -> isActive(voter) && progress(voter).mode() == Progress.Mode.REPLICATE);
+    List<NodeId> ready = shortlist(isReady);
+    Optional<NodeId> soonest = ready.stream().max(byLogAndPriority());
+    int priority = soonest.map(this::priority).orElse(0);
+    return ready.stream()
+        .filter(this::isWarm)
+        .max(byLogAndPriority())
+        .filter(warm -> priority(warm) >= priority)
+        .or(() -> soonest);
+  }
+
+  /** Returns a voter that has stored the leader's removal, and has been told that it is committed. */
+  Optional<NodeId> afterRemoval(long removalIndex) {
+    return best(
+        voter ->
+            progress(voter).commitSent() >= removalIndex
+                && progress(voter).matchIndex() >= removalIndex);
+  }
+
+  /** Returns a voter that can serve while the leader restores a snapshot. */
+  Optional<NodeId> ofRestoringLeader() {
+    return onRequest(this::canServe);
+  }
+
+  /** Returns a voter that is better off than a leader that can't write or read its log, and can win without its vote. */
+  Optional<NodeId> ofStalledLog() {
+    if (!state.quorum().isMetBy(this::isActive)) {
+      return Optional.empty();
+    }
+    // Only half counts, because a write that starts a new file of the log takes several flushes.
+    long stalledNanos = state.health.stalledNanos(state.now) / 2;
+    boolean cannotWrite = state.isStalledIn(Stall.Kind.LOG_WRITE);
+    return best(
+        voter ->
+            commitsClearlyFaster(voter, stalledNanos)
+                && (cannotWrite
+                    ? progress(voter).matchIndex() > state.writes.persistedIndex()
+                    : !progress(voter).isLagging()));
+  }
+
+  /** Returns a voter that is better off than a leader whose state machine or snapshots are stalled. */
+  Optional<NodeId> ofStalledStateMachine() {
+    if (leader.progress.keySet().stream().noneMatch(this::isSteady)) {
+      return Optional.empty();
+    }
+    return onRequest(
+        voter ->
+            canServe(voter) && commitsClearlyFaster(voter, state.health.stalledNanos(state.now)));
+  }
+
+  /** Returns a voter that would commit clearly faster than the leader writes its own log. */
+  Optional<NodeId> ofSlowLeader() {
+    long ownNanos = state.writes.times().fastestNanos();
+    return isClearlyFaster(0, ownNanos)
+        ? onRequest(voter -> canServe(voter) && commitsClearlyFaster(voter, ownNanos))
+        : Optional.empty();
+  }
+
+  /** Returns the voter with the highest election priority among those that could lead now and outrank the leader. */
+  Optional<NodeId> byPriority() {
+    if (!state.prefersOtherLeader()) {
+      return Optional.empty();
+    }
+    return state.membership().voters().stream()
+        .filter(voter -> priority(voter) > priority(state.self()) && canServe(voter))
+        .max(Comparator.comparingInt(this::priority));
+  }
+
+  // ---- Ranking
+
+  private Optional<NodeId> best(Predicate<NodeId> isCandidate) {
+    return shortlist(isCandidate).stream().max(byLogAndPriority());
+  }
+
+  /**
+   * Returns the eligible candidates, without those whose disk is clearly slower than that of another. A lagging voter is
+   * included only if no voter can serve, because it is still better than a group without a leader.
+   */
+  private List<NodeId> shortlist(Predicate<NodeId> isCandidate) {
+    boolean hasChoice = leader.progress.keySet().stream().anyMatch(this::canServe);
+    List<NodeId> candidates =
+        leader.progress.keySet().stream()
+            .filter(voter -> isEligible(voter) && !(hasChoice && progress(voter).isLagging()))
+            .filter(isCandidate)
+            .toList();
+    long fastest = candidates.stream().mapToLong(this::writeNanos).min().orElse(0);
+    return candidates.stream()
+        .filter(voter -> !isClearlyFaster(fastest, writeNanos(voter)))
+        .toList();
+  }
+
+  private Comparator<NodeId> byLogAndPriority() {
+    return Comparator.<NodeId>comparingLong(voter -> progress(voter).matchIndex())
+        .thenComparingInt(this::priority);
+  }
+
+  // ---- Speed
+
+  /** Returns whether the voter's disk is so slow that it might hand the leadership back. */
+  boolean isSlowerThanLeader(NodeId voter) {
+    return isClearlyFaster(state.writes.times().fastestNanos(), writeNanos(voter));
+  }
+
+  /** Returns whether the candidate and a quorum write clearly faster. One fast disk alone commits nothing. */
+  private boolean commitsClearlyFaster(NodeId candidate, long thanNanos) {
+    Predicate<NodeId> isFast =
+        voter ->
+            (voter.equals(state.self()) || isActive(voter))
+                && isClearlyFaster(writeNanos(voter), thanNanos);
+    return isFast.test(candidate) && state.quorum().isMetBy(isFast);
+  }
+
+  /**
+   * Returns whether a whole transfer at the first speed takes less time than one wait at the second. The margin of half
+   * a heartbeat interval hides the differences between fast disks.
+   */
+  private boolean isClearlyFaster(long writeNanos, long thanNanos) {
+    long margin = state.config.heartbeatIntervalNanos() / 2;
+    return writeNanos < (thanNanos - margin) / LeadershipTransfer.WRITES;
+  }
+
+  private long writeNanos(NodeId member) {
+    return member.equals(state.self())
+        ? state.health.writeNanos(state.now)
+        : progress(member).writeNanos();
+  }
+
+  // ---- Readiness
 
   /** Returns whether the node is another voter that stores data and isn't being demoted. */
-  static boolean isEligible(CoreState state, LeaderState leader, NodeId node) {
+  boolean isEligible(NodeId node) {
     return state.membership().voters().contains(node)
         && !state.membership().isWitness(node)
         && leader.progress.containsKey(node);
   }
 
   /** Returns whether the node could lead and answer requests at once: it has the log, and has applied it (trap T9). */
-  static boolean canServe(CoreState state, LeaderState leader, NodeId node) {
-    Progress progress = leader.progress.get(node);
-    return progress != null
-        && isEligible(state, leader, node)
-        && isActive(state, leader, progress)
-        && keepsUp(state, progress);
+  private boolean canServe(NodeId node) {
+    return isEligible(node) && isActive(node) && keepsUp(progress(node));
+  }
+
+  /**
+   * Returns whether the node has kept up for as long as a stall takes. One that has only just caught up has probably had
+   * the same slow step. One that has only just started may not know yet that it lags.
+   */
+  private boolean isSteady(NodeId node) {
+    return canServe(node)
+        && state.now - progress(node).caughtUpAt() >= state.config.electionTimeoutNanos();
   }
 
   /** Returns whether the follower has just responded and keeps up, and hasn't restarted recently as far as this leader knows. */
-  static boolean isWarm(CoreState state, LeaderState leader, Progress progress) {
+  private boolean isWarm(NodeId follower) {
+    Progress progress = progress(follower);
     return (leader.quiescence.isQuiescent
             || state.now - progress.lastContactAt() <= 2 * state.config.heartbeatIntervalNanos())
-        && keepsUp(state, progress)
+        && keepsUp(progress)
         && !progress.wasUnreachableAfter(state.now - WARM_UP_NANOS);
   }
 
-  private static boolean keepsUp(CoreState state, Progress progress) {
+  private boolean keepsUp(Progress progress) {
     return progress.mode() == Progress.Mode.REPLICATE
         && progress.matchIndex() + LAG_MAX >= state.log.lastIndex()
         && !progress.isLagging();
   }
 
-  /** Returns whether the follower has been in contact within an election timeout, or needn't be. */
-  static boolean isActive(CoreState state, LeaderState leader, Progress progress) {
-    return leader.quiescence.isQuiescent
-        || state.now - progress.lastContactAt() < state.config.electionTimeoutNanos();
+  /** Returns whether the node is a follower that has been in contact within an election timeout, or needn't be. */
+  private boolean isActive(NodeId node) {
+    Progress progress = leader.progress.get(node);
+    return progress != null
+        && (leader.quiescence.isQuiescent
+            || state.now - progress.lastContactAt() < state.config.electionTimeoutNanos());
   }
 
-  /**
-   * Returns the voter with the longest log, and then the highest priority, among those that meet the condition. A
-   * lagging voter is considered only if no voter can serve, because it is still better than a group without a leader.
-   */
-  static Optional<NodeId> best(CoreState state, LeaderState leader, Predicate<Progress> condition) {
-    boolean hasChoice =
-        leader.progress.keySet().stream().anyMatch(node -> canServe(state, leader, node));
-    return leader.progress.entrySet().stream()
-        .filter(entry -> isEligible(state, leader, entry.getKey()))
-        .filter(entry -> !(hasChoice && entry.getValue().isLagging()))
-        .filter(entry -> condition.test(entry.getValue()))
-        .max(
-            Comparator.<Map.Entry<NodeId, Progress>>comparingLong(
-                    entry -> entry.getValue().matchIndex())
-                .thenComparingInt(entry -> state.membership().priority(entry.getKey())))
-        .map(Map.Entry::getKey);
+  private Progress progress(NodeId follower) {
+    return Objects.requireNonNull(leader.progress.get(follower));
+  }
+
+  private int priority(NodeId voter) {
+    return state.membership().priority(voter);
   }
 }

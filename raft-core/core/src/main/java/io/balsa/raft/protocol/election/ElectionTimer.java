@@ -6,15 +6,23 @@ import java.util.SplittableRandom;
 
 /**
  * The randomized election timer (paper §5.2). It expires between 1 and 1.5 election timeouts after the last contact
- * with a leader, and within 2 election timeouts after an unsuccessful election. An election takes only a few messages
- * and flushes, so a random delay of up to half a timeout is enough to prevent most split votes.
+ * with a leader. An election takes only a few messages and flushes, so a random delay of up to half a timeout is enough
+ * to prevent most split votes.
+ *
+ * <p>A candidate waits for 1 to 2 timeouts, plus the time that it expects the voters' flushes to take. Their disks may
+ * be slower than its own, so it waits longer after each election that has timed out (exponential backoff).
  */
 public final class ElectionTimer {
+  private static final int VOTE_TIMEOUTS_MAX = 8;
+
   private final long timeoutNanos;
   private final long retryNanos;
   private final SplittableRandom random;
 
   private long deadline;
+
+  /** The number of election timeouts for which a candidate waits at least. */
+  private int voteTimeouts = 1;
 
   /** Whether the timer was prolonged since the last contact with a leader. */
   private boolean isProlonged;
@@ -88,8 +96,18 @@ public final class ElectionTimer {
   }
 
   /** Schedules the next election after at least a full timeout, because voters write to disk before they respond. */
-  public void restartForVote(long now) {
-    deadline = now + timeoutNanos + random.nextLong(timeoutNanos);
+  public void restartForVote(long now, long flushesNanos) {
+    deadline = now + voteTimeouts * timeoutNanos + flushesNanos + random.nextLong(timeoutNanos);
+  }
+
+  /** Doubles the wait for votes, because an election has timed out. */
+  public void backOff() {
+    voteTimeouts = Math.min(2 * voteTimeouts, VOTE_TIMEOUTS_MAX);
+  }
+
+  /** Ends the backoff, because the group has a leader. */
+  public void resetBackoff() {
+    voteTimeouts = 1;
   }
 
   /** Schedules a retry soon after a lost election if the leader is known to have failed. */

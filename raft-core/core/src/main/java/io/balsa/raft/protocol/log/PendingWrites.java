@@ -33,8 +33,7 @@ public final class PendingWrites {
   /** The last durable index of the current log. It decreases only when durable entries are truncated. */
   private long persistedIndex;
 
-  /** The time of the last acknowledgement; undefined before the first one. */
-  private long progressAt;
+  private final WriteTimes times = new WriteTimes();
 
   public PendingWrites(long persistedIndex) {
     this.persistedIndex = persistedIndex;
@@ -46,6 +45,14 @@ public final class PendingWrites {
 
   public long latestId() {
     return latestId;
+  }
+
+  public boolean isDurable(long persistId) {
+    return persistId <= durableId;
+  }
+
+  public WriteTimes times() {
+    return times;
   }
 
   public boolean isEmpty() {
@@ -69,7 +76,8 @@ public final class PendingWrites {
     }
     long submittedAt = pending.peekFirst().submittedAt();
     boolean finishedOne = durableId > 0;
-    return OptionalLong.of(finishedOne ? Math.max(submittedAt, progressAt) : submittedAt);
+    return OptionalLong.of(
+        finishedOne ? Math.max(submittedAt, times.lastCompletedAt()) : submittedAt);
   }
 
   /** Truncates the log. Writes in flight can then acknowledge only entries before {@code fromIndex}. */
@@ -92,8 +100,10 @@ public final class PendingWrites {
         latestId);
     Invariant.check(
         persistId >= durableId, "batch #%d was acknowledged after #%d", persistId, durableId);
+    if (persistId > durableId) {
+      times.record(now - stalledSince().orElseThrow(), now);
+    }
     durableId = persistId;
-    progressAt = now;
     while (!pending.isEmpty() && pending.peekFirst().persistId() <= persistId) {
       persistedIndex = Math.max(persistedIndex, pending.removeFirst().lastIndex());
     }

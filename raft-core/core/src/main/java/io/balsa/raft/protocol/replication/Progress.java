@@ -59,6 +59,8 @@ public final class Progress {
 
   private long caughtUpAt;
 
+  private long writeNanos;
+
   /** The highest commit index that the leader has sent to the follower in an append. */
   private long commitSent;
 
@@ -188,6 +190,15 @@ public final class Progress {
   /** Returns when the follower last stopped {@linkplain #isLagging lagging}. Meaningless while it lags. */
   public long caughtUpAt() {
     return caughtUpAt;
+  }
+
+  /** Returns how long the follower's disk needs for a write, according to its last heartbeat response. */
+  public long writeNanos() {
+    return writeNanos;
+  }
+
+  public void onWriteTimeReported(long nanos) {
+    writeNanos = nanos;
   }
 
   public int version() {

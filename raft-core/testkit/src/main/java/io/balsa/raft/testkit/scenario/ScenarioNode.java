@@ -143,7 +143,7 @@ final class ScenarioNode implements NodeView {
   }
 
   Optional<NodeId> successor() {
-    return core.successor();
+    return core.successor(voter -> true);
   }
 
   // Time.

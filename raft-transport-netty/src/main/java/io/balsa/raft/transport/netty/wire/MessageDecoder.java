@@ -154,7 +154,12 @@ final class MessageDecoder {
 
   private static Message heartbeatResponse(WireHeartbeatResponse w) throws WireFormatException {
     return new Message.HeartbeatResponse(
-        term(w.getTerm()), w.getReadSequence(), w.getQuiescent(), w.getLagging(), w.getVersion());
+        term(w.getTerm()),
+        w.getReadSequence(),
+        w.getQuiescent(),
+        w.getLagging(),
+        w.getVersion(),
+        w.getWriteNanos());
   }
 
   private static Message timeoutNow(WireTimeoutNow w) throws WireFormatException {

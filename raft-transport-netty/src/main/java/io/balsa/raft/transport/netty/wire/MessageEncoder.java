@@ -151,6 +151,7 @@ final class MessageEncoder {
         .setReadSequence(m.readSequence())
         .setQuiescent(m.quiescent())
         .setLagging(m.lagging())
+        .setWriteNanos(m.writeNanos())
         .setVersion(m.version());
   }
 
