@@ -129,6 +129,10 @@ public enum Coverage {
   TRANSFER_TO_HIGHER_PRIORITY,
   /** An entry was committed although fewer than a majority of the voters store its command. */
   COMMITTED_BY_WITNESS,
+  ALL_DISKS_SLOW,
+  ONLY_LEADER_SLOW,
+  FOLLOWERS_LATE,
+  OVERLOADED,
   ENDPOINT_CHANGED,
   COMMAND_REFUSED,
   SESSION_APPLIED,

@@ -99,7 +99,10 @@ final class Run<S extends StateMachine<?>> {
       new StalledLeaderPhase<>(simulation, this::probe).run();
       awaitConvergence();
     }
-    if (simulation.swarm().priorities) {
+    awaitPreferredLeader();
+    if (simulation.hasBadDay()) {
+      new BadDayPhase<>(simulation, options.subject()).run();
+      awaitConvergence();
       awaitPreferredLeader();
     }
     if (simulation.swarm().quiesceAfterNanos > 0) {
@@ -296,6 +299,9 @@ final class Run<S extends StateMachine<?>> {
 
   /** Waits until a data voter with the highest election priority leads. */
   private void awaitPreferredLeader() {
+    if (!simulation.swarm().priorities) {
+      return;
+    }
     Membership membership = simulation.membership().membership();
     int highest =
         membership.voters().stream()

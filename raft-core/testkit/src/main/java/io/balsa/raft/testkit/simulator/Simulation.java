@@ -30,6 +30,7 @@ final class Simulation<S extends StateMachine<?>> implements ClusterView {
   private final Machines<S> machines;
   private final Application application;
   private final boolean probesNodes;
+  private final boolean hasBadDay;
   private final SwarmConfig swarm;
   private final Membership initial;
   private final SimNetwork network;
@@ -89,6 +90,7 @@ final class Simulation<S extends StateMachine<?>> implements ClusterView {
       application.addLedgers();
     }
     this.probesNodes = enablesBuiltIn("probes", 0.5);
+    this.hasBadDay = enablesBuiltIn("bad-day", 0.4);
   }
 
   /** Like {@link World#isEnabled}, for features that test only the library, and are off with the workloads of users. */
@@ -112,6 +114,11 @@ final class Simulation<S extends StateMachine<?>> implements ClusterView {
   /** Returns whether the application also calls the nodes of the default group. */
   boolean probesNodes() {
     return probesNodes;
+  }
+
+  /** Returns whether the run includes a {@link BadDayPhase}. */
+  boolean hasBadDay() {
+    return hasBadDay;
   }
 
   World world() {

@@ -1,0 +1,163 @@
+package io.balsa.raft.testkit.simulator;
+
+import io.balsa.raft.spi.StateMachine;
+import io.balsa.raft.testkit.invariant.PropertyViolation;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+
+/**
+ * Makes a healthy group slow or busy, and demands progress while that lasts. The limits follow from what Raft itself
+ * needs, such as the flushes of an election, and not from what this implementation's rules permit.
+ */
+final class BadDayPhase<S extends StateMachine<?>> {
+  /** The length of each observation, in election timeouts. */
+  private static final int OBSERVED_ELECTIONS = 25;
+
+  /** A commit takes two flushes, and a new segment of the log five more. Each takes up to 1.5 election timeouts. */
+  private static final int SLOW_GAP_ELECTIONS = 11;
+
+  /** Detecting the failure takes 1.5 timeouts, and each of two attempts at an election takes three flushes. */
+  private static final int SLOW_FAILOVER_ELECTIONS = SLOW_GAP_ELECTIONS + 11;
+
+  private static final int FAST_GAP_ELECTIONS = 2;
+
+  private final Simulation<S> simulation;
+  private final SimWorkload<S> subject;
+  private final SplittableRandom random;
+  private final long election;
+
+  BadDayPhase(Simulation<S> simulation, SimWorkload<S> subject) {
+    this.simulation = simulation;
+    this.subject = subject;
+    this.random = simulation.world().random("bad day");
+    this.election = simulation.swarm().electionNanos;
+  }
+
+  void run() {
+    simulation.world().sleep(simulation.network().emptyAt() - simulation.world().now());
+    List<Consumer<SimNode<S>>> kinds =
+        List.of(this::slowDisks, this::slowLeader, this::lateFollowers, this::overload);
+    simulation.nodes().stream()
+        .filter(SimNode::isLeader)
+        .findFirst()
+        .ifPresent(kinds.get(random.nextInt(kinds.size())));
+    simulation.network().healAll();
+    simulation.nodes().forEach(SimNode::heal);
+  }
+
+  /** The leader must stay while all disks are slow, and must be replaced if it then crashes. */
+  private void slowDisks(SimNode<S> leader) {
+    begin(Coverage.ALL_DISKS_SLOW);
+    simulation.nodes().forEach(node -> node.disk().slowDown(election / 2, election * 3 / 2));
+    // A witness receives entries only after the other voters have stored them, or failed to.
+    int rounds = simulation.swarm().witnesses > 0 ? 2 : 1;
+    demandProgress(() -> write(1), rounds * SLOW_GAP_ELECTIONS, 0);
+    if (isReplaceable()) {
+      leader.crash("while all disks are slow");
+      long term = leader.status().term();
+      if (!simulation.await(() -> lastCommittedTerm() > term, SLOW_FAILOVER_ELECTIONS * election)) {
+        throw new PropertyViolation(
+            "BadDayProgress", "slow disks keep the voters from electing a leader");
+      }
+    }
+  }
+
+  /** The only slow node must hand over, even if it has the highest priority, and must not lead again. */
+  private void slowLeader(SimNode<S> leader) {
+    if (!isReplaceable() || simulation.swarm().writeNanos > election / 100) {
+      return;
+    }
+    begin(Coverage.ONLY_LEADER_SLOW);
+    leader.disk().slowDown(election * 3 / 10, election * 3 / 10);
+    // The first successor may hand over to a voter with a higher priority.
+    demandProgress(() -> write(1), 2 * FAST_GAP_ELECTIONS, simulation.swarm().priorities ? 2 : 1);
+    if (leader.isLeader()) {
+      throw new PropertyViolation(
+          "SlowLeaderHandsOver", leader.id() + " leads although only its disk is slow");
+    }
+  }
+
+  /** All followers apply late, and a minority also receives late. */
+  private void lateFollowers(SimNode<S> leader) {
+    begin(Coverage.FOLLOWERS_LATE);
+    List<SimNode<S>> followers =
+        simulation.nodes().stream().filter(node -> node != leader).toList();
+    if (isReplaceable()) {
+      for (SimNode<S> far : followers.subList(0, followers.size() / 2)) {
+        simulation
+            .network()
+            .delay(
+                leader.linkTo(far), random.nextLong(2 * election), OBSERVED_ELECTIONS * election);
+      }
+    }
+    Runnable load =
+        () -> {
+          for (SimNode<S> follower : followers) {
+            if (random.nextInt(12) == 0) {
+              follower.process().stall("balsa-apply", random.nextLong(1, 2 * election));
+            }
+          }
+          write(leader);
+        };
+    demandProgress(load, FAST_GAP_ELECTIONS, 0);
+  }
+
+  /** Bursts exceed the small limits that most runs draw. The group may refuse proposals, but must commit others. */
+  private void overload(SimNode<S> leader) {
+    begin(Coverage.OVERLOADED);
+    demandProgress(() -> write(random.nextInt(10) == 0 ? 50 : 1), FAST_GAP_ELECTIONS, 0);
+  }
+
+  /** Returns whether the other nodes form a quorum and have all data, whichever node leads. */
+  private boolean isReplaceable() {
+    return simulation.nodes().size() >= 3
+        && simulation.nodes().stream().noneMatch(SimNode::isWitness);
+  }
+
+  private void begin(Coverage kind) {
+    simulation.trace().note("*", "a bad day begins: " + kind);
+    simulation.reached(kind);
+  }
+
+  /** Runs the load four times per election timeout, and limits the time between commits and the number of new terms. */
+  private void demandProgress(Runnable load, int gapElectionsMax, int termsMax) {
+    long firstTerm = simulation.highestTerm();
+    long progressAt = simulation.world().now();
+    for (int step = 0; step < 4 * OBSERVED_ELECTIONS; step++) {
+      long committed = simulation.invariants().committed().lastIndex();
+      simulation.world().after(0, load);
+      simulation.world().sleep(election / 4);
+      if (simulation.invariants().committed().lastIndex() > committed) {
+        progressAt = simulation.world().now();
+      } else if (simulation.world().now() - progressAt > gapElectionsMax * election) {
+        throw new PropertyViolation(
+            "BadDayProgress",
+            "the group commits nothing for " + gapElectionsMax + " election timeouts");
+      }
+      if (simulation.highestTerm() - firstTerm > termsMax) {
+        throw new PropertyViolation(
+            "NoNeedlessElection",
+            "the term rose from " + firstTerm + " to " + simulation.highestTerm());
+      }
+    }
+  }
+
+  private long lastCommittedTerm() {
+    var log = simulation.invariants().committed();
+    return log.entry(log.lastIndex()).id().term();
+  }
+
+  private void write(int count) {
+    List<SimNode<S>> nodes = simulation.nodes().stream().filter(node -> !node.isWitness()).toList();
+    for (int i = 0; i < count; i++) {
+      write(nodes.get(random.nextInt(nodes.size())));
+    }
+  }
+
+  private void write(SimNode<S> node) {
+    SimClient<S> client = new SimClient<>(simulation, subject, random.split());
+    client.stop();
+    client.write(node);
+  }
+}
