@@ -59,6 +59,9 @@ final class LeadershipTransfer {
       state.outbox.send(transfer.target(), new TimeoutNow(state.term()));
       leader.lease.revoke();
       leader.transfer = Optional.of(new Transfer(transfer.target(), transfer.deadline(), true));
+      if (state.health.isLogHung(state.now)) {
+        roles.becomeFollower(state.term(), Optional.empty()); // Any voter is better (trap L16).
+      }
     }
   }
 
@@ -73,7 +76,7 @@ final class LeadershipTransfer {
       return;
     }
     Successors successors = new Successors(state, leader);
-    if (state.isStalledIn(Stall.Kind.LOG_WRITE) || state.isStalledIn(Stall.Kind.LOG_READ)) {
+    if (state.isStalledIn(Stall.Kind.LOG_READ)) {
       Optional<NodeId> successor = successors.ofStalledLog();
       if (successor.isPresent()) {
         stepDownFor(successor.get());
@@ -84,20 +87,16 @@ final class LeadershipTransfer {
   }
 
   private Optional<NodeId> dueTarget(LeaderState leader, Successors successors) {
+    if (state.isStalledIn(Stall.Kind.LOG_WRITE)) {
+      return successors.ofStalledLog().or(() -> preferredLeader.takeDue(leader));
+    }
     if (state.isRestoring()) {
       return successors.ofRestoringLeader();
     }
-    // A node that can't write its log couldn't store its vote for the target.
-    return state.isStalled() && !state.isStalledIn(Stall.Kind.LOG_WRITE)
-        ? successors.ofStalledStateMachine()
-        : preferredLeader.takeDue(leader);
+    return state.isStalled() ? successors.ofStalledStateMachine() : preferredLeader.takeDue(leader);
   }
 
-  /**
-   * Steps down at once, because this leader's log is stalled (trap L16). The other voters can still commit entries, but
-   * once the leader's pending writes reach {@code uncommittedBytesMax}, the leader rejects all proposals. A leader that
-   * can't read its log couldn't bring the target of a transfer up to date. {@code TimeoutNow} needs no disk write.
-   */
+  /** Steps down at once, because a leader that can't read its log couldn't bring the target of a transfer up to date. */
   private void stepDownFor(NodeId successor) {
     state.outbox.send(successor, new TimeoutNow(state.term()));
     roles.becomeFollower(state.term(), Optional.empty());
