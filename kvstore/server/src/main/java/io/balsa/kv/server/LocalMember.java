@@ -397,7 +397,9 @@ public final class LocalMember {
     CompletableFuture<String> problem =
         node.transferLeadership().handle((done, failure) -> Objects.toString(failure, ""));
     try {
-      if (!runtime.await(problem, config.raft().electionTimeout()) || !problem.join().isEmpty()) {
+      // The transfer ends by itself after one election timeout, unless the disks are slow.
+      if (!runtime.await(problem, config.raft().electionTimeout().multipliedBy(5))
+          || !problem.join().isEmpty()) {
         log.info(
             "stopping without a leadership transfer; the other members will elect a leader: {}",
             problem.getNow("timed out"));

@@ -6,6 +6,7 @@ import io.balsa.raft.model.Role.Stall;
 import io.balsa.raft.protocol.RoleState.LeaderState;
 import io.balsa.raft.protocol.RoleState.Transfer;
 import io.balsa.raft.protocol.replication.Progress;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -36,7 +37,11 @@ final class LeadershipTransfer {
    */
   void onTransferLeadership(LeaderState leader, NodeId target) {
     if (leader.transfer.isEmpty() && new Successors(state, leader).isEligible(target)) {
-      long deadline = state.now + timeoutNanos() - state.config.heartbeatIntervalNanos();
+      // Proposals wait meanwhile, so a fast target gets no extra time for this node's slow disk.
+      long targetWriteNanos = Objects.requireNonNull(leader.progress.get(target)).writeNanos();
+      long timeout =
+          Math.min(timeoutNanos(), state.config.electionTimeoutNanos() + WRITES * targetWriteNanos);
+      long deadline = state.now + timeout - state.config.heartbeatIntervalNanos();
       leader.transfer = Optional.of(new Transfer(target, deadline, false));
     }
   }

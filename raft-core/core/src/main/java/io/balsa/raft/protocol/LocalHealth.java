@@ -68,7 +68,7 @@ final class LocalHealth {
 
   /** Returns whether the log is stalled for longer than the usual speed of its disk explains. */
   boolean isLogHung(long now) {
-    return pendingNanos(now) >= timeoutNanos + allowanceNanos(2);
+    return pendingNanos(now) >= Math.max(timeoutNanos, allowanceNanos(LeadershipTransfer.WRITES));
   }
 
   /** Returns whether this node would be a useless leader. A disk that is merely slow may be as good as any other. */

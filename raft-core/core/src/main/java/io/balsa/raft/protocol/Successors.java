@@ -74,9 +74,8 @@ final class Successors {
     return best(
         voter ->
             commitsClearlyFaster(voter, stalledNanos)
-                && (cannotWrite
-                    ? progress(voter).matchIndex() > state.writes.persistedIndex()
-                    : !progress(voter).isLagging()));
+                && (!cannotWrite || progress(voter).matchIndex() > state.writes.persistedIndex())
+                && (!progress(voter).isLagging() || state.health.isLogHung(state.now)));
   }
 
   /** Returns a voter that is better off than a leader whose state machine or snapshots are stalled. */
@@ -93,7 +92,8 @@ final class Successors {
   Optional<NodeId> ofSlowLeader() {
     long ownNanos = state.writes.times().fastestNanos();
     return isClearlyFaster(0, ownNanos)
-        ? onRequest(voter -> canServe(voter) && commitsClearlyFaster(voter, ownNanos))
+        ? onRequest(
+            voter -> isMeasured(voter) && canServe(voter) && commitsClearlyFaster(voter, ownNanos))
         : Optional.empty();
   }
 
@@ -109,25 +109,28 @@ final class Successors {
 
   // ---- Ranking
 
+  /** Returns no lagging candidate while another voter can serve, because that voter may soon be a candidate too. */
   private Optional<NodeId> best(Predicate<NodeId> isCandidate) {
-    return shortlist(isCandidate).stream().max(byLogAndPriority());
+    boolean hasChoice = leader.progress.keySet().stream().anyMatch(this::canServe);
+    return shortlist(isCandidate.and(voter -> !(hasChoice && progress(voter).isLagging()))).stream()
+        .max(byLogAndPriority());
   }
 
-  /**
-   * Returns the eligible candidates, without those whose disk is clearly slower than that of another. A lagging voter is
-   * included only if no voter can serve, because it is still better than a group without a leader.
-   */
+  /** Returns the eligible candidates that no other outdoes. Even a slow or lagging one is better than no leader. */
   private List<NodeId> shortlist(Predicate<NodeId> isCandidate) {
-    boolean hasChoice = leader.progress.keySet().stream().anyMatch(this::canServe);
     List<NodeId> candidates =
-        leader.progress.keySet().stream()
-            .filter(voter -> isEligible(voter) && !(hasChoice && progress(voter).isLagging()))
-            .filter(isCandidate)
-            .toList();
-    long fastest = candidates.stream().mapToLong(this::writeNanos).min().orElse(0);
+        leader.progress.keySet().stream().filter(this::isEligible).filter(isCandidate).toList();
     return candidates.stream()
-        .filter(voter -> !isClearlyFaster(fastest, writeNanos(voter)))
+        .filter(voter -> candidates.stream().noneMatch(rival -> outdoes(rival, voter)))
         .toList();
+  }
+
+  private boolean outdoes(NodeId rival, NodeId voter) {
+    boolean hasBetterDisk =
+        isMeasured(rival)
+            && isClearlyFaster(writeNanos(rival), writeNanos(voter))
+            && progress(rival).matchIndex() >= progress(voter).matchIndex();
+    return canServe(rival) && (progress(voter).isLagging() || hasBetterDisk);
   }
 
   private Comparator<NodeId> byLogAndPriority() {
@@ -158,6 +161,11 @@ final class Successors {
   private boolean isClearlyFaster(long writeNanos, long thanNanos) {
     long margin = state.config.heartbeatIntervalNanos() / 2;
     return writeNanos < (thanNanos - margin) / LeadershipTransfer.WRITES;
+  }
+
+  /** Returns false for a follower that hasn't written since its start, whose disk may have any speed. */
+  private boolean isMeasured(NodeId follower) {
+    return writeNanos(follower) > 0;
   }
 
   private long writeNanos(NodeId member) {

@@ -16,7 +16,7 @@ public final class WriteTimes {
 
   void record(long nanos, long now) {
     latest = count < SAMPLES ? count++ : (latest + 1) % SAMPLES;
-    durations[latest] = nanos;
+    durations[latest] = Math.max(1, nanos); // 0 means that there was no write.
     completedAt[latest] = now;
   }
 
