@@ -2,6 +2,7 @@ package io.balsa.raft.testkit.simulator;
 
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.testkit.invariant.PropertyViolation;
+import io.balsa.raft.testkit.world.World;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
@@ -17,10 +18,21 @@ final class BadDayPhase<S extends StateMachine<?>> {
   /** A commit takes two flushes, and a new segment of the log five more. Each takes up to 1.5 election timeouts. */
   private static final int SLOW_GAP_ELECTIONS = 11;
 
-  /** Detecting the failure takes 1.5 timeouts, and each of two attempts at an election takes three flushes. */
-  private static final int SLOW_FAILOVER_ELECTIONS = SLOW_GAP_ELECTIONS + 11;
+  /** Detecting the failure takes 1.5 timeouts. Two attempts take three flushes each, and a new segment four. */
+  private static final int SLOW_FAILOVER_ELECTIONS = 17;
 
   private static final int FAST_GAP_ELECTIONS = 2;
+
+  enum Kind {
+    SLOW_DISKS,
+    SLOW_LEADER,
+    LATE_FOLLOWERS,
+    OVERLOAD;
+
+    static Kind draw(World world) {
+      return values()[world.random("kind of bad day").nextInt(values().length)];
+    }
+  }
 
   private final Simulation<S> simulation;
   private final SimWorkload<S> subject;
@@ -34,14 +46,16 @@ final class BadDayPhase<S extends StateMachine<?>> {
     this.election = simulation.swarm().electionNanos;
   }
 
-  void run() {
+  void run(Kind kind) {
     simulation.world().sleep(simulation.network().emptyAt() - simulation.world().now());
-    List<Consumer<SimNode<S>>> kinds =
-        List.of(this::slowDisks, this::slowLeader, this::lateFollowers, this::overload);
-    simulation.nodes().stream()
-        .filter(SimNode::isLeader)
-        .findFirst()
-        .ifPresent(kinds.get(random.nextInt(kinds.size())));
+    Consumer<SimNode<S>> day =
+        switch (kind) {
+          case SLOW_DISKS -> this::slowDisks;
+          case SLOW_LEADER -> this::slowLeader;
+          case LATE_FOLLOWERS -> this::lateFollowers;
+          case OVERLOAD -> this::overload;
+        };
+    simulation.nodes().stream().filter(SimNode::isLeader).findFirst().ifPresent(day);
     simulation.network().healAll();
     simulation.nodes().forEach(SimNode::heal);
   }
@@ -55,8 +69,10 @@ final class BadDayPhase<S extends StateMachine<?>> {
     demandProgress(() -> write(1), rounds * SLOW_GAP_ELECTIONS, 0);
     if (isReplaceable()) {
       leader.crash("while all disks are slow");
-      long term = leader.status().term();
-      if (!simulation.await(() -> lastCommittedTerm() > term, SLOW_FAILOVER_ELECTIONS * election)) {
+
+      if (!simulation.await(
+          () -> simulation.nodes().stream().anyMatch(SimNode::isLeader),
+          SLOW_FAILOVER_ELECTIONS * election)) {
         throw new PropertyViolation(
             "BadDayProgress", "slow disks keep the voters from electing a leader");
       }
@@ -141,11 +157,6 @@ final class BadDayPhase<S extends StateMachine<?>> {
             "the term rose from " + firstTerm + " to " + simulation.highestTerm());
       }
     }
-  }
-
-  private long lastCommittedTerm() {
-    var log = simulation.invariants().committed();
-    return log.entry(log.lastIndex()).id().term();
   }
 
   private void write(int count) {

@@ -100,8 +100,8 @@ final class Run<S extends StateMachine<?>> {
       awaitConvergence();
     }
     awaitPreferredLeader();
-    if (simulation.hasBadDay()) {
-      new BadDayPhase<>(simulation, options.subject()).run();
+    if (simulation.badDay().isPresent()) {
+      new BadDayPhase<>(simulation, options.subject()).run(simulation.badDay().get());
       awaitConvergence();
       awaitPreferredLeader();
     }

@@ -246,7 +246,7 @@ final class SimNode<S extends StateMachine<?>> implements NodeView {
     try {
       life.pass(CrashPoint.RECOVERY_BEGINS);
       Disk files = disk.mount(life.process());
-      LogStore logStore = FileLogStore.on(files, LOG, simulation.swarm().segmentBytes);
+      LogStore logStore = FileLogStore.on(files, LOG, simulation.segmentBytes());
       host =
           RaftHost.builder(id)
               .config(simulation.swarm().raft)

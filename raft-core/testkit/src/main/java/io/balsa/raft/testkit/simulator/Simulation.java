@@ -30,7 +30,7 @@ final class Simulation<S extends StateMachine<?>> implements ClusterView {
   private final Machines<S> machines;
   private final Application application;
   private final boolean probesNodes;
-  private final boolean hasBadDay;
+  private final Optional<BadDayPhase.Kind> badDay;
   private final SwarmConfig swarm;
   private final Membership initial;
   private final SimNetwork network;
@@ -90,7 +90,10 @@ final class Simulation<S extends StateMachine<?>> implements ClusterView {
       application.addLedgers();
     }
     this.probesNodes = enablesBuiltIn("probes", 0.5);
-    this.hasBadDay = enablesBuiltIn("bad-day", 0.4);
+    this.badDay =
+        enablesBuiltIn("bad-day", 0.4)
+            ? Optional.of(BadDayPhase.Kind.draw(world))
+            : Optional.empty();
   }
 
   /** Like {@link World#isEnabled}, for features that test only the library, and are off with the workloads of users. */
@@ -116,9 +119,13 @@ final class Simulation<S extends StateMachine<?>> implements ClusterView {
     return probesNodes;
   }
 
-  /** Returns whether the run includes a {@link BadDayPhase}. */
-  boolean hasBadDay() {
-    return hasBadDay;
+  Optional<BadDayPhase.Kind> badDay() {
+    return badDay;
+  }
+
+  /** With tiny segments, nearly each write on a slow disk would start a new one, and take many flushes instead of one. */
+  int segmentBytes() {
+    return badDay.equals(Optional.of(BadDayPhase.Kind.SLOW_DISKS)) ? 128 << 10 : swarm.segmentBytes;
   }
 
   World world() {
