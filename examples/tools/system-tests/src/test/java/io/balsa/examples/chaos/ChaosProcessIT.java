@@ -11,14 +11,10 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Two short runs of {@code examples/bin/chaos}: one that must pass, and one with a planted bug that must fail. See
- * docs/internals/chaos.md.
- */
+/** Short runs of {@code examples/bin/chaos}, which must pass unless a bug is planted. See docs/internals/chaos.md. */
 @EnabledOnOs(
     value = OS.LINUX,
     disabledReason = "links need all addresses of 127/8, which only Linux provides")
-@Tag("long")
 final class ChaosProcessIT {
   /** A fixed seed makes failures repeatable. */
   private static final String SEED_PAUSING_MAJORITY_FIRST = "676023";
@@ -35,7 +31,17 @@ final class ChaosProcessIT {
     return ChaosMain.execute(new PrintWriter(out, true), args);
   }
 
+  /** The quick build's test of three real processes. */
   @Test
+  void historyIsLinearizableWhileMembersAreKilled() {
+    StringWriter out = new StringWriter();
+    int code = run(out, "run", "--minutes=0.05", "--rate=50", "--faults=kill", "--seed=1");
+    assertThat(code).as(out.toString()).isZero();
+    assertThat(out.toString()).contains("{kill=").containsPattern("linearizability .* valid");
+  }
+
+  @Test
+  @Tag("long")
   void clusterPassesAllChecksDuringFaults() {
     StringWriter out = new StringWriter();
     int code =
@@ -60,6 +66,7 @@ final class ChaosProcessIT {
    * checker would search longer for those in conflict.
    */
   @Test
+  @Tag("long")
   void detectsReplyBeforeFsync() {
     StringWriter out = new StringWriter();
     int code = 0;
