@@ -30,10 +30,12 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
 /** The package structure of the store: one package per feature, and dependencies only on lower layers. */
+@Tag("slow")
 final class ArchitectureTest {
   private static final String ROOT = "io.balsa.kv";
   private static final int TYPES_PER_PACKAGE_MAX = 25;

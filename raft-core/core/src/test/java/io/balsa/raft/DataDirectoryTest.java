@@ -11,10 +11,12 @@ import io.balsa.raft.model.NodeId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The directory of a log belongs to one node. */
+@Tag("slow")
 final class DataDirectoryTest {
   @TempDir private Path directory;
 

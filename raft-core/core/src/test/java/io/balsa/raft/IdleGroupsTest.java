@@ -41,12 +41,14 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.ToLongFunction;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The resources that 1,000 groups need on three hosts, idle and in use. */
 @Timeout(180)
+@Tag("slow")
 final class IdleGroupsTest {
   private static final int FEW = 10;
   private static final int MANY = 1_000;

@@ -21,6 +21,7 @@ import java.util.concurrent.Executors;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIf;
@@ -39,6 +40,7 @@ import org.springframework.util.ClassUtils;
 /** Runs only with Spring Boot 4. The registry belongs to a client whose requests can hang, in virtual time. */
 @Timeout(60)
 @EnabledIf("hasDistributedLock")
+@Tag("slow")
 final class DistributedLockStarterTest {
   private final ManualRuntime runtime = new ManualRuntime(1);
   private final MemoryNetwork network = new MemoryNetwork(runtime);

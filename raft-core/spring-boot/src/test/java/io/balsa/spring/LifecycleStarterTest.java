@@ -24,6 +24,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import net.javacrumbs.shedlock.core.ClockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.boot.WebApplicationType;
@@ -45,6 +46,7 @@ import org.springframework.integration.support.locks.LockRegistry;
 
 /** A single server while it starts, fails and stops. The build runs the tests with Spring Boot 3 and 4. */
 @Timeout(120)
+@Tag("slow")
 final class LifecycleStarterTest {
   private static final Bytes NEWER = Bytes.utf8("a command of a newer version");
 

@@ -12,6 +12,7 @@ import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,6 +24,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 
 /** The pods of a StatefulSet, each in an application context. The build runs the test with Spring Boot 3 and 4. */
 @Timeout(120)
+@Tag("slow")
 final class StarterTest {
   @TempDir Path directory;
   private final MemoryNetwork network = new MemoryNetwork();

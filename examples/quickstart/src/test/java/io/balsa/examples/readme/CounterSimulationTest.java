@@ -9,9 +9,11 @@ import io.balsa.raft.testkit.simulator.SimOptions;
 import io.balsa.raft.testkit.simulator.SimWorkload;
 import io.balsa.raft.testkit.simulator.SimulationBatch;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs a {@link Counter} in simulated clusters. docs/library/testing.md quotes it. */
+@Tag("slow")
 class CounterSimulationTest {
 
   // example:simulation

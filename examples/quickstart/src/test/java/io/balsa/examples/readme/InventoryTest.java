@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.client.Txn;
 import io.balsa.kv.testkit.EmbeddedStoreExtension;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A test with the embedded store. docs/store/embedded.md contains the code between the markers. */
+@Tag("slow")
 class InventoryTest {
 
   // example:store-test

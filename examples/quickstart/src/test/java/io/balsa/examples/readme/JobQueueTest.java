@@ -21,11 +21,13 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Runs the job queue. docs/library/testing.md contains the code between the markers. */
 @Timeout(120)
+@Tag("slow")
 class JobQueueTest {
 
   // example:job-simulation

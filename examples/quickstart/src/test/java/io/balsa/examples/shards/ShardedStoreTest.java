@@ -13,11 +13,13 @@ import io.balsa.raft.testkit.simulator.SimOptions;
 import io.balsa.raft.testkit.simulator.Simulator;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(180)
+@Tag("slow")
 class ShardedStoreTest {
   // example:shard-simulation
   @Test

@@ -13,6 +13,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests {@code examples/bin/raft-admin}. */
 @Timeout(120)
+@Tag("slow")
 class AdminCommandTest {
   private final String seeds = "n1=127.0.0.1:" + FreePorts.take();
 

@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests {@code examples/bin/tickets}. */
 @Timeout(180)
+@Tag("slow")
 class TicketsTourTest {
   @Test
   void numbersContinueAfterTheLeaderIsKilled() {

@@ -33,12 +33,14 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Reads snapshots that etcd has saved. The script {@code save-snapshot.sh} created them. */
+@Tag("slow")
 final class EtcdSnapshotTest {
   private static final Path RESOURCES = Path.of("src/test/resources/etcd");
   private static final ByteString ALL = ByteString.copyFrom(new byte[1]);

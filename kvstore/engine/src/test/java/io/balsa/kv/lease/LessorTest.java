@@ -34,9 +34,11 @@ import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the lessor with the real state machine and a manual clock. */
+@Tag("slow")
 class LessorTest {
   private static final Supplier<CompletableFuture<Void>> PERMITTED =
       () -> CompletableFuture.completedFuture(null);

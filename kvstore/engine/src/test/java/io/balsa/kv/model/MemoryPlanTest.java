@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.kv.model.MemoryPlan.Part;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("slow")
 final class MemoryPlanTest {
   private static final int MIB = 1 << 20;
   private static final int COMMAND_BYTES = MemoryPlan.DEFAULT.commandBytes();

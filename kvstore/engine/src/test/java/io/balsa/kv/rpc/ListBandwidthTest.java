@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongUnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Simulates a flood of lists beside one write per millisecond. */
+@Tag("slow")
 final class ListBandwidthTest {
   private static final long MILLI = TimeUnit.MILLISECONDS.toNanos(1);
   private static final long RATE_MIN = 64_000_000;

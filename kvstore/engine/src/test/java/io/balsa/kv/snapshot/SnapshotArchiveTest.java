@@ -16,10 +16,12 @@ import java.util.Arrays;
 import java.util.Random;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Damaged snapshots are rejected with the offset of the damage. */
+@Tag("slow")
 final class SnapshotArchiveTest {
   private static final Pattern BETWEEN =
       Pattern.compile("is damaged between offsets (\\d+) and (\\d+) ");

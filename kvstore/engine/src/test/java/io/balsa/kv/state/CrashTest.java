@@ -8,12 +8,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A crash leaves a prefix of the log in whole batches, and replaying the rest gives the same results. */
+@Tag("slow")
 class CrashTest {
   private static final int COMMANDS = 1_200;
   private static final int INCARNATIONS = 4;

@@ -22,12 +22,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The removal of compacted history from RocksDB, in several steps. */
 @Timeout(60)
+@Tag("slow")
 final class HistoryRemovalTest {
   private static final KvStateConfig CONFIG =
       StateConfigs.of(new CompactionConfig(700, Duration.ZERO), 64 << 20, 8 << 20);

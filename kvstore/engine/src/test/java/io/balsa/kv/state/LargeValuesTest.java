@@ -27,9 +27,11 @@ import io.balsa.raft.model.EntryId;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Small commands that affect many large values must not accumulate them on the heap. */
+@Tag("slow")
 final class LargeValuesTest {
   private static final int KEYS = 50;
   private static final int VALUE_BYTES = 1 << 20;

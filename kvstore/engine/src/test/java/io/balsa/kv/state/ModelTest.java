@@ -6,11 +6,13 @@ import io.balsa.kv.state.history.CompactionConfig;
 import io.balsa.kv.state.store.HeapStore;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares the state machine with the model over random commands. Every response, event and read must match. */
+@Tag("slow")
 class ModelTest {
   private static final KvStateConfig CONFIG =
       StateConfigs.withTinyRangeCache(

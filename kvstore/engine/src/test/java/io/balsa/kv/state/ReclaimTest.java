@@ -22,12 +22,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Reclaiming the disk space of deleted rows. */
+@Tag("slow")
 class ReclaimTest {
   private static final KvStateConfig CONFIG =
       StateConfigs.of(new CompactionConfig(10_000, Duration.ZERO), 64 << 20, 8 << 20);

@@ -7,11 +7,13 @@ import io.balsa.kv.state.store.HeapStore;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Members agree at every entry, even if they apply the log in different batches and remove history at different speeds. */
+@Tag("slow")
 class ReplicaTest {
   private static final KvStateConfig CONFIG =
       StateConfigs.withTinyRangeCache(

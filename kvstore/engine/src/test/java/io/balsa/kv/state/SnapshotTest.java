@@ -36,9 +36,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("slow")
 class SnapshotTest {
   private static final KvStateConfig CONFIG =
       StateConfigs.of(new CompactionConfig(50, Duration.ZERO), 1 << 16, 1 << 20);

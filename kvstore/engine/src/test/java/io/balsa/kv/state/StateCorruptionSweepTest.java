@@ -19,6 +19,7 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Damages one place of a state directory and reads the whole state. It must be intact, equal the state of an earlier flush from
  * which the log can be replayed, or be rejected. {@code -Dsweep.cases=20000} runs more cases.
  */
+@Tag("slow")
 final class StateCorruptionSweepTest {
   private static final KvStateConfig CONFIG = KvStateConfig.DEFAULT;
 

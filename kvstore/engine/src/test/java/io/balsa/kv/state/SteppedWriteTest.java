@@ -20,11 +20,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Commands that reach the store in several steps are atomic, and have the same effect as in one step. */
+@Tag("slow")
 final class SteppedWriteTest {
   private static final KvStateConfig ONE_STEP = StateConfigs.withTinyRangeCache(KvFixture.CONFIG);
 

@@ -8,8 +8,10 @@ import java.util.List;
 import java.util.Random;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class IntervalTreeTest {
 
   private record Range(Bytes from, @Nullable Bytes to, int value) {

@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,6 +33,7 @@ import org.slf4j.LoggerFactory;
  * Random writes, compactions, snapshot restores, and watchers that are created, cancelled, stalled and resumed. Small limits make
  * every buffer overflow often. At the end, each stream is compared with the complete history.
  */
+@Tag("slow")
 class WatchHubRandomTest {
   private static final Logger LOG = LoggerFactory.getLogger(WatchHubRandomTest.class);
   private static final int STEPS = 600;

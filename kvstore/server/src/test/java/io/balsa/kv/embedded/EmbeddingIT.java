@@ -13,10 +13,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What an application gets if it depends on {@code balsa-kv} (decision 23). */
+@Tag("slow")
 final class EmbeddingIT {
   private static final int JARS_MAX = 60;
   private static final long BYTES_MAX = 35_000_000;

@@ -12,9 +12,11 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import java.util.Map;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The structure of the simulator, and its determinism as far as the classes show it. */
+@Tag("slow")
 final class ArchitectureTest {
   private static final String ROOT = "io.balsa.kv.simulator";
   private static final JavaClasses CLASSES =

@@ -17,8 +17,10 @@ import io.balsa.raft.testkit.world.World;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 final class FeatureSeedsTest {
   @Test
   void promotedStandbyServesLeasesAndLocks() {

@@ -11,8 +11,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 final class NextBuildTest {
   private static final List<String> WANTED =
       List.of("member upgraded", "member rolled back", "finalization refused", "upgrade finalized");

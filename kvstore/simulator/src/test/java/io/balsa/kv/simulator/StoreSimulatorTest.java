@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.balsa.raft.testkit.simulator.RunScope;
 import io.balsa.raft.testkit.simulator.SeedRunner.Finding;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Fixed seeds. {@code examples/bin/simulate --store --seed N --trace} shows the events of one. */
+@Tag("slow")
 final class StoreSimulatorTest {
   static LongStream seeds() {
     return LongStream.rangeClosed(1, 16);

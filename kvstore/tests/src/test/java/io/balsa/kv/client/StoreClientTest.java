@@ -39,11 +39,13 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** The client over the network: failover, retries and tokens. */
 @Timeout(120)
+@Tag("slow")
 final class StoreClientTest {
   private static final String DOWN = "127.0.0.1:1";
   private static final Duration PATIENCE = Duration.ofSeconds(30);

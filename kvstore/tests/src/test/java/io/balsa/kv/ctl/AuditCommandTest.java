@@ -30,10 +30,12 @@ import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Audits a cluster that, like one of Kubernetes, has client certificates but no authentication. */
+@Tag("slow")
 class AuditCommandTest {
   @TempDir static Path dir;
   private static Path archive;

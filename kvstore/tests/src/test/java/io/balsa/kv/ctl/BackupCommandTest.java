@@ -53,6 +53,7 @@ import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -62,6 +63,7 @@ import org.junit.jupiter.api.io.TempDir;
  * then get deadlines. One command expires them as revisions 4 and 5. Revision 6 is the last.
  */
 @Timeout(60)
+@Tag("slow")
 final class BackupCommandTest {
   private static final Tuning EAGER =
       new Tuning() {

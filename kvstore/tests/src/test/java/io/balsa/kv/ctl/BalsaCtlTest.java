@@ -3,11 +3,13 @@ package io.balsa.kv.ctl;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** What {@code balsactl} does without a cluster. */
+@Tag("slow")
 final class BalsaCtlTest {
 
   private static Ctl ctl(String command) {

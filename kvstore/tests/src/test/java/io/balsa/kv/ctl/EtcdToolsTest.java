@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.zip.GZIPInputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,6 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code balsactl} under the names {@code etcdctl} and {@code etcdutl}. */
 @Timeout(120)
+@Tag("slow")
 final class EtcdToolsTest {
   @TempDir private Path dir;
 

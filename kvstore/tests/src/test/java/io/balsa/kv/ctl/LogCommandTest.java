@@ -34,10 +34,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code balsactl log} on undamaged and damaged logs. */
+@Tag("slow")
 final class LogCommandTest {
   private static final int ENTRIES = 40;
   private static final Membership MEMBERS =

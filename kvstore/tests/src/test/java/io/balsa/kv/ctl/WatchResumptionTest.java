@@ -14,8 +14,10 @@ import io.grpc.stub.StreamObserver;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 final class WatchResumptionTest {
   private static final ResponseHeader HEADER =
       ResponseHeader.newBuilder().setRevision(9_000).build();

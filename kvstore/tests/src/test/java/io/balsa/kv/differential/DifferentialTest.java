@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.IntFunction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>{@code -Ddifferential.operations} sets the number of operations and {@code -Ddifferential.seed} the random seed.
  */
 @Timeout(3600)
+@Tag("slow")
 final class DifferentialTest {
   private static final int OPERATIONS = Integer.getInteger("differential.operations", 1500);
   private static final int JSON_OPERATIONS = Integer.getInteger("differential.operations", 300);

@@ -33,6 +33,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The store in this process, its client, and the extension for JUnit. */
 @Timeout(120)
+@Tag("slow")
 final class EmbeddedStoreTest {
   @RegisterExtension
   private static final EmbeddedStoreExtension STORE = new EmbeddedStoreExtension();

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(120)
 @ParameterizedClass(name = "{0}")
 @MethodSource("releases")
+@Tag("slow")
 final class KeptStoreTest {
   /** The topics of {@link StoreContent} that a restored cluster doesn't inherit. */
   private static final String[] NOT_RESTORED = {

@@ -65,9 +65,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the Lease service over gRPC at a leader and a follower that share one state. */
+@Tag("slow")
 class LeaseServiceTest {
   private static final LeaseConfig CONFIG =
       new LeaseConfig(

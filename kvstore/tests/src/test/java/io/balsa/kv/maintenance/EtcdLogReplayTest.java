@@ -26,10 +26,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Compares the translation of the log with the etcd on the PATH. {@code -Dreplay.rounds} and {@code -Dreplay.seed} vary the run. */
+@Tag("slow")
 class EtcdLogReplayTest {
   private static final int ROUNDS = Integer.getInteger("replay.rounds", 1);
   private static final int REQUESTS_PER_ROUND = 150;

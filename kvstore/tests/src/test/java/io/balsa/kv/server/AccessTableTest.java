@@ -53,6 +53,7 @@ import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -62,6 +63,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Calls that were opened while their client had access, and are continued after it has lost the access. */
 @Timeout(120)
 @SuppressWarnings("NullAway.Init") // Each test calls start() with its own settings.
+@Tag("slow")
 final class AccessTableTest {
   private static final String WATCH = "etcdserverpb.Watch/Watch";
   private static final String KEEP_ALIVE = "etcdserverpb.Lease/LeaseKeepAlive";

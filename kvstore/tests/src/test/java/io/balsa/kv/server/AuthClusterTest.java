@@ -42,12 +42,14 @@ import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Authentication in a cluster of three members, through jetcd. */
 @Timeout(180)
+@Tag("slow")
 final class AuthClusterTest {
   private Cluster cluster;
   private final List<Client> clients = new ArrayList<>();

@@ -61,12 +61,14 @@ import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Users, roles and tokens, through the client port of a single member. */
 @Timeout(120)
+@Tag("slow")
 final class AuthTest {
   @TempDir private Path dir;
   private Cluster cluster;

@@ -14,12 +14,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The server process: its exit codes, its error output and the log line that reports readiness. */
 @Timeout(120)
+@Tag("slow")
 final class BalsaMainTest {
   @TempDir private Path dir;
 

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * {@code -Detcdctl.rewrite=true} updates the script.
  */
 @Timeout(120)
+@Tag("slow")
 final class BalsactlOutputTest {
   private static final Path SCRIPT = Path.of("src/test/resources/balsactl/commands.txt");
   private static final List<String> FORMATS = List.of("simple", "json", "fields", "table");

@@ -46,12 +46,14 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What clients can make a member with the smallest plan keep in memory. */
 @Timeout(120)
+@Tag("slow")
 final class ClientMemoryTest {
   private static final String SMALLEST = "--balsa-memory=30MiB";
   private static final ByteString KEY = ByteString.copyFromUtf8("k");

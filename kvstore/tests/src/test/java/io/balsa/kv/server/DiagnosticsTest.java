@@ -29,6 +29,7 @@ import jdk.jfr.Recording;
 import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -38,6 +39,7 @@ import org.slf4j.LoggerFactory;
 /** What a member reports about itself: slow requests, thread dumps, recordings and traces. Also the flags for its log. */
 @Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("slow")
 final class DiagnosticsTest {
   private static final String TRACE = "4bf92f3577b34da6a3ce929d0e0e4736";
 

@@ -31,12 +31,14 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Members on volumes of limited size. A volume's free space is its size minus the member's real files. */
 @Timeout(180)
+@Tag("slow")
 final class DiskSpaceTest {
   private static final int MIB = 1 << 20;
   private static final long QUOTA_BYTES = 100 * MIB;

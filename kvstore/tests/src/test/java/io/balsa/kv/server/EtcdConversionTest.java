@@ -39,12 +39,14 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Starts members on the data directories that {@code etcd-directories/record.sh} has recorded and describes. */
+@Tag("slow")
 final class EtcdConversionTest {
   private static final String MARKER =
       "ffffffffffffffff-0000000000000000.wal.outdated-because-Balsa-holds-the-data.wal";

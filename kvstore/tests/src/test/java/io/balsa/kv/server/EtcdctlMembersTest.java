@@ -9,12 +9,14 @@ import io.balsa.test.Prerequisite;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Membership changes with etcdctl. Skipped if it isn't installed. */
 @Timeout(120)
+@Tag("slow")
 final class EtcdctlMembersTest {
   @TempDir private Path dir;
 

@@ -8,12 +8,14 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code etcdctl make-mirror} between Balsa and etcd must behave as between two etcd clusters. See {@link EtcdctlTest}. */
 @Timeout(180)
+@Tag("slow")
 final class EtcdctlMirrorTest {
   private static final Path SCRIPT = Path.of("src/test/resources/etcdctl-mirror/mirror.txt");
 

@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * {@code -Detcdctl.rewrite=true} updates the scripts, {@code -Detcdctl.only=auth} runs a single one.
  */
 @Timeout(180)
+@Tag("slow")
 final class EtcdctlTest {
   private static final Path SCRIPTS = Path.of("src/test/resources/etcdctl");
   private static final boolean REWRITE = Boolean.getBoolean("etcdctl.rewrite");

@@ -25,12 +25,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Leader changes and restarts while clients write. */
 @Timeout(180)
+@Tag("slow")
 final class FailoverTest {
   private static final int WRITERS_PER_MEMBER = 4;
   private static final int TRANSFERS = 10;

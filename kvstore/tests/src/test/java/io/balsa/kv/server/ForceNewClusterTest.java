@@ -15,12 +15,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code --force-new-cluster}: the surviving member of a cluster that lost its quorum continues alone. */
 @Timeout(180)
+@Tag("slow")
 final class ForceNewClusterTest {
   private static final String FORCE = "--force-new-cluster";
 

@@ -17,12 +17,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Self-repair in clusters that have started with one member, or have been bootstrapped twice. */
 @Timeout(180)
+@Tag("slow")
 final class GrownClusterRepairTest {
   @TempDir private Path dir;
 

@@ -16,12 +16,14 @@ import java.nio.file.Path;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The gRPC health service from the start of a member to its stop. */
 @Timeout(120)
+@Tag("slow")
 final class GrpcHealthTest {
   @TempDir private Path dir;
 

@@ -26,6 +26,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,6 +37,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * arguments, a variable, {@code touch} and a file in the data directory, or {@code |} and a line of {@code $DATA/config}.
  */
 @Timeout(120)
+@Tag("slow")
 final class InstallersTest {
   private static final Pattern PLACEHOLDER = Pattern.compile("[$]([A-Z]+[0-9]?)");
 

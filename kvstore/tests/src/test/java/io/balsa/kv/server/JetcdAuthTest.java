@@ -11,12 +11,14 @@ import io.etcd.jetcd.Auth;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.auth.Permission;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** jetcd's Auth API. {@link AuthClusterTest} tests permissions. */
 @Timeout(120)
+@Tag("slow")
 final class JetcdAuthTest {
   @Test
   void usersAndRolesAreCreatedAndDeleted(@TempDir Path dir) throws Exception {

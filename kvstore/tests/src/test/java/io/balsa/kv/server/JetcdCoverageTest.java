@@ -31,9 +31,11 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that the jetcd tests use every call and option of its public API. */
+@Tag("slow")
 final class JetcdCoverageTest {
   private static final List<Class<?>> API =
       List.of(

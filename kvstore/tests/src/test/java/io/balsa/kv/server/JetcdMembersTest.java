@@ -10,12 +10,14 @@ import io.etcd.jetcd.cluster.Member;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** All calls of jetcd's Cluster API. The added member never starts: {@link MemberChangesTest} tests joining. */
 @Timeout(120)
+@Tag("slow")
 final class JetcdMembersTest {
   @Test
   void memberIsAddedUpdatedAndRemoved(@TempDir Path dir) throws Exception {

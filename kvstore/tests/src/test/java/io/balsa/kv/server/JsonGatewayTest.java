@@ -30,12 +30,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The JSON API of a single member: the curl examples of etcd's "gRPC gateway" page, and cases that it doesn't mention. */
 @Timeout(120)
+@Tag("slow")
 final class JsonGatewayTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("foo");
   private static final int REQUEST_BYTES_MAX = 1_572_864;

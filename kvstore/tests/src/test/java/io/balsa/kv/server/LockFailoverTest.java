@@ -12,12 +12,14 @@ import io.balsa.kv.proto.lock.UnlockRequest;
 import io.balsa.kv.testkit.cluster.Cluster;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Waiting for a lock while the leader stops. */
 @Timeout(180)
+@Tag("slow")
 final class LockFailoverTest {
   @TempDir private Path dir;
 

@@ -24,10 +24,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Range responses of several megabytes, which are sent in pieces. */
+@Tag("slow")
 final class LongResponseTest {
   private static final RangeRequest ALL =
       RangeRequest.newBuilder().setKey(MemberClient.ZERO).setRangeEnd(MemberClient.ZERO).build();

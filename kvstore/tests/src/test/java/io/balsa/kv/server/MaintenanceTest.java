@@ -36,12 +36,14 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The Maintenance service: alarms, quota, downgrades and hashes. */
 @Timeout(180)
+@Tag("slow")
 final class MaintenanceTest {
   @TempDir private Path dir;
 

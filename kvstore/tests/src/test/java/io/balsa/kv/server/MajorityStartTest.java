@@ -11,12 +11,14 @@ import io.balsa.raft.model.RaftConfig.BootstrapQuorum;
 import java.nio.file.Path;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The first start of a cluster of three whose last member is started later. */
 @Timeout(120)
+@Tag("slow")
 final class MajorityStartTest {
   private static final String[] FLAGS = {
     "--heartbeat-interval=20", "--election-timeout=200", "--balsa-bootstrap-quorum=majority"

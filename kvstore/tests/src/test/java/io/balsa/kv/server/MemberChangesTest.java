@@ -33,12 +33,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Adding, removing, updating and replacing members. */
 @Timeout(120)
+@Tag("slow")
 final class MemberChangesTest {
   private static final String[] FAST_ELECTIONS = {
     "--heartbeat-interval=50", "--election-timeout=500"

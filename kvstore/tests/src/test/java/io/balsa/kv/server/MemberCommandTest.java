@@ -10,12 +10,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code balsactl member}, as the init step of a container uses it. */
 @Timeout(60)
+@Tag("slow")
 final class MemberCommandTest {
   @TempDir private Path dir;
 

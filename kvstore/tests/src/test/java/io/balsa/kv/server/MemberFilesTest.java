@@ -16,12 +16,14 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * I/O errors and power failures while a member writes its identity and its repair record. Options:
  * {@code -Dcrash.cases=10000 -Dcrash.seed=1}.
  */
+@Tag("slow")
 final class MemberFilesTest {
   private static final Path DIRECTORY = Path.of("/member");
   private static final MemberIdentity SELF =

@@ -21,12 +21,14 @@ import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The values of the metrics that dashboards for etcd show. */
 @Timeout(120)
+@Tag("slow")
 final class MetricValuesTest {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private static final String KEYS = "etcd_debugging_mvcc_keys_total";

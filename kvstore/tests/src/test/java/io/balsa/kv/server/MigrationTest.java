@@ -35,12 +35,14 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Moves a running cluster to a standby cluster while clients write. */
 @Timeout(180)
+@Tag("slow")
 final class MigrationTest {
   /** A lease that is granted again after the snapshot, with another TTL. */
   private static final long REUSED_LEASE = 7;

@@ -16,12 +16,14 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The metrics that existing alert rules and dashboards for etcd read. */
 @Timeout(120)
+@Tag("slow")
 final class MixinMetricsTest {
   private static final Pattern METRIC =
       Pattern.compile("\\b(balsa|etcd|grpc_server|jvm|process)_[a-z_]+");

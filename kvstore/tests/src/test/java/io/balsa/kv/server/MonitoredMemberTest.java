@@ -25,12 +25,14 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A member with TLS, separate ports for metrics and HTTP, extensive metrics and automatic compaction. */
 @Timeout(120)
+@Tag("slow")
 final class MonitoredMemberTest {
   @TempDir private static Path dir;
   private static Cluster cluster;

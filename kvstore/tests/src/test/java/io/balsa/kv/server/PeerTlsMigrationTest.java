@@ -8,12 +8,14 @@ import io.balsa.kv.testkit.cluster.CertificateAuthority.Identity;
 import io.balsa.kv.testkit.cluster.Cluster;
 import java.nio.file.Path;
 import java.util.Arrays;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The steps that docs/store/security.md describes for introducing TLS between the members of a running cluster. */
 @Timeout(180)
+@Tag("slow")
 final class PeerTlsMigrationTest {
   @TempDir private Path dir;
 

@@ -26,12 +26,14 @@ import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The responses of a member that has lost its quorum: only one of three members still runs. */
 @Timeout(120)
+@Tag("slow")
 final class QuorumLossTest {
   private static final RangeRequest GET =
       RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();

@@ -22,12 +22,14 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Rate limits of clients and quotas of key prefixes. */
 @Timeout(120)
+@Tag("slow")
 final class QuotaTest {
   private static final String QUOTAS = "--balsa-prefix-quotas=ada/=100,shared=10";
 

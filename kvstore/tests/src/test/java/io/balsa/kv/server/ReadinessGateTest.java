@@ -35,12 +35,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A member serves no client between its start and the moment at which it has caught up with a leader. */
 @Timeout(120)
+@Tag("slow")
 final class ReadinessGateTest {
   private static final String[] FAST = {"--heartbeat-interval=10", "--election-timeout=100"};
   private static final String WAITS = "this member isn't ready: it waits for a leader";

@@ -45,12 +45,14 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Automatic replacement of a member whose data was damaged while it was stopped. */
 @Timeout(180)
+@Tag("slow")
 final class SelfRepairTest {
   private static final int DAMAGED = 0;
   private static final String VALUE = "v".repeat(300);

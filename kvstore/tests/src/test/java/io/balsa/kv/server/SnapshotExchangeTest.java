@@ -42,6 +42,7 @@ import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.Assertions;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -50,6 +51,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Fills Balsa and etcd with random histories, restores the snapshot of each in the other, and compares every key at
  * every revision. Skipped if etcd isn't installed. {@code -Detcd.operations=100000} runs longer.
  */
+@Tag("slow")
 final class SnapshotExchangeTest {
   /** The number of random requests to each store. */
   private static final int OPERATIONS = Integer.getInteger("etcd.operations", 400);

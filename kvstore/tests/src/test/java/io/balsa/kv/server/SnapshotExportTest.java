@@ -34,12 +34,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code balsactl snapshot export}. */
 @Timeout(180)
+@Tag("slow")
 final class SnapshotExportTest {
   private static final GroupId GROUP = GroupId.DEFAULT;
 

@@ -26,12 +26,14 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Saving a snapshot with {@code balsactl}, inspecting it, and restoring it into a new cluster. */
 @Timeout(180)
+@Tag("slow")
 final class SnapshotRestoreTest {
   private static final long BUMP = 1_000_000_000;
 

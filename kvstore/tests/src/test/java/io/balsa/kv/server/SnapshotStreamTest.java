@@ -32,12 +32,14 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The Snapshot call: in both formats, the stream must pass the checks of etcd's clients and contain the whole state. */
 @Timeout(120)
+@Tag("slow")
 final class SnapshotStreamTest {
   private static final SnapshotRequest ETCD = SnapshotRequest.getDefaultInstance();
   private static final SnapshotRequest BALSA =

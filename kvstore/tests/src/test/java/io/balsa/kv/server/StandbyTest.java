@@ -20,12 +20,14 @@ import java.io.StringWriter;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A standby cluster follows its source, and is promoted without it. */
 @Timeout(180)
+@Tag("slow")
 final class StandbyTest {
   private static final String SMALLEST = "--balsa-memory=30MiB";
   private static final long BUMP = 1_000_000_000;

@@ -25,12 +25,14 @@ import java.nio.file.Path;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Permissions of long-running calls (locks, elections, range streams) and of maintenance calls. */
 @Timeout(120)
+@Tag("slow")
 final class StreamAuthTest {
   @TempDir private Path dir;
   private Cluster cluster;

@@ -8,12 +8,14 @@ import io.balsa.kv.proto.command.FollowedChanges;
 import io.balsa.kv.proto.standby.StandbyGrpc;
 import io.balsa.kv.testkit.cluster.Cluster;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code balsactl upgrade} with one build. {@code NextBuildTest} has two. */
 @Timeout(60)
+@Tag("slow")
 final class UpgradeCommandTest {
   @TempDir private Path dir;
 

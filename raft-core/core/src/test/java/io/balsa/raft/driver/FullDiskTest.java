@@ -13,11 +13,13 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** A node whose disk is full waits for space instead of stopping. */
 @Timeout(120)
+@Tag("slow")
 final class FullDiskTest {
   private static final RaftConfig CONFIG =
       TestCluster.config().snapshotEveryEntries(5).keepEntries(0).build();

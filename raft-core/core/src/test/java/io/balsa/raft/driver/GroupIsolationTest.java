@@ -33,11 +33,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** One group of a thousand has a problem. The others keep their leaders, and serve commands and queries. */
 @Timeout(120)
+@Tag("slow")
 final class GroupIsolationTest {
   private static final int GROUPS = 1_000;
   private static final NodeId SELF = NodeId.of("n1");

@@ -16,9 +16,11 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Uses real threads, because the simulator never interrupts a task. */
+@Tag("slow")
 final class GroupSnapshotsTest {
   private static final MembershipEntry MEMBERS =
       new MembershipEntry(EntryId.ZERO, Membership.ofVoters(List.of(NodeId.of("a"))));

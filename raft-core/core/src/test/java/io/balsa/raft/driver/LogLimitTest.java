@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.driver.TestCluster.Member;
 import io.balsa.raft.model.RaftConfig;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** The limit of the log's size in bytes. */
 @Timeout(120)
+@Tag("slow")
 final class LogLimitTest {
   private static final String COMMAND = "x".repeat(10_000);
   private static final int COMMANDS_MAX = 40;

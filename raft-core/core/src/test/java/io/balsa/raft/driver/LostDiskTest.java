@@ -13,12 +13,14 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.slf4j.LoggerFactory;
 
 /** What the operator sees after a voter has lost its disk. */
 @Timeout(60)
+@Tag("slow")
 final class LostDiskTest {
   private final Logger logger = (Logger) LoggerFactory.getLogger(StatusLog.class);
   private final List<String> warnings = new CopyOnWriteArrayList<>();

@@ -24,11 +24,13 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Membership changes of complete nodes. */
 @Timeout(120)
+@Tag("slow")
 final class MembershipTest {
   private static final RaftConfig SMALL_LOG =
       TestCluster.config().snapshotEveryEntries(50).keepEntries(10).snapshotChunkBytes(100).build();

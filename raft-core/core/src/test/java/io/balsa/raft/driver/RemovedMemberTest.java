@@ -19,11 +19,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** What the application sees on a node that was removed from its group. */
 @Timeout(60)
+@Tag("slow")
 final class RemovedMemberTest {
   private final TestCluster cluster =
       new TestCluster(TestCluster.config().build(), ListMachine::new);

@@ -22,11 +22,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Local queries never see an older state than before a restart. The state machines lose all that wasn't flushed. */
 @Timeout(60)
+@Tag("slow")
 final class RestartReadsTest {
   private final TestCluster cluster =
       new TestCluster(

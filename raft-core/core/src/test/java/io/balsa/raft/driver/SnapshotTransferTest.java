@@ -13,11 +13,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Snapshot transfers over a network that drops and duplicates chunks. */
 @Timeout(120)
+@Tag("slow")
 final class SnapshotTransferTest {
   private static final int COMMANDS = 300;
 

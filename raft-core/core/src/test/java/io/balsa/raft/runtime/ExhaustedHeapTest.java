@@ -11,9 +11,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Lanes and timers survive an {@link OutOfMemoryError}. Most tests fill the heap of another JVM. */
+@Tag("slow")
 final class ExhaustedHeapTest {
   @Test
   void laneRunsEveryTaskThatItHasAccepted() throws IOException {

@@ -21,11 +21,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Sessions on three nodes on real threads while the leader changes repeatedly. */
 @Timeout(120)
+@Tag("slow")
 final class SessionClusterTest {
   private static final List<NodeId> IDS =
       List.of(NodeId.of("n1"), NodeId.of("n2"), NodeId.of("n3"));

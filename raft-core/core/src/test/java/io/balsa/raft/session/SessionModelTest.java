@@ -7,9 +7,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Compares replicas that apply single entries, apply batches or restart from snapshots with a model, on random logs. */
+@Tag("slow")
 final class SessionModelTest {
   private static final int LOGS = 300;
   private static final int ENTRIES = 400;

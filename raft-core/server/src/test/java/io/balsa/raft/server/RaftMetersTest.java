@@ -6,12 +6,14 @@ import io.balsa.raft.memory.MemoryNetwork;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The metrics of replicas for Micrometer. */
 @Timeout(120)
+@Tag("slow")
 final class RaftMetersTest {
   private final MemoryNetwork network = new MemoryNetwork();
   private final SimpleMeterRegistry registry = new SimpleMeterRegistry();

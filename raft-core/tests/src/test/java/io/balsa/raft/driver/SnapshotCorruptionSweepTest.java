@@ -26,12 +26,14 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Corrupts the snapshots of three groups in one place. Each group must restore its snapshot unchanged or refuse to start.
  * Options: {@code -Dsweep.cases=20000 -Dsweep.seed=1}.
  */
+@Tag("slow")
 final class SnapshotCorruptionSweepTest {
   private static final Path DIRECTORY = Path.of("/member/snapshots");
   private static final List<GroupId> GROUPS = List.of(GroupId.of(1), GroupId.of(2), GroupId.of(3));

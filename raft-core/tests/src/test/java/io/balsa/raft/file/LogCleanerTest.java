@@ -16,10 +16,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The size of a log with idle groups. {@code -Dlog.scale=64} uses segments of the default size. */
+@Tag("slow")
 final class LogCleanerTest {
   private static final int SCALE = Integer.getInteger("log.scale", 1);
   private static final long SEGMENT_BYTES = (1L << 20) * SCALE;

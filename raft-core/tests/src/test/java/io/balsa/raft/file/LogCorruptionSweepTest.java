@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.Test;
  * with the name of the file. {@link FileLogAudit} must reach the same verdict. Options:
  * {@code -Dsweep.cases=20000 -Dsweep.seed=1}.
  */
+@Tag("slow")
 final class LogCorruptionSweepTest {
   private static final Path DIRECTORY = Path.of("/member/log");
   private static final long SEGMENT_BYTES = 4 << 10;

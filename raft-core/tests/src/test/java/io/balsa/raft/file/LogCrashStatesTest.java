@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.balsa.raft.testkit.disk.RandomCases;
 import java.util.EnumMap;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -12,6 +13,7 @@ import org.junit.jupiter.api.Test;
  * from every resulting disk state. Acknowledged writes must survive, and others must be complete or absent. Options:
  * {@code -Dcrash.cases=10000 -Dcrash.seed=1}.
  */
+@Tag("slow")
 final class LogCrashStatesTest {
 
   @Test

@@ -20,10 +20,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Makes each disk call of a log fail in turn, one per run. Each run ends with a killed process or a power failure. */
+@Tag("slow")
 final class LogErrorPathsTest {
   private static final Path DIRECTORY = Path.of("/member/log");
   private static final GroupId GROUP = GroupId.of(7);

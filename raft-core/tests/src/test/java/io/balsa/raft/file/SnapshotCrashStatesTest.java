@@ -15,12 +15,14 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.Random;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Simulates a power failure or a killed process before each change that the snapshot store makes to its files. The store must
  * then hold the last committed snapshot or the one being committed. Options: {@code -Dcrash.cases=10000 -Dcrash.seed=1}.
  */
+@Tag("slow")
 final class SnapshotCrashStatesTest {
   private static final Path DIRECTORY = Path.of("/data/member/snapshots");
   private static final GroupId GROUP = GroupId.of(3);

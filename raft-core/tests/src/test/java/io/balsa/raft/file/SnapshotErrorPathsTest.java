@@ -17,10 +17,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Makes each disk call of the snapshot store fail in turn, like {@code LogErrorPathsTest}. */
+@Tag("slow")
 final class SnapshotErrorPathsTest {
   private static final Path DIRECTORY = Path.of("/member/snapshots");
   private static final GroupId GROUP = GroupId.of(7);

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,6 +34,7 @@ import org.slf4j.Logger;
 
 /** Starts {@link Application} in a JVM of its own, as a Java module and with the libraries of frameworks. */
 @Timeout(120)
+@Tag("slow")
 final class ApplicationTest {
   private static final List<Class<?>> BALSA = List.of(RaftNode.class, NettyTransport.class);
 

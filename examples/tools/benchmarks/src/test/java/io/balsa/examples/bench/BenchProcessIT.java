@@ -16,6 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the benchmarks with minimal settings and checks that they report figures. See {@link KvBenchProcessIT} for the others. */
+@Tag("slow")
 class BenchProcessIT {
   @TempDir Path temporary;
 

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * twenty JVMs each; {@code BackupCommandTest} and {@code SnapshotRestoreTest} check the same behaviour in every build.
  */
 @Timeout(240)
+@Tag("slow")
 class BackupReadmeProcessIT {
   @TempDir private Path dir;
 

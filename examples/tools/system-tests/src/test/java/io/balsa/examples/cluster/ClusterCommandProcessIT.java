@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code examples/bin/cluster} with real server processes. */
+@Tag("slow")
 class ClusterCommandProcessIT {
 
   /** The result of one command. */

@@ -7,9 +7,11 @@ import io.balsa.kv.testkit.process.Trees;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code examples/bin/cluster demo}, the first command in README.md. */
+@Tag("slow")
 class DemoProcessIT {
 
   @Test

@@ -8,10 +8,12 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Output and exit codes of {@code examples/bin/check-history}. */
+@Tag("slow")
 final class CheckHistoryTest {
   private static final String WRITE =
       """

@@ -6,9 +6,11 @@ import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.kv.testkit.cluster.ServerProgram;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Graceful shutdown with SIGTERM. */
+@Tag("slow")
 class OrderlyStopProcessIT {
 
   @Test

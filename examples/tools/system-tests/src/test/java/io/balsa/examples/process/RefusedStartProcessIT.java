@@ -13,10 +13,12 @@ import java.nio.channels.FileLock;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A server that can't start reports the reason on one line and changes no files. */
+@Tag("slow")
 class RefusedStartProcessIT {
   private static final Duration DEADLINE = Duration.ofSeconds(60);
 

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs {@code examples/bin/release-check} in a repository of its own, with checks that end at once. */
 @EnabledOnOs(OS.LINUX)
 @Timeout(120)
+@Tag("slow")
 final class ReleaseCheckTest {
   private static final String SCRIPT = "examples/bin/release-check";
 

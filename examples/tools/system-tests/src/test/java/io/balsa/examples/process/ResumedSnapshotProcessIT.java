@@ -30,10 +30,12 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kills the receiver of a RocksDB state over TCP. {@code -Dtransfer.megabytes=2048} sets the size of the state. */
+@Tag("slow")
 final class ResumedSnapshotProcessIT {
   private static final long MEGABYTES = Long.getLong("transfer.megabytes", 16);
   private static final int ROW_BYTES = 16 << 10;

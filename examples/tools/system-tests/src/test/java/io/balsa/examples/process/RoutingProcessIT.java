@@ -6,12 +6,14 @@ import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.Routing;
 import io.balsa.kv.testkit.cluster.ServerProgram;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 /** Members reach each other only through their links. Otherwise, tests would pass because their faults have no effect. */
 @EnabledOnOs(OS.LINUX)
+@Tag("slow")
 final class RoutingProcessIT {
   @Test
   void leaderStepsDownWhileItsLinkIsCut() {

@@ -10,9 +10,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs the script {@code examples/bin/simulate}. */
+@Tag("slow")
 class SimulateProcessIT {
   private static final Duration DEADLINE = Duration.ofMinutes(2);
   private static final Map<String, String> NO_BUILD = Map.of("BALSA_BUILD", "never");

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("slow")
 final class SimulateTest {
   private static final String BUG = "CORE_ACK_SENT_BEFORE_DURABLE";
 

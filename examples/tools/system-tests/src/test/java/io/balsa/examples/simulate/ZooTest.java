@@ -18,6 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compiles all planted bugs, and searches for a few of each layer. */
+@Tag("slow")
 final class ZooTest {
   /** Compiles bugs in different files together, because each run of the compiler reads the class path again. */
   @Test

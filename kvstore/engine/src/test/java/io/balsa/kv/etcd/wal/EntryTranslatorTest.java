@@ -46,10 +46,12 @@ import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Continues a database with authentication, in which the user ada may read the keys from key0 to key5. */
+@Tag("slow")
 class EntryTranslatorTest {
   @AutoClose private final ThreadRuntime runtime = new ThreadRuntime();
   @TempDir private Path dir;

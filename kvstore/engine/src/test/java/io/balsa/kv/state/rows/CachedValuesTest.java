@@ -11,9 +11,11 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The values in the version cache: which are kept, and that readers never receive a wrong one. */
+@Tag("slow")
 final class CachedValuesTest {
   private static final int MIB = 1 << 20;
 

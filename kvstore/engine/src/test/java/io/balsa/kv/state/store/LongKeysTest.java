@@ -10,10 +10,12 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** RocksDB 11.8 keeps the first and the last key of each file in its metadata, and in its MANIFEST. */
+@Tag("slow")
 final class LongKeysTest {
   private static final int KEY_BYTES = 1 << 20;
   private static final RocksSettings SETTINGS =

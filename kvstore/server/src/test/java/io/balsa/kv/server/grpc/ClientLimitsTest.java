@@ -42,6 +42,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -50,6 +51,7 @@ import org.junit.jupiter.api.Timeout;
  * plaintext, and the well-behaved one uses TLS on the same port.
  */
 @Timeout(60)
+@Tag("slow")
 final class ClientLimitsTest {
   private static final int MIB = 1 << 20;
   private static final int CANCELLATIONS_MAX = 1000;

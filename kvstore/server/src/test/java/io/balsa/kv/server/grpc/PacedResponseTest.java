@@ -33,12 +33,14 @@ import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The client port holds back long responses while the scheduler requires it. */
 @SuppressWarnings("NullAway.Init") // Each test calls open() with its own settings.
+@Tag("slow")
 final class PacedResponseTest {
   private static final int MIB = 1 << 20;
   private static final ByteString LONG_VALUE = randomBytes(8 * MIB);

@@ -13,10 +13,12 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Random runs in which hosts restart and bootstrap at any time, and receive any state that was ever sent. */
+@Tag("slow")
 final class BootstrapTest {
   private static final SortedSet<NodeId> HOSTS =
       new TreeSet<>(List.of(NodeId.of("a"), NodeId.of("b"), NodeId.of("c")));

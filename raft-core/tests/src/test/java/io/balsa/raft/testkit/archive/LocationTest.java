@@ -16,11 +16,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A timeline stays in one location, or a restore from the other would pass for the latest state. */
+@Tag("slow")
 final class LocationTest {
   private static final Timeline TIMELINE = new Timeline("t1", "t1", Optional.empty(), 0);
 

@@ -16,11 +16,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Several groups, or nodes with other settings, and one archive. */
 @Timeout(60)
+@Tag("slow")
 final class OwnershipTest {
   private static final Timeline FIRST = Timeline.first("t1");
   private static final Duration MINUTE = Duration.ofMinutes(1);

@@ -8,10 +8,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Compares verdicts and reported conflicts of the checker with {@link BruteForce} on thousands of small histories. */
+@Tag("slow")
 final class BruteForceComparisonTest {
   private static final int HISTORIES = Integer.getInteger("checker.histories", 1_500);
   private static final int OF_EACH_VERDICT = 40;

@@ -8,10 +8,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The Clojure compiler must not warn about reflective calls or boxed numbers, which make the checker slow. */
+@Tag("slow")
 final class CheckerCompilationTest {
   private static final Path CHECKER = Path.of("../testkit/src/main/clojure/balsa/checker");
   private static final List<String> SOURCES =

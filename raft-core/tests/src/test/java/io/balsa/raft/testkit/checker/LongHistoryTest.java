@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Long histories like those of the chaos tests: ten clients, and some operations with an unknown outcome. A chaos test
  * records about 20,000 operations ({@code -Dhistory.operations=20000}).
  */
+@Tag("slow")
 final class LongHistoryTest {
   private static final int OPERATIONS = Integer.getInteger("history.operations", 8_000);
 

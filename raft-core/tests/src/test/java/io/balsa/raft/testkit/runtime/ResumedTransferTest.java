@@ -36,12 +36,14 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Transfers of five files in virtual time. At the rate limit, one second is one percent of the snapshot. */
 @Timeout(60)
+@Tag("slow")
 final class ResumedTransferTest {
   private static final NodeId A = NodeId.of("a");
   private static final NodeId B = NodeId.of("b");

@@ -15,9 +15,11 @@ import java.time.Instant;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The cluster changes while a group is deleted. */
+@Tag("slow")
 final class DeletedGroupsTest {
   private final World world = new World(1);
   private final Servers servers = new Servers(world);

@@ -17,10 +17,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A client holds a lock whose grant the group loses. In virtual time. */
+@Tag("slow")
 final class LockRecoveryTest {
   private final ManualCluster cluster = new ManualCluster();
   private final ManualRuntime runtime = cluster.runtime;

@@ -24,9 +24,11 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Archives that hang, and hosts that are lost or stopped at a bad moment. */
+@Tag("slow")
 final class MishapTest {
   private final World world = new World(1);
   private final Servers servers = new Servers(world);

@@ -40,9 +40,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The life of a cluster, with the mistakes that operators make. */
+@Tag("slow")
 final class RaftServerTest {
   private static final List<Long> UNCHANGED = List.of(1000L, 1000L, 1000L, 1000L);
 

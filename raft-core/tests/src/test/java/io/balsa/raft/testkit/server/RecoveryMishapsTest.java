@@ -9,9 +9,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A second failure before, during or after a recovery. */
+@Tag("slow")
 final class RecoveryMishapsTest {
   private static final List<Long> UNCHANGED = List.of(1000L, 1000L, 1000L, 1000L);
 

@@ -12,9 +12,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Hosts whose configurations differ, that hang, or that have missed a recovery. */
+@Tag("slow")
 final class UnevenHostsTest {
   private final World world = new World(1);
   private final Servers servers = new Servers(world);

@@ -17,9 +17,11 @@ import java.util.SplittableRandom;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Typical bugs in users' state machines, and the properties that the simulator must report for them. */
+@Tag("slow")
 final class FaultyStateMachineTest {
   private static final int SEEDS = 10;
   private static final int LARGE_BYTES = 600;

@@ -11,8 +11,10 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 final class ShrinkerTest {
   private static final SeedRunner BUGGY = new SimulatorSeeds(ForgetfulRegisters.OPTIONS);
 

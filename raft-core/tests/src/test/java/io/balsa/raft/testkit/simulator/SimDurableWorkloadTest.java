@@ -24,12 +24,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Typical bugs in durable state machines, and what the simulator must report for them. */
+@Tag("slow")
 final class SimDurableWorkloadTest {
   private static final RunScope SCOPE =
       RunScope.FULL.withFaults(Duration.ofSeconds(8)).withClientsMax(3);

@@ -25,9 +25,11 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Clients with sessions find typical mistakes of an application, and the report explains them without the protocol. */
+@Tag("slow")
 final class SimSessionWorkloadTest {
   private static final int SEEDS = 10;
 

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs {@link SimulationBatch}.  */
+@Tag("slow")
 final class SimulatorTest {
   /** Situations too rare for {@link #SEEDS} seeds. The command-line simulator expects them in every thousand. */
   private static final EnumSet<Coverage> RARE =

@@ -8,9 +8,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Compares two JVMs that differ in {@code Set.of} and {@code Map.of} salt, identity hashes, language, time zone and charset. */
+@Tag("slow")
 final class TwoJvmsTest {
   private static final int SEEDS = 15;
 

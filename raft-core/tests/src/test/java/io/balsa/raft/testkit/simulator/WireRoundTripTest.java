@@ -10,9 +10,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Codecs with typical bugs, and the properties that the simulator must report for them. */
+@Tag("slow")
 final class WireRoundTripTest {
   private static final RunScope SCOPE = RunScope.FULL.withFaults(Duration.ofSeconds(10));
 

@@ -9,9 +9,11 @@ import io.balsa.raft.testkit.simulator.SimOptions;
 import io.balsa.raft.testkit.simulator.SimulationBatch;
 import java.time.Duration;
 import java.util.SortedMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Clusters that speak this transport's bytes, some of which are damaged on the way. */
+@Tag("slow")
 final class SimulatedWireTest {
   private static final int SEEDS = 25;
 

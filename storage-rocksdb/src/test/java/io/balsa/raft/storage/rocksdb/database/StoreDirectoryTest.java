@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.ColumnFamilyDescriptor;
@@ -20,6 +21,7 @@ import org.rocksdb.DBOptions;
 import org.rocksdb.RocksDB;
 
 /** Recovery of a store directory after crashes and failures. Options: {@code -Dcrash.cases=10000 -Dcrash.seed=1}. */
+@Tag("slow")
 final class StoreDirectoryTest {
   @TempDir Path dir;
 

@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * RocksDB's own files find no space. Its Java API lets nobody stand between it and the disk; but the files that it makes next can
  * be links to {@code /dev/full}, where every write fails with ENOSPC.
  */
+@Tag("slow")
 final class FullDiskTest {
   private static final GroupId GROUP = GroupId.DEFAULT;
   private static final Path FULL = Path.of("/dev/full");

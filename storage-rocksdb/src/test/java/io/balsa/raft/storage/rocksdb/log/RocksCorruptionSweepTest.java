@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Damages one place of a log on RocksDB, which lies partly in sorted files and partly in the write-ahead log.
  * {@code -Dsweep.cases=20000} runs more cases.
  */
+@Tag("slow")
 final class RocksCorruptionSweepTest {
   private static final GroupId GROUP = GroupId.of(0);
 

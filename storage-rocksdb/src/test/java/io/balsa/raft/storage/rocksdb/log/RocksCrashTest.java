@@ -20,6 +20,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -29,6 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a crash, a torn write or a damaged disk leaves, made by hand from the files of a running store. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("slow")
 final class RocksCrashTest {
   private static final GroupId GROUP = GroupId.of(0);
   private static final int PERSISTS = 50;

@@ -7,12 +7,14 @@ import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.testkit.disk.RandomCases;
 import io.balsa.raft.testkit.disk.RecoveryWorkload;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * The files beside the database, which say whether it may be created and where it must end: every call of theirs fails, and the
  * power fails before every change. {@code -Dcrash.cases=10000 -Dcrash.seed=1}.
  */
+@Tag("slow")
 final class SmallFilesTest {
   private static final Path DIRECTORY = Path.of("/member/log");
 

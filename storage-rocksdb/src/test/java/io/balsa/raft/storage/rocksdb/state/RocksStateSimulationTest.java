@@ -21,9 +21,11 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The example of docs/library/state-on-disk.md in the simulator. */
+@Tag("slow")
 final class RocksStateSimulationTest {
   /** A command is an account (1 byte), an amount (8 bytes), and any reference. */
   static final class Ledger extends RocksStateMachine<Long> {
