@@ -136,10 +136,13 @@
     <errorprone.annotations.version>2.54.0</errorprone.annotations.version>
     <googlejavaformat.version>1.28.0</googlejavaformat.version>
     <nullaway.version>0.13.8</nullaway.version>
+    <errorprone.argument>-Xplugin:ErrorProne -XepDisableAllWarnings -XepExcludedPaths:.*/target/generated.*/.* -Xep:MissingCasesInEnumSwitch:ERROR -Xep:FutureReturnValueIgnored:ERROR -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:CheckReturnValue:ERROR -Xep:StreamResourceLeak:ERROR -Xep:EmptyCatch:ERROR -Xep:CatchAndPrintStackTrace:ERROR -Xep:DefaultCharset:ERROR -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:TreatGeneratedAsUnannotated=true</errorprone.argument>
     <spotless.goal>check</spotless.goal>
     <scenario.rewrite>false</scenario.rewrite>
-    <!-- Too slow for every build; see the profile "long". -->
-    <excludedGroups>long</excludedGroups>
+    <!-- The quick build runs the tests without a tag. The profiles "full" and "long" run the others. -->
+    <excludedGroups>slow,long</excludedGroups>
+    <!-- Omits the training run, without which the server in kvstore/target/dist only starts more slowly. -->
+    <training.skip>true</training.skip>
     <!-- Prints the output of a test only if it fails. -->
     <balsa.test.quiet>true</balsa.test.quiet>
     <!--
@@ -560,6 +563,31 @@
           <artifactId>maven-deploy-plugin</artifactId>
           <version>3.2.0</version>
         </plugin>
+        <plugin>
+          <groupId>com.diffplug.spotless</groupId>
+          <artifactId>spotless-maven-plugin</artifactId>
+          <version>3.11.0</version>
+          <configuration>
+            <java>
+              <includes>
+                <include>src/*/java/**/*.java</include>
+              </includes>
+              <googleJavaFormat>
+                <version>${googlejavaformat.version}</version>
+                <formatJavadoc>false</formatJavadoc>
+              </googleJavaFormat>
+            </java>
+          </configuration>
+          <executions>
+            <execution>
+              <id>format</id>
+              <phase>process-sources</phase>
+              <goals>
+                <goal>${spotless.goal}</goal>
+              </goals>
+            </execution>
+          </executions>
+        </plugin>
       </plugins>
     </pluginManagement>
     <plugins>
@@ -630,35 +658,78 @@
           </systemPropertyVariables>
         </configuration>
       </plugin>
-      <plugin>
-        <groupId>com.diffplug.spotless</groupId>
-        <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.11.0</version>
-        <configuration>
-          <java>
-            <includes>
-              <include>src/*/java/**/*.java</include>
-            </includes>
-            <googleJavaFormat>
-              <version>${googlejavaformat.version}</version>
-              <formatJavadoc>false</formatJavadoc>
-            </googleJavaFormat>
-          </java>
-        </configuration>
-        <executions>
-          <execution>
-            <id>format</id>
-            <phase>process-sources</phase>
-            <goals>
-              <goal>${spotless.goal}</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
     </plugins>
   </build>
 
   <profiles>
+    <!--
+      Adds the static checks, the training run and the tests with the tag "slow" to the quick build. Profiles of the same name add
+      the shaded jar (kvstore) and Spring Boot 4 (raft-core/spring-boot). See docs/decisions/0080-quick-and-full-build.md.
+    -->
+    <profile>
+      <id>full</id>
+      <properties>
+        <excludedGroups>long</excludedGroups>
+        <training.skip>false</training.skip>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+          </plugin>
+          <!-- Error Prone runs in the compiler, which Maven wouldn't start if a quick build had left up-to-date classes. -->
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-clean-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>unchecked-classes</id>
+                <phase>initialize</phase>
+                <goals>
+                  <goal>clean</goal>
+                </goals>
+                <configuration>
+                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
+                  <filesets>
+                    <fileset>
+                      <directory>${project.build.outputDirectory}</directory>
+                    </fileset>
+                    <fileset>
+                      <directory>${project.build.testOutputDirectory}</directory>
+                    </fileset>
+                  </filesets>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <compilerArgs combine.children="append">
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>${errorprone.argument}</arg>
+              </compilerArgs>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${errorprone.version}</version>
+                </path>
+                <path>
+                  <groupId>com.uber.nullaway</groupId>
+                  <artifactId>nullaway</artifactId>
+                  <version>${nullaway.version}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+
     <!-- The only way the build writes to sources: ./mvnw -Pfix verify formats and rewrites golden files. -->
     <profile>
       <id>fix</id>
@@ -666,6 +737,14 @@
         <spotless.goal>apply</spotless.goal>
         <scenario.rewrite>true</scenario.rewrite>
       </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
 
     <!-- Active in each module that has tests. -->
@@ -726,7 +805,52 @@
       <properties>
         <groups>long</groups>
         <excludedGroups />
+        <training.skip>false</training.skip>
       </properties>
+    </profile>
+
+    <!-- A test that -Dtest or -Dit.test names runs whatever its tag. Maven would ignore an empty list, so these name an unused tag. -->
+    <profile>
+      <id>named-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-surefire-plugin</artifactId>
+              <configuration>
+                <excludedGroups>nothing</excludedGroups>
+              </configuration>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+      </build>
+    </profile>
+    <profile>
+      <id>named-integration-tests</id>
+      <activation>
+        <property>
+          <name>it.test</name>
+        </property>
+      </activation>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-failsafe-plugin</artifactId>
+              <configuration>
+                <excludedGroups>nothing</excludedGroups>
+              </configuration>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+      </build>
     </profile>
 
     <!--
@@ -952,37 +1076,13 @@
 
     <!-- Error Prone and NullAway: their newest releases that run on JDK 17 don't promise to run on every later JDK. -->
     <profile>
-      <id>error-prone</id>
+      <id>no-error-prone</id>
       <activation>
-        <jdk>[17,22)</jdk>
+        <jdk>[22,)</jdk>
       </activation>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-compiler-plugin</artifactId>
-            <configuration>
-              <compilerArgs combine.children="append">
-                <arg>-XDcompilePolicy=simple</arg>
-                <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xplugin:ErrorProne -XepDisableAllWarnings -XepExcludedPaths:.*/target/generated.*/.* -Xep:MissingCasesInEnumSwitch:ERROR -Xep:FutureReturnValueIgnored:ERROR -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:CheckReturnValue:ERROR -Xep:StreamResourceLeak:ERROR -Xep:EmptyCatch:ERROR -Xep:CatchAndPrintStackTrace:ERROR -Xep:DefaultCharset:ERROR -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:TreatGeneratedAsUnannotated=true</arg>
-              </compilerArgs>
-              <annotationProcessorPaths>
-                <path>
-                  <groupId>com.google.errorprone</groupId>
-                  <artifactId>error_prone_core</artifactId>
-                  <version>${errorprone.version}</version>
-                </path>
-                <path>
-                  <groupId>com.uber.nullaway</groupId>
-                  <artifactId>nullaway</artifactId>
-                  <version>${nullaway.version}</version>
-                </path>
-              </annotationProcessorPaths>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
+      <properties>
+        <errorprone.argument />
+      </properties>
     </profile>
   </profiles>
 </project>

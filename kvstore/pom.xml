@@ -21,7 +21,6 @@
     <module>server</module>
     <module>cli</module>
     <module>testkit</module>
-    <module>shaded</module>
     <module>simulator</module>
     <module>packaging</module>
     <module>tests</module>
@@ -42,4 +41,26 @@
       </plugin>
     </plugins>
   </build>
+
+  <!-- The quick build omits the shaded jar, which has no code of its own. -->
+  <profiles>
+    <profile>
+      <id>full</id>
+      <modules>
+        <module>shaded</module>
+      </modules>
+    </profile>
+    <profile>
+      <id>fix</id>
+      <modules>
+        <module>shaded</module>
+      </modules>
+    </profile>
+    <profile>
+      <id>release</id>
+      <modules>
+        <module>shaded</module>
+      </modules>
+    </profile>
+  </profiles>
 </project>

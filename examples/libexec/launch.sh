@@ -88,9 +88,7 @@ show_progress() {
   printf 'Built Balsa in %d s.\n' "$(($(date +%s) - started))" >&2
 }
 
-# Builds the module and its dependencies. Only compiles and packages them: the checks of the source code, which take longer than the
-# compilation, are part of ./mvnw verify. The class archive of the server takes longer to create than it saves in a few starts, so
-# only the benchmarks and the system tests have it.
+# Builds the module and its dependencies.
 build() {
   if [ -x "$root/mvnw" ]; then
     mvn=$root/mvnw
@@ -98,10 +96,16 @@ build() {
     mvn=$(command -v mvn) || die "found neither mvnw nor mvn to build with"
   fi
   printf 'Building Balsa. This is necessary only after a change of the source code.\n' >&2
-  show_progress "$mvn" -B -f "$root/pom.xml" -pl "examples/$module" -am package "$skip_tests" \
-    -P '!error-prone' -Dspotless.check.skip=true -Denforcer.skip=true -Dexec.skip="$skip_archive" ||
+  show_progress "$mvn" -B -f "$root/pom.xml" -pl "examples/$module" -am package "$skip_tests" -Denforcer.skip=true ||
     die "the build failed"
   touch "$dist/.built"
+}
+
+# Creates the class archive of the server, unless the build has done so. This takes longer than it saves in a few starts, so only the
+# benchmarks and the system tests need it.
+train() {
+  server_dist=$root/kvstore/target/dist
+  [ -e "$server_dist/lib/balsa.jsa" ] || [ -e "$server_dist/lib/balsa.aot" ] || sh "$server_dist/bin/balsa-prepare" --native >&2 </dev/null
 }
 
 # Finds Java, and builds the module if necessary.
@@ -109,8 +113,6 @@ prepare() {
   dist=$root/examples/$module/target/dist
   sources=src/main
   skip_tests=-Dmaven.test.skip=true
-  skip_archive=false
-  case $module in quickstart | spring-service) skip_archive=true ;; esac
   if [ "$module" = tools/system-tests ]; then
     # This module also runs test code of other modules, such as the reference model of the store.
     sources=src
@@ -123,7 +125,9 @@ prepare() {
   elif [ "$java" != "${JAVA_HOME:-}/bin/java" ]; then
     unset JAVA_HOME
   fi
-  [ "${BALSA_BUILD:-}" = never ] || is_built || build
+  [ "${BALSA_BUILD:-}" != never ] || return 0
+  is_built || build
+  case $module in tools/*) train ;; esac
 }
 
 # launch MAIN-CLASS ARGUMENTS...

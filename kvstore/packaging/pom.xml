@@ -107,6 +107,7 @@
               <goal>exec</goal>
             </goals>
             <configuration>
+              <skip>${training.skip}</skip>
               <executable>sh</executable>
               <arguments>
                 <argument>${dist}/bin/balsa-prepare</argument>

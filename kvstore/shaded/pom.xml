@@ -203,6 +203,8 @@
         <configuration>
           <!-- The tests see what an application gets. -->
           <classpathDependencyExcludes>io.balsa:*,io.grpc:*,io.netty:*,com.google.*:*</classpathDependencyExcludes>
+          <!-- Overrides -Dgroups=slow: the quick build has run none of this module's tests. -->
+          <groups>!long</groups>
         </configuration>
         <executions>
           <execution>

@@ -14,6 +14,11 @@
   <name>Balsa: store, tests</name>
   <description>Tests of whole members and clusters, and the member with planted bugs for chaos tests.</description>
 
+  <properties>
+    <!-- Each fork loads the whole store, which pays off only for the many tests of the profile "full". -->
+    <test.forks>2</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.balsa</groupId>
@@ -32,7 +37,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <forkCount>5</forkCount>
+          <forkCount>${test.forks}</forkCount>
           <runOrder>alphabetical</runOrder>
         </configuration>
       </plugin>
@@ -40,6 +45,13 @@
   </build>
 
   <profiles>
+    <profile>
+      <id>full</id>
+      <properties>
+        <test.forks>5</test.forks>
+      </properties>
+    </profile>
+
     <!--
       Dependencies of the tests. With -Dmaven.test.skip=true Maven neither builds nor downloads them; examples/bin/cluster relies on
       that to build quickly.

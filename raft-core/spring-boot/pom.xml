@@ -130,7 +130,7 @@
           </annotationProcessorPaths>
         </configuration>
       </plugin>
-      <!-- The same tests run with Spring Boot 3 and 4. -->
+      <!-- The tests run with Spring Boot 3. The profile "full" repeats them with Spring Boot 4. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
@@ -154,64 +154,6 @@
               </additionalClasspathDependencies>
             </configuration>
           </execution>
-          <execution>
-            <id>spring-boot-4</id>
-            <goals>
-              <goal>test</goal>
-            </goals>
-            <configuration>
-              <reportNameSuffix>spring-boot-4</reportNameSuffix>
-              <includes>
-                <include>**/*StarterTest.java</include>
-              </includes>
-              <classpathDependencyExcludes>
-                <classpathDependencyExclude>org.springframework:*</classpathDependencyExclude>
-                <classpathDependencyExclude>org.springframework.boot:*</classpathDependencyExclude>
-                <classpathDependencyExclude>io.micrometer:*</classpathDependencyExclude>
-                <classpathDependencyExclude>io.netty:*</classpathDependencyExclude>
-                <classpathDependencyExclude>org.springframework.integration:*</classpathDependencyExclude>
-                <classpathDependencyExclude>io.projectreactor:*</classpathDependencyExclude>
-                <classpathDependencyExclude>net.javacrumbs.shedlock:*</classpathDependencyExclude>
-              </classpathDependencyExcludes>
-              <additionalClasspathDependencies>
-                <additionalClasspathDependency>
-                  <groupId>org.springframework.boot</groupId>
-                  <artifactId>spring-boot-health</artifactId>
-                  <version>${spring-boot-4.version}</version>
-                </additionalClasspathDependency>
-                <additionalClasspathDependency>
-                  <groupId>org.springframework.boot</groupId>
-                  <artifactId>spring-boot-autoconfigure</artifactId>
-                  <version>${spring-boot-4.version}</version>
-                </additionalClasspathDependency>
-                <additionalClasspathDependency>
-                  <groupId>io.micrometer</groupId>
-                  <artifactId>micrometer-core</artifactId>
-                  <version>1.18.0</version>
-                </additionalClasspathDependency>
-                <additionalClasspathDependency>
-                  <groupId>io.netty</groupId>
-                  <artifactId>netty-handler</artifactId>
-                  <version>${netty.version}</version>
-                </additionalClasspathDependency>
-                <additionalClasspathDependency>
-                  <groupId>io.netty</groupId>
-                  <artifactId>netty-transport-classes-epoll</artifactId>
-                  <version>${netty.version}</version>
-                </additionalClasspathDependency>
-                <additionalClasspathDependency>
-                  <groupId>org.springframework.integration</groupId>
-                  <artifactId>spring-integration-core</artifactId>
-                  <version>${spring-integration-7.version}</version>
-                </additionalClasspathDependency>
-                <additionalClasspathDependency>
-                  <groupId>net.javacrumbs.shedlock</groupId>
-                  <artifactId>shedlock-core</artifactId>
-                  <version>7.2.1</version>
-                </additionalClasspathDependency>
-              </additionalClasspathDependencies>
-            </configuration>
-          </execution>
         </executions>
       </plugin>
       <plugin>
@@ -227,4 +169,80 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>full</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>spring-boot-4</id>
+                <goals>
+                  <goal>test</goal>
+                </goals>
+                <configuration>
+                  <reportNameSuffix>spring-boot-4</reportNameSuffix>
+                  <!-- Overrides -Dgroups=slow: the quick build has run its tests only with Spring Boot 3. -->
+                  <groups>!long</groups>
+                  <includes>
+                    <include>**/*StarterTest.java</include>
+                  </includes>
+                  <classpathDependencyExcludes>
+                    <classpathDependencyExclude>org.springframework:*</classpathDependencyExclude>
+                    <classpathDependencyExclude>org.springframework.boot:*</classpathDependencyExclude>
+                    <classpathDependencyExclude>io.micrometer:*</classpathDependencyExclude>
+                    <classpathDependencyExclude>io.netty:*</classpathDependencyExclude>
+                    <classpathDependencyExclude>org.springframework.integration:*</classpathDependencyExclude>
+                    <classpathDependencyExclude>io.projectreactor:*</classpathDependencyExclude>
+                    <classpathDependencyExclude>net.javacrumbs.shedlock:*</classpathDependencyExclude>
+                  </classpathDependencyExcludes>
+                  <additionalClasspathDependencies>
+                    <additionalClasspathDependency>
+                      <groupId>org.springframework.boot</groupId>
+                      <artifactId>spring-boot-health</artifactId>
+                      <version>${spring-boot-4.version}</version>
+                    </additionalClasspathDependency>
+                    <additionalClasspathDependency>
+                      <groupId>org.springframework.boot</groupId>
+                      <artifactId>spring-boot-autoconfigure</artifactId>
+                      <version>${spring-boot-4.version}</version>
+                    </additionalClasspathDependency>
+                    <additionalClasspathDependency>
+                      <groupId>io.micrometer</groupId>
+                      <artifactId>micrometer-core</artifactId>
+                      <version>1.18.0</version>
+                    </additionalClasspathDependency>
+                    <additionalClasspathDependency>
+                      <groupId>io.netty</groupId>
+                      <artifactId>netty-handler</artifactId>
+                      <version>${netty.version}</version>
+                    </additionalClasspathDependency>
+                    <additionalClasspathDependency>
+                      <groupId>io.netty</groupId>
+                      <artifactId>netty-transport-classes-epoll</artifactId>
+                      <version>${netty.version}</version>
+                    </additionalClasspathDependency>
+                    <additionalClasspathDependency>
+                      <groupId>org.springframework.integration</groupId>
+                      <artifactId>spring-integration-core</artifactId>
+                      <version>${spring-integration-7.version}</version>
+                    </additionalClasspathDependency>
+                    <additionalClasspathDependency>
+                      <groupId>net.javacrumbs.shedlock</groupId>
+                      <artifactId>shedlock-core</artifactId>
+                      <version>7.2.1</version>
+                    </additionalClasspathDependency>
+                  </additionalClasspathDependencies>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

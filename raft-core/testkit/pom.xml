@@ -79,8 +79,6 @@
               <goal>exec</goal>
             </goals>
             <configuration>
-              <!-- The launchers set exec.skip to omit the server's class archive. -->
-              <skip>false</skip>
               <executable>${java.home}/bin/java</executable>
               <!-- Clojure orders the fields of closures by identity hash codes. Constant ones make the classes reproducible. -->
               <commandlineArgs>${quick.jvm} -XX:+UnlockExperimentalVMOptions -XX:hashCode=2 -cp %classpath${path.separator}src/main/clojure -Dclojure.compile.path=target/classes clojure.lang.Compile balsa.checker.reader balsa.checker.core</commandlineArgs>
