@@ -1,5 +1,6 @@
 package io.balsa.kv.api;
 
+import java.util.stream.Stream;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.stream.Collectors;
@@ -86,6 +87,7 @@ public enum KvError {
   NOT_PROPOSED(Code.DEADLINE_EXCEEDED, "context deadline exceeded"),
   UNHEALTHY_CLUSTER(Code.UNAVAILABLE, "etcdserver: unhealthy cluster"),
   CORRUPT_CLUSTER(Code.DATA_LOSS, "etcdserver: corrupt cluster"),
+  /** Only etcd refuses calls with this error. A learner of Balsa forwards them. */
   NOT_SUPPORTED_FOR_LEARNER(Code.FAILED_PRECONDITION, "etcdserver: rpc not supported for learner"),
   BAD_LEADER_TRANSFEREE(Code.FAILED_PRECONDITION, "etcdserver: bad leader transferee"),
   LEADER_TRANSFER_TIMEOUT(
@@ -104,6 +106,10 @@ public enum KvError {
   OTHER_SOURCE(
       Code.FAILED_PRECONDITION,
       "balsa: these changes don't continue the standby cluster's history: see 'balsactl standby status', and start the follower again"),
+  /** A member that starts or is unfit has refused the call, which had no effect. The reason follows the text. */
+  NOT_READY(Code.UNAVAILABLE, "balsa: this member isn't ready"),
+  /** A member has become unfit during the call, whose outcome is unknown. The reason follows the text. */
+  CALL_ABANDONED(Code.UNAVAILABLE, "balsa: this member can't continue the call"),
   UNKNOWN_METHOD(Code.UNKNOWN, "etcdserver: unknown method"),
   REQUEST_CANCELED(Code.CANCELLED, "etcdserver: request canceled");
 
@@ -164,6 +170,25 @@ public enum KvError {
   /** The exact text that clients receive. */
   public String text() {
     return text;
+  }
+
+  /** Returns whether a received text is that of this error, including any reason that follows it. */
+  public boolean matches(String received) {
+    return this == NOT_READY || this == CALL_ABANDONED
+        ? received.startsWith(text)
+        : received.equals(text);
+  }
+
+  /**
+   * Returns whether an error concerns the member, so that another member may serve the same request. Any other error
+   * concerns the request. Most clients decide by the code alone, so a new error about a member must be UNAVAILABLE. The
+   * exceptions are errors whose code etcd has defined.
+   */
+  public static boolean concernsMember(Code code, String text) {
+    return code == Code.UNAVAILABLE
+        || code == Code.DEADLINE_EXCEEDED
+        || Stream.of(TOO_MANY_REQUESTS, NOT_LEADER, NOT_SUPPORTED_FOR_LEARNER)
+            .anyMatch(error -> error.matches(text));
   }
 
   public KvException exception() {

@@ -137,7 +137,7 @@ final class RetryingCall<Q, R> extends ClientCall<Q, R> {
     MemberConnection member = failed.member;
     if (StoreErrors.needsLogin(failure) && member.discardToken() && !hasNewToken) {
       hasNewToken = true;
-    } else if (StoreErrors.isUnavailable(failure)) {
+    } else if (StoreErrors.concernsMember(failure)) {
       member = cluster.leave(member);
       boolean isSafe =
           IDEMPOTENT.contains(method.getBareMethodName()) || !StoreErrors.isOutcomeUnknown(failure);

@@ -1,5 +1,6 @@
 package io.balsa.kv.client;
 
+import io.balsa.kv.api.ApiServices;
 import io.balsa.kv.api.HostAndPort;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.UnixUrl;
@@ -123,7 +124,7 @@ public final class StoreClientBuilder {
         UnixUrl.parse(url)
             .map(UnixChannels::to)
             .orElseGet(() -> tcpChannel(url))
-            .maxInboundMessageSize(Integer.MAX_VALUE);
+            .maxInboundMetadataSize(ApiServices.FAILOVER_HEADER_LIMIT).maxInboundMessageSize(Integer.MAX_VALUE);
     if (retries) {
       channel.keepAliveTime(PING_SECONDS, TimeUnit.SECONDS);
     }

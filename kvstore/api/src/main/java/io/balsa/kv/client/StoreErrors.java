@@ -10,13 +10,18 @@ public final class StoreErrors {
   static final Metadata.Key<String> NOT_SENT =
       Metadata.Key.of("balsa-not-sent", Metadata.ASCII_STRING_MARSHALLER);
 
-  private static final String NOT_READY = "balsa: this member isn't ready";
-
   private StoreErrors() {}
 
   /** Returns whether a member has responded with this error. */
   public static boolean is(Throwable failure, KvError error) {
-    return error.text().equals(Status.fromThrowable(failure).getDescription());
+    return error.matches(String.valueOf(Status.fromThrowable(failure).getDescription()));
+  }
+
+  /** Returns whether the failure {@linkplain KvError#concernsMember concerns the member}, and not the request. */
+  public static boolean concernsMember(Throwable failure) {
+    Status status = Status.fromThrowable(failure);
+    return KvError.concernsMember(
+        KvError.Code.of(status.getCode().value()), String.valueOf(status.getDescription()));
   }
 
   /** Returns whether the member or its cluster didn't serve the call, so that another member or a later call may succeed. */
@@ -40,7 +45,7 @@ public final class StoreErrors {
     return switch (status.getCode()) {
       case INVALID_ARGUMENT, FAILED_PRECONDITION, OUT_OF_RANGE, NOT_FOUND -> false;
       case UNAUTHENTICATED, PERMISSION_DENIED -> false;
-      case UNAVAILABLE -> !String.valueOf(status.getDescription()).startsWith(NOT_READY);
+      case UNAVAILABLE -> !is(failure, KvError.NOT_READY);
       default -> true;
     };
   }

@@ -153,7 +153,7 @@ public final class Watch implements AutoCloseable {
       StatusRuntimeException failure = reason.asRuntimeException(trailers);
       if (resumes
           && created.isDone()
-          && (StoreErrors.isUnavailable(failure) || isCancelledByMember(reason))) {
+          && (StoreErrors.concernsMember(failure) || isCancelledByMember(reason))) {
         CompletableFuture.delayedExecutor(RESUME_DELAY_MILLIS, TimeUnit.MILLISECONDS)
             .execute(Watch.this::open);
       } else {

@@ -68,6 +68,7 @@ final class MemberReport {
             .addAllElections(elections.results());
     node.matchIndex()
         .forEach((peer, index) -> details.putMatchIndex(MemberId.of(peer).value(), index));
+    member.fitness().problem().ifPresent(details::setProblem);
     return details.build();
   }
 

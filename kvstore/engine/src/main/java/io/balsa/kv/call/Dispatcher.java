@@ -23,14 +23,14 @@ import java.util.function.Consumer;
  * no method blocks.
  *
  * <pre>
- *   headers         memory for headers, readiness (may wait), leader, learner, cancelled calls and user (may wait)
- *   each request    elements, memory for decoding (may wait), learner, user, permission in a stream of requests, rate limit
+ *   headers         memory for headers, readiness (may wait), fitness, leader, cancelled calls and user (may wait)
+ *   each request    elements, memory for decoding (may wait), user, permission in a stream of requests, rate limit
  *   half-close      user again and permission (may wait), before the handler receives a single request
  *   each response   permission, for reads
  * </pre>
  *
  * <p>No permission is decided at the headers, because a client can keep a call open for any time (decision 35). A read
- * barrier precedes a denial, except for calls with {@link Rpc.Trait#LEARNER}.
+ * barrier precedes a denial, except for calls with {@link Rpc.Trait#LOCAL}.
  *
  * @param rateLimit counts a call of a client, and throws if the client exceeds its limit
  */
@@ -39,7 +39,6 @@ public record Dispatcher(
     ReadinessGate readiness,
     LeaderRequirement leader,
     CancelledCalls cancelled,
-    BooleanSupplier isLearner,
     Authenticator auth,
     Consumer<ClientId> rateLimit,
     ClientMemory memory,
@@ -68,7 +67,7 @@ public record Dispatcher(
     if (bytes > EncodedRequest.UNCOUNTED_BYTES && call.acceptsLargeInput()) {
       if (!call.openReservation(memory.headers()).tryExtend(bytes)) {
         throw new CallException(
-            Code.RESOURCE_EXHAUSTED,
+            Code.UNAVAILABLE,
             "etcdserver: this member has no memory for %d bytes of headers".formatted(bytes));
       }
     }
@@ -76,11 +75,9 @@ public record Dispatcher(
 
   private void admit(DispatchedCall call, CallTransport transport) {
     Rpc rpc = call.rpc();
+    readiness.requireFit(call, transport);
     if ("true".equals(transport.header("hasleader"))) {
       leader.require(rpc, call);
-    }
-    if (!rpc.has(Rpc.Trait.LEARNER) && !rpc.has(Rpc.Trait.STALE)) {
-      requireVoter();
     }
     cancelled.admit(call, () -> open(call));
   }
@@ -102,7 +99,7 @@ public record Dispatcher(
 
   private boolean isDeniedWithoutToken(DispatchedCall call) {
     try {
-      if (call.credentials().token() == null && !call.rpc().has(Rpc.Trait.LEARNER)) {
+      if (call.credentials().token() == null && !call.rpc().has(Rpc.Trait.LOCAL)) {
         auth.requireUser(call.credentials());
       }
       return false;
@@ -111,16 +108,7 @@ public record Dispatcher(
     }
   }
 
-  private void requireVoter() {
-    if (isLearner.getAsBoolean()) {
-      throw KvError.NOT_SUPPORTED_FOR_LEARNER.exception();
-    }
-  }
-
   void checkRequest(DispatchedCall call, Message request) {
-    if (call.rpc().has(Rpc.Trait.STALE) && !((RangeRequest) request).getSerializable()) {
-      requireVoter();
-    }
     Optional<Permissions> user = identify(call, request);
     if (call.rpc().has(Rpc.Trait.BIDI)) {
       authorize(call, user, request);
@@ -137,7 +125,7 @@ public record Dispatcher(
     try {
       authorize(call, user, request);
     } catch (KvException denial) {
-      if (call.rpc().has(Rpc.Trait.LEARNER)) {
+      if (call.rpc().has(Rpc.Trait.LOCAL)) {
         throw denial;
       }
       call.afterWork(

@@ -1,5 +1,7 @@
 package io.balsa.kv.call;
 
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.call.Fitness.State;
 import io.balsa.kv.api.KvError.Code;
 import io.balsa.kv.rpc.CallException;
 import io.balsa.raft.NodeStatus;
@@ -14,9 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Keeps client calls away from the state until this process has caught up with a leader for the first time. Before
- * that, the state can be older than what clients have seen, and can lack the users and roles. The gate holds a call
- * briefly, and then refuses it with UNAVAILABLE. Thread-safe; doesn't block.
+ * Applies the member's {@link Fitness} to calls. A member that starts holds a call briefly, and then refuses it. An unfit
+ * member refuses calls at once, and ends those that are open. Thread-safe; doesn't block.
  */
 public final class ReadinessGate {
 
@@ -29,76 +30,107 @@ public final class ReadinessGate {
   /** The Go client repeats a write only after this text, which means "no effect". It repeats reads after any text. */
   private static final String GO_CLIENT_RETRY = "there is no connection available";
 
-  private static final String LOST_MAJORITY =
-      ". If the majority is lost permanently, stop this member and save its data with 'balsactl snapshot export'";
-
-  private final Supplier<NodeStatus> status;
+  private final Fitness fitness;
   private final Lane timer;
   private final Set<CompletableFuture<Void>> held =
       Collections.synchronizedSet(new LinkedHashSet<>());
-  private volatile boolean isOpen;
 
-  public ReadinessGate(Supplier<NodeStatus> status, Lane timer) {
-    this.status = status;
+  /** The open calls whose clients could use another member. */
+  private final Set<DispatchedCall> movable = Collections.synchronizedSet(new LinkedHashSet<>());
+
+  public ReadinessGate(Fitness fitness, Lane timer) {
+    this.fitness = fitness;
     this.timer = timer;
+    fitness.addListener(this::onChange);
   }
 
-  /** Starts the held calls, and admits all later ones. */
-  public void open() {
-    isOpen = true;
-    List.copyOf(held).forEach(call -> call.complete(null));
-  }
-
-  public boolean isOpen() {
-    return isOpen;
-  }
-
-  /** Returns why the member refuses client calls; empty if it serves them. */
-  public Optional<String> refusal() {
-    if (isOpen) {
-      return Optional.empty();
-    }
-    NodeStatus node = status.get();
-    return Optional.of(
-        "this member isn't ready: it %s (term %d, applied index %d, last index %d)%s"
-            .formatted(
-                node.leader().isPresent()
-                    ? "is catching up with the leader"
-                    : "waits for a leader, which needs a majority of the members",
-                node.term(),
-                node.appliedIndex(),
-                node.lastIndex(),
-                node.leader().isPresent() ? "" : LOST_MAJORITY));
+  /** Whether calls may read the state, because this process has caught up with a leader once. */
+  boolean isOpen() {
+    return fitness.state() != State.STARTING;
   }
 
   /** Returns a future that completes when the gate opens, and fails if this takes too long. */
   CompletableFuture<Void> hold(DispatchedCall call, CallTransport transport) {
-    boolean isGoClient = transport.header(CallTransport.CLIENT_VERSION) != null;
     CompletableFuture<Void> released = new CompletableFuture<>();
     held.add(released);
-    if (isOpen) {
+    if (isOpen()) {
       released.complete(null);
     }
     var timeout =
         timer.schedule(
-            Duration.ofMillis(isGoClient ? GO_CLIENT_HOLD_MILLIS : HOLD_MILLIS),
+            Duration.ofMillis(isGoClient(transport) ? GO_CLIENT_HOLD_MILLIS : HOLD_MILLIS),
             () -> released.complete(null));
     call.onEnd(
         () -> {
           timeout.cancel();
           held.remove(released);
         });
-    return released
-        .thenRun(() -> held.remove(released))
-        .thenRun(() -> requireOpen(isGoClient && !call.rpc().has(Rpc.Trait.DIAGNOSTIC)));
+    return released.thenRun(
+        () -> {
+          held.remove(released);
+          if (!isOpen()) {
+            throw refusal(State.STARTING, call.rpc(), transport);
+          }
+        });
   }
 
-  private void requireOpen(boolean needsRetryText) {
-    Optional<String> refusal = refusal();
-    if (refusal.isEmpty()) {
+  /** Throws if the client should use another member. A client in this process has none, and is never sent away. */
+  void requireFit(DispatchedCall call, CallTransport transport) {
+    Rpc rpc = call.rpc();
+    if (rpc.has(Rpc.Trait.STATELESS)
+        || rpc.has(Rpc.Trait.MAINTENANCE)
+        || transport.connection().equals(Connection.IN_PROCESS)) {
       return;
     }
-    String reason = "balsa: " + refusal.get() + ". The call had no effect; use another member";
-    throw new CallException(Code.UNAVAILABLE, needsRetryText ? GO_CLIENT_RETRY : reason);
+    // Added before the check, so that the call also ends if the state changes after the check.
+    movable.add(call);
+    call.onEnd(() -> movable.remove(call));
+    State state = fitness.state();
+    if (refuses(state, rpc)) {
+      throw refusal(state, rpc, transport);
+    }
+  }
+
+  /** A renewal needs only the leader. Forwarding it saves the leases of clients that know no other member. */
+  private static boolean refuses(State state, Rpc rpc) {
+    return rpc.has(Rpc.Trait.RENEWAL) ? state == State.CUT_OFF : state.isUnfit();
+  }
+
+  /** Whether a call that has begun is better off if it stays. */
+  private static boolean mayFinish(State state, Rpc rpc) {
+    return switch (rpc) {
+      case SNAPSHOT, RANGE_STREAM -> true; // They read a fixed revision, and can't be resumed.
+      case RANGE, LOCK, CAMPAIGN -> false;
+      // No client repeats a write. It can still find a leader, or else fails without an effect.
+      default -> rpc.isUnary() && state == State.CUT_OFF;
+    };
+  }
+
+  private void onChange(State state) {
+    if (state == State.FIT) {
+      List.copyOf(held).forEach(call -> call.complete(null));
+    } else if (state.isUnfit()) {
+      CallException ended =
+          new CallException(
+              KvError.CALL_ABANDONED,
+              fitness.reason(state) + ". The outcome of a write is unknown; use another member");
+      for (DispatchedCall call : List.copyOf(movable)) {
+        if (refuses(state, call.rpc()) && !mayFinish(state, call.rpc())) {
+          call.fail(ended);
+        }
+      }
+    }
+  }
+
+  private CallException refusal(State state, Rpc rpc, CallTransport transport) {
+    return isGoClient(transport) && !rpc.has(Rpc.Trait.DIAGNOSTIC)
+        ? new CallException(Code.UNAVAILABLE, GO_CLIENT_RETRY)
+        : new CallException(
+            KvError.NOT_READY,
+            fitness.reason(state) + ". The call had no effect; use another member");
+  }
+
+  private static boolean isGoClient(CallTransport transport) {
+    return transport.header(CallTransport.CLIENT_VERSION) != null;
   }
 }

@@ -8,11 +8,11 @@ import static io.balsa.kv.call.Access.USER_READ;
 import static io.balsa.kv.call.Rpc.Trait.BIDI;
 import static io.balsa.kv.call.Rpc.Trait.DIAGNOSTIC;
 import static io.balsa.kv.call.Rpc.Trait.KV_ALIAS;
-import static io.balsa.kv.call.Rpc.Trait.LEARNER;
+import static io.balsa.kv.call.Rpc.Trait.LOCAL;
 import static io.balsa.kv.call.Rpc.Trait.LIMITED;
 import static io.balsa.kv.call.Rpc.Trait.READ;
 import static io.balsa.kv.call.Rpc.Trait.RENEWAL;
-import static io.balsa.kv.call.Rpc.Trait.STALE;
+import static io.balsa.kv.call.Rpc.Trait.MAINTENANCE;
 import static io.balsa.kv.call.Rpc.Trait.STATELESS;
 import static io.balsa.kv.call.Rpc.Trait.STREAM;
 import static io.balsa.kv.call.Rpc.Trait.WRITE;
@@ -29,7 +29,7 @@ import java.util.Set;
  */
 @SuppressWarnings("ImmutableEnumChecker") // The permission and the set of traits never change.
 public enum Rpc {
-  RANGE("etcdserverpb.KV/Range", DEFERRED, "kv/range", LIMITED, READ, STALE, DIAGNOSTIC),
+  RANGE("etcdserverpb.KV/Range", DEFERRED, "kv/range", LIMITED, READ, DIAGNOSTIC),
   RANGE_STREAM("etcdserverpb.KV/RangeStream", Access.RANGE_READ, "", STREAM, LIMITED, READ),
   PUT("etcdserverpb.KV/Put", DEFERRED, "kv/put", LIMITED, WRITE),
   DELETE_RANGE("etcdserverpb.KV/DeleteRange", DEFERRED, "kv/deleterange", LIMITED, WRITE),
@@ -51,12 +51,12 @@ public enum Rpc {
   MEMBER_PROMOTE("etcdserverpb.Cluster/MemberPromote", ROOT, "cluster/member/promote"),
 
   ALARM("etcdserverpb.Maintenance/Alarm", Access.ALARMS, "maintenance/alarm"),
-  STATUS("etcdserverpb.Maintenance/Status", USER_READ, "maintenance/status", LEARNER, DIAGNOSTIC),
-  DEFRAGMENT("etcdserverpb.Maintenance/Defragment", ROOT, "maintenance/defragment"),
-  HASH("etcdserverpb.Maintenance/Hash", ROOT_READ, "maintenance/hash"),
-  HASH_KV("etcdserverpb.Maintenance/HashKV", ROOT_READ, "maintenance/hashkv"),
-  SNAPSHOT("etcdserverpb.Maintenance/Snapshot", ROOT_READ, "maintenance/snapshot", STREAM, LEARNER),
-  MOVE_LEADER("etcdserverpb.Maintenance/MoveLeader", ROOT, "maintenance/transfer-leadership"),
+  STATUS("etcdserverpb.Maintenance/Status", USER_READ, "maintenance/status", MAINTENANCE, LOCAL, DIAGNOSTIC),
+  DEFRAGMENT("etcdserverpb.Maintenance/Defragment", ROOT, "maintenance/defragment", MAINTENANCE),
+  HASH("etcdserverpb.Maintenance/Hash", ROOT_READ, "maintenance/hash", MAINTENANCE),
+  HASH_KV("etcdserverpb.Maintenance/HashKV", ROOT_READ, "maintenance/hashkv", MAINTENANCE),
+  SNAPSHOT("etcdserverpb.Maintenance/Snapshot", ROOT_READ, "maintenance/snapshot", STREAM, LOCAL),
+  MOVE_LEADER("etcdserverpb.Maintenance/MoveLeader", ROOT, "maintenance/transfer-leadership", MAINTENANCE),
   DOWNGRADE("etcdserverpb.Maintenance/Downgrade", ROOT, "maintenance/downgrade"),
 
   AUTHENTICATE("etcdserverpb.Auth/Authenticate", OPEN, "auth/authenticate"),
@@ -86,25 +86,25 @@ public enum Rpc {
   OBSERVE("v3electionpb.Election/Observe", Access.ELECTION_READ, "election/observe", STREAM),
   RESIGN("v3electionpb.Election/Resign", Access.RESIGNED_KEY, "election/resign"),
 
-  CLUSTER_STATUS("balsa.kv.Admin/ClusterStatus", USER_READ, "balsa/status", LEARNER),
+  CLUSTER_STATUS("balsa.kv.Admin/ClusterStatus", USER_READ, "balsa/status", MAINTENANCE, LOCAL),
   ADMIN_MOVE_LEADER("balsa.kv.Admin/MoveLeader", ROOT, "balsa/move-leader"),
-  LIST_KEYS("balsa.kv.Admin/ListKeys", DEFERRED, "balsa/keys", LIMITED, LEARNER),
-  KEY_HISTORY("balsa.kv.Admin/KeyHistory", DEFERRED, "balsa/history", LIMITED, LEARNER),
+  LIST_KEYS("balsa.kv.Admin/ListKeys", DEFERRED, "balsa/keys", LIMITED, LOCAL),
+  KEY_HISTORY("balsa.kv.Admin/KeyHistory", DEFERRED, "balsa/history", LIMITED, LOCAL),
   REVISION_AT("balsa.kv.Admin/RevisionAt", USER_READ, "balsa/revision", LIMITED),
   CLAIM_BACKUP("balsa.kv.Admin/ClaimBackup", ROOT, "balsa/claim-backup"),
   FINALIZE_UPGRADE("balsa.kv.Admin/FinalizeUpgrade", ROOT, "balsa/finalize-upgrade"),
 
   FOLLOW("balsa.kv.Standby/Follow", ROOT, ""),
 
-  HEALTH_CHECK("grpc.health.v1.Health/Check", OPEN, "", LEARNER, STATELESS),
-  HEALTH_WATCH("grpc.health.v1.Health/Watch", OPEN, "", STREAM, LEARNER, STATELESS),
+  HEALTH_CHECK("grpc.health.v1.Health/Check", OPEN, "", LOCAL, STATELESS),
+  HEALTH_WATCH("grpc.health.v1.Health/Watch", OPEN, "", STREAM, LOCAL, STATELESS),
 
   REFLECTION(
       "grpc.reflection.v1.ServerReflection/ServerReflectionInfo",
       OPEN,
       "",
       BIDI,
-      LEARNER,
+      LOCAL,
       STATELESS),
 
   OLD_REFLECTION(
@@ -112,10 +112,10 @@ public enum Rpc {
       OPEN,
       "",
       BIDI,
-      LEARNER,
+      LOCAL,
       STATELESS);
 
-  /** A difference from the default: a unary call without a rate limit, which only a voter that is ready serves. */
+  /** A difference from the default: a unary call without a rate limit, which only a member that is fit serves. */
   public enum Trait {
     /** Has a stream of responses. */
     STREAM,
@@ -130,10 +130,10 @@ public enum Rpc {
     READ,
     /** Is timed as a write in the member's status. */
     WRITE,
-    /** Is also served by a learner, although its state may lag far behind. */
-    LEARNER,
-    /** Is also served by a learner if the request is a serializable range request. */
-    STALE,
+    /** Needs no leader, so that no read barrier precedes a denial. */
+    LOCAL,
+    /** Examines or repairs this member, and is therefore also served while the member is unfit. */
+    MAINTENANCE,
     /** Doesn't read the state, and is therefore served before the member is ready. */
     STATELESS,
     /** Is a read that operators use for a diagnosis, so its error always says why the member isn't ready. */

@@ -1,5 +1,7 @@
 package io.balsa.kv.engine;
 
+import io.balsa.kv.call.Fitness;
+import io.balsa.kv.request.FitnessMonitor;
 import io.balsa.kv.admin.AdminFeature;
 import io.balsa.kv.admin.CallTimers;
 import io.balsa.kv.api.KvError;
@@ -62,7 +64,6 @@ public final class Engine {
   private final PeerCalls peers;
   private final PrefixQuotas prefixQuotas;
   private final DiskMonitor disk;
-  private final ReadinessGate gate;
   private final MembershipFeature membership;
   private final ClusterMemory smallest;
   private final AuthFeature auth;
@@ -110,7 +111,6 @@ public final class Engine {
 
     countWrites(parts, resources);
 
-    this.gate = new ReadinessGate(parts.node()::status, context.timers());
     this.membership =
         new MembershipFeature(context, members, parts.network(), config.memberRules());
     this.smallest = new ClusterMemory(context, peers, config.memory());
@@ -123,8 +123,7 @@ public final class Engine {
         new AdminFeature(context, timers, peers, watches, leases, backup, quota.quotaBytes());
     RequestValidator validator = new RequestValidator(config.txnOpsMax(), smallest::keyBytesMax);
     List<Feature> own =
-        List.of(
-            membership,
+        List.of(new FitnessMonitor(context, peers), membership,
             smallest,
             auth,
             leases,
@@ -161,8 +160,7 @@ public final class Engine {
         parts.runtime().lane("kv-timers"),
         parts.state(),
         members,
-        parts.node(),
-        router,
+        parts.node(), new Fitness(parts.node()::status), router,
         reads,
         parts.memory(),
         parts.traffic(),
@@ -190,7 +188,6 @@ public final class Engine {
 
   private void onPublished(Member self, @Nullable Throwable failure) {
     if (failure == null) {
-      gate.open();
       features.forEach(Feature::onReady);
       ready.complete(null);
     } else if (ready.isDone()
@@ -201,7 +198,7 @@ public final class Engine {
       log.warn(
           "can't publish the client URLs ({}), retrying; {}",
           KvException.unwrap(failure).getMessage(),
-          gate.refusal().orElse("not ready"));
+          context.fitness().problem().orElse("not ready"));
       context.timers().schedule(PUBLISH_RETRY, () -> publish(self));
     }
   }
@@ -233,11 +230,9 @@ public final class Engine {
         new RateLimiter(
             config.quotas(), context.memory().rejections(), context.runtime()::nanoTime);
     return new Dispatcher(
-        handlers,
-        gate,
+        handlers, new ReadinessGate(context.fitness(), context.timers()),
         leader,
         new CancelledCalls(config.memory().callsMax(), context.router()::readBarrier),
-        context::isLearner,
         auth.authenticator(),
         rates::admit,
         context.memory(),
@@ -266,10 +261,6 @@ public final class Engine {
 
   public WatchFeature watches() {
     return watches;
-  }
-
-  public ReadinessGate gate() {
-    return gate;
   }
 
   public PrefixQuotas prefixQuotas() {

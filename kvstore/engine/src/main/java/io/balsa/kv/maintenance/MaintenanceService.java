@@ -97,6 +97,7 @@ final class MaintenanceService implements AutoCloseable {
             leader -> status.setLeader(MemberId.of(leader).value()),
             () -> status.addErrors(KvError.NO_LEADER.text()));
     state.alarms().active().forEach(alarm -> status.addErrors(alarm.toString()));
+    member.fitness().problem().ifPresent(status::addErrors);
     return status.build();
   }
 

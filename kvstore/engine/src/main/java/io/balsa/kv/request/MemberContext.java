@@ -1,5 +1,6 @@
 package io.balsa.kv.request;
 
+import io.balsa.kv.call.Fitness;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.rpc.ClientMemory;
@@ -29,6 +30,7 @@ public record MemberContext(
     KvStateMachine state,
     MemberDirectory members,
     RaftNode<KvResult> node,
+    Fitness fitness,
     RequestRouter router,
     Scheduler scheduler,
     ClientMemory memory,

@@ -1,5 +1,6 @@
 package io.balsa.kv.request;
 
+import com.google.protobuf.Int64Value;
 import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
@@ -48,6 +49,10 @@ public record PeerMethod<Q extends Message, R extends Message>(
 
   public static final PeerMethod<Empty, MemberDetails> DETAILS =
       new PeerMethod<>("Details", Empty.parser(), MemberDetails.parser());
+
+  /** Returns the nanoseconds since the member could last serve a linearizable read. Fails unless the member is fit. */
+  public static final PeerMethod<Empty, Int64Value> LAST_SERVED =
+      new PeerMethod<>("LastServed", Empty.parser(), Int64Value.parser());
 
   /** Each side tells the other its own limits. */
   public static final PeerMethod<MemoryLimits, MemoryLimits> MEMORY_LIMITS =

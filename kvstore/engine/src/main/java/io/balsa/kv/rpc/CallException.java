@@ -1,5 +1,6 @@
 package io.balsa.kv.rpc;
 
+import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvError.Code;
 
 /**
@@ -16,6 +17,11 @@ public final class CallException extends RuntimeException {
     super(code + ": " + text, null, false, false);
     this.code = code;
     this.text = text;
+  }
+
+  /** Appends details to one of Balsa's own errors. Clients compare the whole text of etcd's errors. */
+  public CallException(KvError error, String details) {
+    this(error.code(), error.text() + ": " + details);
   }
 
   public CallStatus status() {

@@ -41,20 +41,14 @@ public final class TestMember implements Authenticator {
   /** @param budget the memory for everything */
   public TestMember(MemoryBudget budget) {
     Lane timer = runtime.lane("calls");
-    ReadinessGate gate =
-        new ReadinessGate(
-            () -> {
-              throw new AssertionError("the gate is open");
-            },
-            timer);
-    gate.open();
+    Fitness fitness = new Fitness(() -> { throw new AssertionError("the member is fit"); });
+    fitness.set(Fitness.State.FIT);
     dispatcher =
         new Dispatcher(
             handlers,
-            gate,
+            new ReadinessGate(fitness, timer),
             new LeaderRequirement(() -> hasLeader, ELECTION, timer),
             new CancelledCalls(CALLS_MAX, () -> readBarrier),
-            () -> false,
             this,
             client -> {},
             new ClientMemory(

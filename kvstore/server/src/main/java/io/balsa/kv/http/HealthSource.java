@@ -9,8 +9,11 @@ import java.util.concurrent.CompletableFuture;
 /** The health of a member, for the health and readiness endpoints. Thread-safe and non-blocking. */
 public interface HealthSource {
 
-  /** Returns why the member doesn't serve clients yet; empty once it has caught up after its start. */
-  Optional<String> refusal();
+  /** Returns why the member serves no clients; empty if it is fit to serve. */
+ Optional<String> refusal();
+
+/** Whether the member hasn't caught up since its start. */
+boolean isStarting();
 
   /** Returns the active alarms, and NOSPACE while the member refuses writes because of full disks. */
   Collection<AlarmType> alarms();

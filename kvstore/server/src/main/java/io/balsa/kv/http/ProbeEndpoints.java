@@ -46,7 +46,7 @@ public final class ProbeEndpoints {
     Check nonLearner = new Check("non_learner", () -> nonLearner(member));
     Check caughtUp =
         new Check("caught_up", () -> CompletableFuture.completedFuture(member.refusal()));
-    add(routes, "/livez", List.of(serializable, progress(member, ProbeEndpoints::isHung)));
+    add(routes, "/livez", List.of(serializable, progress(member)));
     add(
         routes,
         "/readyz",
@@ -55,14 +55,13 @@ public final class ProbeEndpoints {
             serializable,
             linearizable,
             nonLearner,
-            caughtUp,
-            progress(member, stall -> true)));
+            caughtUp));
   }
 
-  private static Check progress(HealthSource member, Predicate<Stall> fails) {
+  private static Check progress(HealthSource member) {
     return new Check(
         "progress",
-        () -> CompletableFuture.completedFuture(member.stall().filter(fails).map(Stall::toString)));
+        () -> CompletableFuture.completedFuture(member.stall().filter(ProbeEndpoints::isHung).map(Stall::toString)));
   }
 
   /** A restart frees no disk space, and would begin a slow snapshot again. */

@@ -1,5 +1,6 @@
 package io.balsa.kv.metrics;
 
+import io.balsa.kv.call.Fitness;
 import io.balsa.kv.engine.Engine;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.StoreVersion;
@@ -177,8 +178,8 @@ public final class MemberMetrics {
     addRaft(member.router(), member::isLearner);
     gauge(
         "balsa_server_ready",
-        "Whether this member has caught up since its start, and serves clients.",
-        () -> engine.gate().isOpen() ? 1 : 0);
+        "Whether this member is fit to serve clients: 0 while it starts, or sends them to other members.",
+() -> member.fitness().state() == Fitness.State.FIT ? 1 : 0);
     gauge(
         "balsa_server_pending_voters",
         "Members that are listed as voters, but count towards no quorum until they have caught up.",

@@ -1,5 +1,6 @@
 package io.balsa.kv.server;
 
+import io.balsa.kv.call.Fitness;
 import io.balsa.kv.call.ReadinessGate;
 import io.balsa.kv.http.HealthSource;
 import io.balsa.kv.maintenance.DiskMonitor;
@@ -17,19 +18,19 @@ import java.util.stream.Stream;
 /** Reports whether this member can serve requests. Thread-safe and non-blocking. */
 final class MemberHealth implements HealthSource {
   private final MemberContext member;
-  private final ReadinessGate gate;
   private final DiskMonitor disk;
 
-  MemberHealth(MemberContext member, ReadinessGate gate, DiskMonitor disk) {
+  MemberHealth(MemberContext member, DiskMonitor disk) {
     this.member = member;
-    this.gate = gate;
     this.disk = disk;
   }
 
   @Override
   public Optional<String> refusal() {
-    return gate.refusal();
-  }
+    return member.fitness().problem(); }
+
+@Override
+public boolean isStarting() { return member.fitness().state() == Fitness.State.STARTING; }
 
   @Override
   public Collection<AlarmType> alarms() {
@@ -55,13 +56,9 @@ final class MemberHealth implements HealthSource {
 
   @Override
   public CompletableFuture<Void> read(boolean serializable) {
-    if (!serializable && !gate.isOpen()) {
+    if (!serializable && refusal().isPresent()) {
       // A read barrier would delay the response beyond the timeout of most probes.
       return CompletableFuture.failedFuture(new IllegalStateException("the member isn't ready"));
-    }
-    Optional<Stall> stall = stall();
-    if (!serializable && stall.isPresent()) {
-      return CompletableFuture.failedFuture(new IllegalStateException(stall.get().toString()));
     }
     // Busy read threads are a reason to use another member, but not to restart this one.
     return serializable

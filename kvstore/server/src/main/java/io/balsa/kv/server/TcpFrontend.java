@@ -1,5 +1,6 @@
 package io.balsa.kv.server;
 
+import io.balsa.kv.server.grpc.ConnectionGate;
 import io.balsa.kv.call.CallObserver;
 import io.balsa.kv.call.Dispatcher;
 import io.balsa.kv.engine.Engine;
@@ -64,7 +65,8 @@ final class TcpFrontend implements Frontend {
   private final ClientSockets monitoring;
   private final PrometheusRegistry registry = new PrometheusRegistry();
   private final DiskMetrics disk = new DiskMetrics(registry);
-  private final SlowApplyLog slowApplies;
+  private final HealthService health = new HealthService();
+ private final SlowApplyLog slowApplies;
   private final Consumer<InProcessChannel> onServing;
   private @Nullable MemberMetrics metrics;
 
@@ -91,7 +93,7 @@ final class TcpFrontend implements Frontend {
 
   @Override
   public List<Feature> features() {
-    return List.of(new HealthService(), new ReflectionService());
+    return List.of(health, new ReflectionService());
   }
 
   @Override
@@ -138,13 +140,17 @@ final class TcpFrontend implements Frontend {
     MemberMetrics measured = Objects.requireNonNull(metrics);
     List<ReservedPort> clientSockets = clients.secured(tls);
     List<ReservedPort> httpSockets = http.secured(tls);
-    Dispatcher dispatcher = dispatcher(engine, measured);
+    // Before the dispatcher's listener, so that a client doesn't repeat an ended call here.
+ConnectionGate gate = new ConnectionGate();
+context.fitness().addListener(gate::onChange);
+context.fitness().addListener(health::onChange);
+Dispatcher dispatcher = dispatcher(engine, measured);
     HttpEndpoint endpoint =
         new HttpEndpoint(
             context.runtime(),
             config.http(),
             dispatcher,
-            new MemberHealth(context, engine.gate(), engine.disk()),
+            new MemberHealth(context, engine.disk()),
             measured);
     ClientLimits limits = clientLimits(context, dispatcher);
     serveHttp(monitoring.secured(tls), endpoint.monitoring(), limits.forMonitoring());
@@ -154,8 +160,7 @@ final class TcpFrontend implements Frontend {
             clientSockets,
             config.clientPort(),
             GrpcServices.of(dispatcher),
-            httpSockets.isEmpty() ? endpoint.handler() : this::rejectHttp,
-            limits);
+            httpSockets.isEmpty() ? endpoint.handler() : this::rejectHttp, limits, gate);
     resources.add("the client port", port::close);
     onServing.accept(serveInProcess(context, dispatcher, limits));
     log.info(

@@ -27,13 +27,15 @@ final class HealthPagesTest {
     private List<AlarmType> alarms = List.of();
     private boolean hasLeader = true;
     private boolean isLearner;
+private Optional<String> refusal = Optional.empty();
     private boolean reads = true;
     private boolean readsLinearizably = true;
 
     @Override
     public Optional<String> refusal() {
-      return Optional.empty();
-    }
+      return refusal; }
+
+@Override public boolean isStarting() { return false; }
 
     @Override
     public Collection<AlarmType> alarms() {
@@ -125,12 +127,11 @@ final class HealthPagesTest {
             [+]linearizable_read ok
             [+]non_learner ok
             [+]caught_up ok
-            [+]progress ok
             ok
             """);
     assertThat(get("/readyz?verbose&exclude=linearizable_read&exclude=non_learner&exclude=other"))
         .isEqualTo(
-            "200 [+]data_corruption ok\n[+]serializable_read ok\n[+]caught_up ok\n[+]progress ok\nok\n");
+            "200 [+]data_corruption ok\n[+]serializable_read ok\n[+]caught_up ok\nok\n");
   }
 
   @Test
@@ -145,15 +146,23 @@ final class HealthPagesTest {
             [-]linearizable_read failed: range error: etcdserver: request timed out
             [+]non_learner ok
             [+]caught_up ok
-            [+]progress ok
             """);
     assertThat(get("/readyz?exclude=linearizable_read")).isEqualTo("200 ok\n");
   }
 
   @Test
-  void stallEndsReadinessAtOnceAndLivenessOnlyIfARestartMayHelp() {
+  void unfitMemberIsLiveButNotReady() {
+member.refusal = Optional.of("its disk is full");
+assertThat(get("/readyz")).startsWith("503 ").contains("its disk is full");
+assertThat(get("/health")).startsWith("503 ").contains("its disk is full");
+assertThat(get("/livez")).startsWith("200 ");
+assertThat(get("/health?serializable=true")).startsWith("200 ");
+}
+
+@Test
+void stallAloneKeepsReadinessAndEndsLivenessOnlyIfARestartMayHelp() {
     member.stall = Optional.of(new Stall(Stall.Kind.APPLY, Duration.ofSeconds(2), false));
-    assertThat(get("/readyz")).startsWith("503 ").contains("2000 ms in applying commands");
+    assertThat(get("/readyz")).startsWith("200 ");
     assertThat(get("/livez")).startsWith("200 ");
     member.stall = Optional.of(new Stall(Stall.Kind.LOG_WRITE, Duration.ofHours(1), true));
     assertThat(get("/livez")).startsWith("200 ");

@@ -1,5 +1,6 @@
 package io.balsa.kv.simulator;
 
+import io.balsa.kv.simulator.oracle.FitnessOracle;
 import io.balsa.kv.simulator.archive.ArchiveWorkload;
 import io.balsa.kv.simulator.auth.AuthWorkload;
 import io.balsa.kv.simulator.fault.AbsentMinority;
@@ -66,9 +67,9 @@ final class Workloads {
           sometimes("watches", 60, WatchWorkload::new),
           sometimes("leases", 35, LeaseWorkload::new),
           sometimes("locks", 35, LockWorkload::new),
-          sometimes("standby", 12, StandbyWorkload::new).excluding("prefixes"),
+          sometimes("standby", 12, StandbyWorkload::new).excluding("prefixes", "fitness"),
           sometimes("prefixes", 20, PrefixWorkload::new),
-          sometimes("rates", 8, RateWorkload::new).excluding("long-stall", "short-terms"),
+          sometimes("rates", 8, RateWorkload::new).excluding("long-stall", "short-terms", "fitness"),
 
           // The operator's tools.
           sometimes("maintenance", 30, MaintenanceWorkload::new),
@@ -83,6 +84,7 @@ final class Workloads {
           sometimes("short-terms", 15, ShortTerms::new),
           sometimes("faults", 97, Faults::new),
           sometimes("minority", 70, AbsentMinority::new),
+          sometimes("fitness", 25, FitnessOracle::new),
           sometimes("force-new-cluster", 5, ForcedCluster::new),
           // Last, so that its checks include the timeline of a forced cluster.
           sometimes("archive", 30, ArchiveWorkload::new));
@@ -106,8 +108,7 @@ final class Workloads {
           "leases",
           "long-stall",
           "short-terms",
-          "locks",
-          "standby",
+          "fitness", "locks", "standby",
           "maintenance",
           "backup",
           "corruption");

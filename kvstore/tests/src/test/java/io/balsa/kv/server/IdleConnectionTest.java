@@ -1,5 +1,6 @@
 package io.balsa.kv.server;
 
+import io.balsa.kv.server.grpc.ConnectionGate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.kv.http.HttpConnection;
@@ -38,7 +39,7 @@ final class IdleConnectionTest {
         .addLast(
             new PrefaceDetector(
                 grpc,
-                pipeline -> HttpConnection.addTo(pipeline, routes, 0, MemoryBudget.UNLIMITED)));
+                pipeline -> HttpConnection.addTo(pipeline, routes, 0, MemoryBudget.UNLIMITED), new ConnectionGate()));
     return channel;
   }
 

@@ -1,5 +1,7 @@
 package io.balsa.kv.server;
 
+import io.balsa.kv.client.StoreClient;
+import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.kv.api.KvError;
@@ -64,7 +66,7 @@ final class ReadinessGateTest {
 
   @Test
   void everyCallIsRefusedOnEveryChannel() throws Exception {
-    try (MemberClient client = new MemberClient(cluster, 0)) {
+    try (StoreClient client = StoreClient.builder(List.of(cluster.member(0).clientUrl())).build()) {
       Map<String, CompletableFuture<Status>> calls = new TreeMap<>();
       for (MethodDescriptor<?, ?> method : allMethods().toList()) {
         String name = method.getFullMethodName();

@@ -1,5 +1,6 @@
 package io.balsa.kv.server;
 
+import io.balsa.kv.server.grpc.ConnectionGate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -96,7 +97,7 @@ final class WatchFanOutTest {
                 ClientMemory.UNLIMITED,
                 new TestMember(),
                 Scheduler.ofThreads(new ManualRuntime(1), "test", 1),
-                SETTINGS.messageBytesMax()));
+                SETTINGS.messageBytesMax()), new ConnectionGate());
     channel = NettyChannelBuilder.forAddress(socket.address()).usePlaintext().build();
     requests = WatchGrpc.newStub(channel).watch(new Queueing());
   }

@@ -52,6 +52,9 @@ public final class StatusScreen {
       if (member.getPendingVoter()) {
         out.print("\n" + pendingNote(member) + "\n");
       }
+      if (!member.getDetails().getProblem().isEmpty()) {
+        out.print("\n" + name(member) + ": " + member.getDetails().getProblem() + "\n");
+      }
       if (!member.getError().isEmpty()) {
         out.print("\n" + name(member) + " doesn't answer: " + member.getError() + "\n");
       }

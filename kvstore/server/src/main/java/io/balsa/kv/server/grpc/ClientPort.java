@@ -83,17 +83,16 @@ public final class ClientPort implements AutoCloseable {
       Settings settings,
       List<ServerServiceDefinition> services,
       HttpHandler http,
-      ClientLimits limits) {
-    EventLoopGroup acceptor = eventLoops(1, "kv-accept");
+      ClientLimits limits, ConnectionGate gate) { EventLoopGroup acceptor = eventLoops(1, "kv-accept");
     EventLoopGroup workers = eventLoops(ClientLimits.WORKERS, "kv-client");
-    return start(sockets, settings, services, http, limits, acceptor, workers);
+    return start(sockets, settings, services, http, limits, gate, acceptor, workers);
   }
 
   /** Like {@link #serve}, but without gRPC services and with one thread, for example for metrics and health checks. */
   public static ClientPort serveHttp(
       List<ReservedPort> sockets, Settings settings, HttpHandler http, ClientLimits limits) {
     EventLoopGroup thread = eventLoops(1, "kv-http-port");
-    return start(sockets, settings, List.of(), http, limits, thread, thread);
+    return start(sockets, settings, List.of(), http, limits, new ConnectionGate(), thread, thread);
   }
 
   private static ClientPort start(
@@ -101,8 +100,7 @@ public final class ClientPort implements AutoCloseable {
       Settings settings,
       List<ServerServiceDefinition> services,
       HttpHandler http,
-      ClientLimits limits,
-      EventLoopGroup acceptor,
+      ClientLimits limits, ConnectionGate gate, EventLoopGroup acceptor,
       EventLoopGroup workers) {
     OpenCalls calls = new OpenCalls(limits);
     calls.startChecks(workers.next());
@@ -119,7 +117,7 @@ public final class ClientPort implements AutoCloseable {
             .withChildOption(ChannelOption.SO_KEEPALIVE, null)
             .withChildOption(ChannelOption.SO_SNDBUF, SEND_BUFFER_BYTES)
             .withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WATER_MARK)
-            .protocolNegotiator(new PortMultiplexer(http, settings.jsonBytesMax(), limits, calls))
+            .protocolNegotiator(new PortMultiplexer(http, settings.jsonBytesMax(), limits, calls, gate))
             // Disables gRPC's handshake timeout, because HTTP/1.1 connections never complete that
             // handshake. PrefaceDetector closes connections on which the client sends nothing.
             .handshakeTimeout(365, TimeUnit.DAYS)

@@ -1,5 +1,6 @@
 package io.balsa.kv.server.grpc;
 
+import io.balsa.kv.call.Fitness;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvError.Code;
 import io.balsa.kv.call.Call;
@@ -17,8 +18,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The standard gRPC health service. Like etcd, it reports only the health of the whole server, which is SERVING from
- * the moment the member is ready until it stops. gRPC's own implementation isn't used, because it can't end open
+ * The standard gRPC health service. Like etcd, it reports only the health of the whole server, which is SERVING while
+ * the member is fit to serve. gRPC's own implementation isn't used, because it can't end open
  * {@code Watch} calls, and these would delay the shutdown. Thread-safe; no method blocks.
  */
 public final class HealthService implements Feature {
@@ -62,11 +63,10 @@ public final class HealthService implements Feature {
     watchers.remove(call);
   }
 
-  /** Reports SERVING. Idempotent; has no effect after {@link #endStreams}. */
-  @Override
-  public synchronized void onReady() {
+  /** Must be called after each change of the member's fitness. Has no effect after {@link #endStreams}. */
+ public synchronized void onChange(Fitness.State state) {
     if (!stopped) {
-      publish(ServingStatus.SERVING);
+      publish(state == Fitness.State.FIT ? ServingStatus.SERVING : ServingStatus.NOT_SERVING);
     }
   }
 

@@ -26,8 +26,9 @@ final class PortMultiplexer implements InternalProtocolNegotiator.ProtocolNegoti
   private final HttpStreams.Service http2;
   private final ClientLimits limits;
   private final OpenCalls calls;
+ private final ConnectionGate gate;
 
-  PortMultiplexer(HttpHandler http, int bodyBytesMax, ClientLimits limits, OpenCalls calls) {
+  PortMultiplexer(HttpHandler http, int bodyBytesMax, ClientLimits limits, OpenCalls calls, ConnectionGate gate) {
     MemoryBudget requests = limits.memory().requests();
     this.http1 = pipeline -> HttpConnection.addTo(pipeline, http, bodyBytesMax, requests);
     this.http2 =
@@ -35,7 +36,7 @@ final class PortMultiplexer implements InternalProtocolNegotiator.ProtocolNegoti
             pipeline -> HttpConnection.addToStream(pipeline, http, bodyBytesMax, requests),
             new Semaphore(limits.waitingRequestsMax()));
     this.limits = limits;
-    this.calls = calls;
+    this.calls = calls; this.gate = gate;
   }
 
   @Override
@@ -46,7 +47,7 @@ final class PortMultiplexer implements InternalProtocolNegotiator.ProtocolNegoti
   @Override
   public ChannelHandler newHandler(GrpcHttp2ConnectionHandler handler) {
     CallGuard.install(handler, limits, calls, http2);
-    return new TlsInstaller(handshakes, new PrefaceDetector(grpc.newHandler(handler), http1));
+    return new TlsInstaller(handshakes, new PrefaceDetector(grpc.newHandler(handler), http1, gate));
   }
 
   @Override

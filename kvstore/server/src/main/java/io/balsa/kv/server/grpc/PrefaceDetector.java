@@ -1,5 +1,6 @@
 package io.balsa.kv.server.grpc;
 
+import java.time.Duration;
 import io.grpc.Attributes;
 import io.grpc.netty.InternalProtocolNegotiationEvent;
 import io.netty.buffer.ByteBuf;
@@ -15,8 +16,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects whether a connection uses HTTP/2 or HTTP/1.1 by the first bytes that the client sends. Runs on the connection's
- * event loop.
+ * Detects whether a connection uses HTTP/2 or HTTP/1.1 by the first bytes that the client sends. An HTTP/2 connection
+ * then waits here for the {@link ConnectionGate}. Runs on the connection's event loop.
  */
 public final class PrefaceDetector extends ByteToMessageDecoder {
   /*
@@ -33,33 +34,43 @@ public final class PrefaceDetector extends ByteToMessageDecoder {
    */
   private static final byte[] PREFACE =
       "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
-  private static final long TIMEOUT_SECONDS = 60;
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final ChannelHandler grpc;
   private final Consumer<ChannelPipeline> http1;
+  private final ConnectionGate gate;
   private @Nullable ScheduledFuture<?> timeout;
+  private boolean isHttp2;
 
   /**
    * @param grpc gRPC's plaintext negotiation
    * @param http1 adds the handlers of an HTTP/1.1 connection
    */
-  public PrefaceDetector(ChannelHandler grpc, Consumer<ChannelPipeline> http1) {
-    this.grpc = grpc;
+  public PrefaceDetector(ChannelHandler grpc, Consumer<ChannelPipeline> http1, ConnectionGate gate) { this.gate = gate; this.grpc = grpc;
     this.http1 = http1;
   }
 
   @Override
   public void handlerAdded(ChannelHandlerContext ctx) {
-    Runnable close =
+    closeAfter(ctx, TIMEOUT);
+}
+
+private void closeAfter(ChannelHandlerContext ctx, Duration delay) {
+cancelTimeout();
+Runnable close =
         () -> {
           var unused = ctx.close();
         };
-    timeout = ctx.executor().schedule(close, TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    timeout = ctx.executor().schedule(close, delay.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   @Override
   protected void handlerRemoved0(ChannelHandlerContext ctx) {
-    if (timeout != null) {
+    cancelTimeout();
+}
+
+private void cancelTimeout() {
+if (timeout != null) {
       timeout.cancel(false);
     }
   }
@@ -82,8 +93,25 @@ public final class PrefaceDetector extends ByteToMessageDecoder {
         return;
       }
     }
-    if (received == PREFACE.length) {
+    if (received < PREFACE.length) {
+      return;
+    }
+    if (!isHttp2) {
+      isHttp2 = true;
+      gate.add(ctx.channel(), () -> onGateChange(ctx));
+      closeAfter(ctx, gate.holdTime());
+    }
+    if (gate.isOpen() || ConnectionGate.isExempt(in.slice().skipBytes(PREFACE.length))) {
       switchToGrpc(ctx);
+    }
+  }
+
+  private void onGateChange(ChannelHandlerContext ctx) {
+    boolean isHeld = !ctx.isRemoved();
+    if (isHeld && gate.isOpen() && ctx.channel().isActive()) {
+      switchToGrpc(ctx);
+    } else if (!isHeld && !gate.isOpen()) {
+      var unused = ctx.channel().close(); // gRPC sends GOAWAY, and waits for the open calls.
     }
   }
 

@@ -111,7 +111,7 @@ final class ClientLimitsTest {
             2 * MIB, 100, keepAliveMinTime, Duration.ofHours(2), Duration.ofSeconds(20)),
         List.of(new Kv().bindService()),
         new HttpRoutes(),
-        limits);
+        limits, new ConnectionGate());
   }
 
   @AfterEach

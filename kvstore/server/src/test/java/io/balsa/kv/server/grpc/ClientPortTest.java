@@ -1,5 +1,9 @@
 package io.balsa.kv.server.grpc;
 
+import io.grpc.ConnectivityState;
+import io.balsa.kv.call.Fitness;
+import io.balsa.kv.client.StoreClient;
+import java.util.concurrent.CountDownLatch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -67,6 +71,7 @@ final class ClientPortTest {
   private ReservedPort first;
   private ReservedPort second;
   private ClientPort port;
+private final ConnectionGate gate = new ConnectionGate();
 
   @BeforeEach
   void serve() {
@@ -78,10 +83,9 @@ final class ClientPortTest {
             SETTINGS,
             List.of(new CountingKv().bindService()),
             routes(),
-            LIMITS);
-  }
+            LIMITS, gate); }
 
-  @AfterEach
+@AfterEach
   void close() {
     port.close();
   }
@@ -97,7 +101,45 @@ final class ClientPortTest {
   }
 
   @Test
-  void otherMethodsAndUnknownPathsAreRejected() throws Exception {
+  void unfitMemberLeavesTheRotationButCanBeAsked() throws Exception {
+ManagedChannel channel = channelTo(first);
+try (StoreClient own = StoreClient.builder(List.of(uri(first, "").toString())).build()) {
+awaitState(channel, ConnectivityState.READY);
+
+gate.onChange(Fitness.State.DISK_FULL);
+
+awaitState(channel, ConnectivityState.TRANSIENT_FAILURE);
+assertThat(own.kv().range(RangeRequest.getDefaultInstance()).getCount()).isEqualTo(42);
+assertThat(get(first, "/version").statusCode()).isEqualTo(200);
+} finally { channel.shutdownNow(); }
+}
+
+@Test
+void heldConnectionIsServedOnceTheMemberIsFit() throws Exception {
+gate.onChange(Fitness.State.STARTING);
+ManagedChannel channel = channelTo(first);
+try {
+var stub = KVGrpc.newFutureStub(channel);
+var patient = stub.range(RangeRequest.getDefaultInstance());
+var hasty = stub.withDeadlineAfter(Duration.ofMillis(500)).range(RangeRequest.getDefaultInstance());
+assertThatThrownBy(hasty::get).hasMessageContaining("DEADLINE_EXCEEDED");
+
+gate.onChange(Fitness.State.FIT);
+
+assertThat(patient.get().getCount()).isEqualTo(42);
+} finally { channel.shutdownNow(); }
+}
+
+private static void awaitState(ManagedChannel channel, ConnectivityState wanted) throws InterruptedException {
+for (var state = channel.getState(true); state != wanted; state = channel.getState(true)) {
+CountDownLatch changed = new CountDownLatch(1);
+channel.notifyWhenStateChanged(state, changed::countDown);
+changed.await();
+}
+}
+
+@Test
+void otherMethodsAndUnknownPathsAreRejected() throws Exception {
     HttpRequest post =
         HttpRequest.newBuilder(uri(first, "/health"))
             .POST(HttpRequest.BodyPublishers.ofString("{}"))
@@ -197,7 +239,7 @@ final class ClientPortTest {
       socket
           .getOutputStream()
           .write("GET /health HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
-      ClientPort late = ClientPort.serve(List.of(early), SETTINGS, List.of(), routes(), LIMITS);
+      ClientPort late = ClientPort.serve(List.of(early), SETTINGS, List.of(), routes(), LIMITS, new ConnectionGate());
       try {
         assertThat(readAll(socket)).startsWith("HTTP/1.1 200 OK");
       } finally {

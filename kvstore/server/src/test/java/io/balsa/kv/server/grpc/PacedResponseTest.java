@@ -86,7 +86,7 @@ final class PacedResponseTest {
                 ClientMemory.UNLIMITED,
                 new TestMember(),
                 scheduler,
-                MIB));
+                MIB), new ConnectionGate());
     channel =
         NettyChannelBuilder.forAddress(socket.address())
             .usePlaintext()

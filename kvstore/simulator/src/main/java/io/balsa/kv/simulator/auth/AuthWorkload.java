@@ -238,11 +238,9 @@ public final class AuthWorkload implements Workload, MemberListener {
     SimClient carol = newClient("carol").user("carol", "secret");
     for (SimMember member : run.cluster().healthy()) {
       MemberContext context = member.engine().orElseThrow().context();
-      if (!context.isLearner()) {
-        run.served(carol.pin(member), Rpc.AUTH_STATUS, AuthStatusRequest.getDefaultInstance());
+      run.served(carol.pin(member), Rpc.AUTH_STATUS, AuthStatusRequest.getDefaultInstance());
         run.served(carol, Rpc.RANGE, KeySpan.ALL.range().build());
-      }
-      policies.compare(member.process().orElseThrow(), context.state());
+ policies.compare(member.process().orElseThrow(), context.state());
     }
     run.sleep(random.nextLong(2 * SECOND));
     Visitor late = new Visitor(carol, attempts.next(Rpc.RANGE));

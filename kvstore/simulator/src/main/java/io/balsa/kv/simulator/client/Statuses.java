@@ -23,7 +23,7 @@ public final class Statuses {
 
   public static boolean is(CallStatus status, KvError... errors) {
     for (KvError error : errors) {
-      if (status.text().equals(error.text())) {
+      if (error.matches(status.text())) {
         return true;
       }
     }
@@ -57,14 +57,11 @@ public final class Statuses {
   /** Returns whether no handler has received the call, and another member may serve it. */
   static boolean isRefusal(CallStatus status) {
     return status.equals(NOT_CONNECTED)
-        || status.text().startsWith("balsa: this member isn't ready")
-        || is(status, KvError.NO_LEADER, KvError.NOT_SUPPORTED_FOR_LEARNER);
+        || is(status, KvError.NOT_READY, KvError.NO_LEADER);
   }
 
   static boolean needsOtherMember(CallStatus status) {
-    return status.code() == Code.UNAVAILABLE
-        || status.code() == Code.DEADLINE_EXCEEDED
-        || isRefusal(status);
+    return KvError.concernsMember(status.code(), status.text());
   }
 
   static boolean needsLogin(CallStatus status) {

@@ -94,7 +94,7 @@ public final class LeaseOracle implements Workload, MemberListener {
   }
 
   /** Announces a stall after the faults have ended. No leader is stable meanwhile. */
-  void onStall(long nanos) {
+  public void onStall(long nanos) {
     stalledUntilNanos = run.now() + nanos;
   }
 

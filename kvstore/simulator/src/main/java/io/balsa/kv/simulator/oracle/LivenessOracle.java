@@ -118,7 +118,7 @@ public final class LivenessOracle implements Workload, MemberListener {
         phase = run.phase();
         servedInARow = 0;
       }
-      Map.Entry<Rpc, Message> next = CALLS.get(context.isLearner() ? 0 : calls++ % CALLS.size());
+      Map.Entry<Rpc, Message> next = CALLS.get(calls++ % CALLS.size());
       client.call(next.getKey(), next.getValue(), Duration.ofHours(1), this::onReply);
     }
 

@@ -98,7 +98,7 @@ func (c *Cluster) awaitMembers(t testutil.TB) {
 	defer cancel()
 	for _, m := range c.Members {
 		err := m.poll(ctx, func(api GRPCAPI) bool {
-			if !m.IsLearner && !c.isComplete(ctx, api) { // Learners don't serve the member list.
+			if !m.IsLearner && !c.isComplete(ctx, api) { // etcd's learners don't serve the member list.
 				return false
 			}
 			status, err := api.Maintenance.Status(ctx, &pb.StatusRequest{})

@@ -46,6 +46,13 @@ export function assess(status) {
       advice: 'It was added to the cluster. Start it, or remove it again.',
     });
   }
+  for (const member of status.members.filter((one) => one.details?.problem && !one.pending_voter)) {
+    findings.push({
+      level: 'warn',
+      title: `${titles([member])} serves no clients`,
+      advice: `It reports that ${member.details.problem}.`,
+    });
+  }
   for (const member of status.members.filter((one) => !one.error && isBehind(one, status))) {
     findings.push({
       level: 'warn',

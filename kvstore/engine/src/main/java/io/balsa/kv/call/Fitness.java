@@ -1,0 +1,98 @@
+package io.balsa.kv.call;
+
+import io.balsa.raft.NodeStatus;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Whether this member is fit to serve clients, and if not, why. Calls, connections, probes and the status all follow this
+ * one state (decision 82). Thread-safe; doesn't block.
+ */
+public final class Fitness {
+  private static final String LOST_MAJORITY =
+      ". If the majority is lost permanently, stop this member and save its data with 'balsactl snapshot export'";
+
+  /** A member never returns to the first state. */
+  public enum State {
+    /** Hasn't caught up yet. Its data can be older than what clients have seen, and can lack the users and roles. */
+    STARTING,
+    /** Serves clients, or does what it can because it knows no member that does better. */
+    FIT,
+    /** Can't store what the others commit. */
+    DISK_FULL,
+    /** Has no leader, although others have one. */
+    CUT_OFF,
+    /** Is so far behind the others that its calls time out. */
+    BEHIND;
+
+    /** Whether the member sends its clients away, because another member is known to serve. */
+    public boolean isUnfit() {
+      return this != STARTING && this != FIT;
+    }
+  }
+
+  private final Supplier<NodeStatus> status;
+
+  /** Guarded by this. */
+  private final List<Consumer<State>> listeners = new ArrayList<>();
+
+  private volatile State state = State.STARTING;
+
+  public Fitness(Supplier<NodeStatus> status) {
+    this.status = status;
+  }
+
+  public State state() {
+    return state;
+  }
+
+  /** Changes the state, and calls the listeners. */
+  public synchronized void set(State next) {
+    if (state != next) {
+      state = next;
+      listeners.forEach(listener -> listener.accept(next));
+    }
+  }
+
+  /** Calls the listener with the current state, and after each change. The listener must not block. */
+  public synchronized void addListener(Consumer<State> listener) {
+    listeners.add(listener);
+    listener.accept(state);
+  }
+
+  /** Tells an operator why the member serves no clients; empty if it is fit. */
+  public Optional<String> problem() {
+    State now = state;
+    return now == State.FIT
+        ? Optional.empty()
+        : Optional.of("this member isn't ready: " + reason(now));
+  }
+
+  /** Explains a state other than FIT. */
+  String reason(State cause) {
+    NodeStatus node = status.get();
+    boolean hasLeader = node.leader().isPresent();
+    String what =
+        switch (cause) {
+          case STARTING ->
+              hasLeader
+                  ? "it is catching up with the leader"
+                  : "it waits for a leader, which needs a majority of the members";
+          case DISK_FULL -> "its disk is full";
+          case CUT_OFF -> "it can't reach the leader that other members follow";
+          case BEHIND -> "it has fallen behind the other members";
+          case FIT -> throw new IllegalArgumentException("the member is fit");
+        };
+    return "%s (term %d, applied index %d, last index %d%s)%s"
+        .formatted(
+            what,
+            node.term(),
+            node.appliedIndex(),
+            node.lastIndex(),
+            node.stall().map(stall -> "; " + stall).orElse(""),
+            cause == State.STARTING && !hasLeader ? LOST_MAJORITY : "");
+  }
+}

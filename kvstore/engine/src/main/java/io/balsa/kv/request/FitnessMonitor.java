@@ -1,0 +1,192 @@
+package io.balsa.kv.request;
+
+import com.google.protobuf.Empty;
+import com.google.protobuf.Int64Value;
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.call.Fitness;
+import io.balsa.kv.call.Fitness.State;
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.Role.Stall;
+import io.balsa.raft.spi.RaftRuntime.Lane;
+import io.balsa.raft.spi.RaftRuntime;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides the member's {@link Fitness} (decision 82). The member probes itself with a read barrier, which passes only if it
+ * reaches a leader and has applied what is committed. While a probe waits, the member asks the voters when theirs last
+ * passed. It becomes unfit only if one of them keeps doing clearly better. Thread-safe; doesn't block.
+ */
+public final class FitnessMonitor implements Feature {
+  private static final Logger log = LoggerFactory.getLogger(FitnessMonitor.class);
+
+  /** A member finds a leader that others follow well within so many election timeouts. */
+  private static final int CUT_OFF_TIMEOUTS = 3;
+
+  /** An unfit member serves again after so many probes in a row have passed within the request timeout. */
+  private static final int PROBES_TO_RECOVER = 2;
+
+  private final Fitness fitness;
+  private final RaftNode<?> node;
+  private final PeerCalls peers;
+  private final RaftRuntime runtime;
+  private final Duration electionTimeout;
+  private final long requestTimeoutNanos;
+
+  /** Not shared, so that no task that waits for a hung disk delays the verdict. */
+  private final Lane lane;
+
+  /** The start of the latest probe that has passed. */
+  private volatile long servedAt;
+
+  // The following fields are used only on the lane. Times are those of the runtime's nanoTime.
+  private boolean isProbing;
+  private int timelyProbes;
+  private long leaderSeenAt;
+
+  /** The latest {@link #servedAt} of any other voter. */
+  private long peerServedAt;
+
+  /** The start of the first probe after the latest one that has passed; null if there is none. */
+  private @Nullable Long waitingSince;
+
+  /** Since when another voter has done clearly better during this wait; null if none does. */
+  private @Nullable Long outdoneSince;
+
+  public FitnessMonitor(MemberContext context, PeerCalls peers) {
+    this.fitness = context.fitness();
+    this.node = context.node();
+    this.peers = peers;
+    this.runtime = context.runtime();
+    this.electionTimeout = context.electionTimeout();
+    this.requestTimeoutNanos = context.router().timeout().toNanos();
+    this.lane = runtime.lane("kv-fitness");
+    this.leaderSeenAt = runtime.nanoTime();
+    this.servedAt = leaderSeenAt - requestTimeoutNanos;
+    this.peerServedAt = servedAt;
+  }
+
+  @Override
+  public void onReady() {
+    fitness.set(State.FIT);
+    peers.serve(PeerMethod.LAST_SERVED, (request, caller) -> answer());
+    lane.repeat(electionTimeout.dividedBy(2), this::tick);
+  }
+
+  private CompletableFuture<Int64Value> answer() {
+    return fitness.state() == State.FIT
+        ? CompletableFuture.completedFuture(Int64Value.of(runtime.nanoTime() - servedAt))
+        : CompletableFuture.failedFuture(KvError.NOT_READY.exception());
+  }
+
+  private void tick() {
+    NodeStatus status = node.status();
+    judge();
+    if (waitingSince != null || fitness.state().isUnfit()) {
+      status.membership().voters().stream()
+          .filter(voter -> !voter.equals(status.self()))
+          .forEach(this::ask);
+    }
+    if (!isProbing && status.membership().members().size() > 1) {
+      probe();
+    }
+  }
+
+  private void probe() {
+    long start = runtime.nanoTime();
+    long since = waitingSince == null ? start : waitingSince;
+    waitingSince = since;
+    isProbing = true;
+    var unused =
+        node.readBarrier(lane)
+            .whenCompleteAsync(
+                (index, failure) -> {
+                  isProbing = false;
+                  if (failure == null) {
+                    onPassed(start, runtime.nanoTime() - since);
+                  }
+                },
+                lane);
+  }
+
+  private void onPassed(long start, long waitedNanos) {
+    servedAt = start;
+    waitingSince = null;
+    outdoneSince = null;
+    if (fitness.state().isUnfit()) {
+      timelyProbes = waitedNanos < requestTimeoutNanos ? timelyProbes + 1 : 0;
+      if (timelyProbes >= PROBES_TO_RECOVER) {
+        log.info("this member has caught up, and serves clients again");
+        fitness.set(State.FIT);
+      }
+    }
+  }
+
+  private void ask(NodeId voter) {
+    // Counting from the question makes a delayed answer look older, but never newer.
+    long askedAt = runtime.nanoTime();
+    var unused =
+        peers
+            .call(voter, PeerMethod.LAST_SERVED, Empty.getDefaultInstance(), null, electionTimeout)
+            .thenAcceptAsync(age -> onPeerServed(askedAt - age.getValue()), lane);
+  }
+
+  private void onPeerServed(long time) {
+    if (time - peerServedAt > 0) {
+      peerServedAt = time;
+      judge();
+    }
+  }
+
+  private void judge() {
+    long now = runtime.nanoTime();
+    NodeStatus status = node.status();
+    if (status.leader().isPresent()) {
+      leaderSeenAt = now;
+    }
+    long peerAge = now - peerServedAt;
+    if (peerAge >= requestTimeoutNanos) {
+      outdoneSince = null;
+      if (fitness.state().isUnfit()) {
+        log.warn("no other member is known to serve clients; this member serves what it can");
+        fitness.set(State.FIT);
+      }
+    } else if (waitingSince == null || 2 * peerAge > now - waitingSince) {
+      outdoneSince = null;
+    } else {
+      outdoneSince = outdoneSince == null ? now : outdoneSince;
+      onOutdone(status, now - outdoneSince, now - leaderSeenAt);
+    }
+  }
+
+  /** A slow member keeps its clients until their calls time out in any case, because they may know no other member. */
+  private void onOutdone(NodeStatus status, long outdoneNanos, long leaderlessNanos) {
+    if (Math.min(outdoneNanos, leaderlessNanos) >= CUT_OFF_TIMEOUTS * electionTimeout.toNanos()) {
+      letClientsGo(State.CUT_OFF);
+    } else if (status.stall().filter(Stall::isDiskFull).isPresent()) {
+      letClientsGo(State.DISK_FULL);
+    } else if (outdoneNanos >= requestTimeoutNanos) {
+      letClientsGo(State.BEHIND);
+    }
+  }
+
+  private void letClientsGo(State cause) {
+    timelyProbes = 0;
+    if (fitness.state() != cause) {
+      fitness.set(cause);
+      log.warn(
+          "{}. Sending its clients to the other members until it has caught up",
+          fitness.problem().orElseThrow());
+    }
+  }
+
+  @Override
+  public void close() {
+    lane.shutdown();
+  }
+}

@@ -1,0 +1,94 @@
+package io.balsa.kv.server.grpc;
+
+import io.balsa.kv.api.ApiServices;
+import io.balsa.kv.call.Fitness.State;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.handler.codec.http2.Http2CodecUtil;
+import io.netty.handler.codec.http2.Http2FrameTypes;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
+
+/**
+ * Keeps a member that isn't fit to serve out of the rotation of gRPC clients. Such a client uses a connection from the
+ * server's SETTINGS frame until its GOAWAY frame, whatever errors the calls return. The member therefore sends GOAWAY on
+ * its connections, and withholds its settings on new ones. Thread-safe.
+ */
+public final class ConnectionGate {
+  /** A client that waits is served the moment the member is fit, whereas a rejected one backs off. gRPC waits this long. */
+  private static final Duration HOLD = Duration.ofSeconds(20);
+
+  /** A full disk rarely recovers soon, and a client that tries its endpoints one by one should reach the next. */
+  private static final Duration FULL_DISK_HOLD = Duration.ofSeconds(1);
+
+  /** A client that sends more than this doesn't wait for the settings. */
+  private static final int HELD_BYTES_MAX = 512;
+
+  private final Map<Channel, Runnable> connections = new ConcurrentHashMap<>();
+  private volatile State state = State.FIT;
+
+  /** Must be called after each change of the member's fitness. */
+  public void onChange(State next) {
+    state = next;
+    connections.forEach(
+        (connection, listener) -> {
+          try {
+            connection.eventLoop().execute(listener);
+          } catch (RejectedExecutionException portIsClosed) {
+            connections.remove(connection);
+          }
+        });
+  }
+
+  /** Runs the listener on the connection's event loop after each change, until the connection is closed. */
+  void add(Channel connection, Runnable listener) {
+    connections.put(connection, listener);
+    connection.closeFuture().addListener(closed -> connections.remove(connection));
+  }
+
+  boolean isOpen() {
+    return state == State.FIT;
+  }
+
+  /** Returns how long a connection may wait for the gate before it is closed. */
+  Duration holdTime() {
+    return state == State.DISK_FULL ? FULL_DISK_HOLD : HOLD;
+  }
+
+  /**
+   * Returns whether a client passes the closed gate, so that it can learn what is wrong. Probes, browsers and other HTTP
+   * clients do, because they send a request without waiting for the settings. Balsa's own client does, too.
+   *
+   * @param frames the bytes that have followed the client's preface so far; consumed by this method
+   */
+  static boolean isExempt(ByteBuf frames) {
+    if (frames.readableBytes() > HELD_BYTES_MAX) {
+      return true;
+    }
+    while (frames.isReadable(Http2CodecUtil.FRAME_HEADER_LENGTH)) {
+      ByteBuf header = frames.readSlice(Http2CodecUtil.FRAME_HEADER_LENGTH);
+      ByteBuf payload =
+          frames.readSlice(Math.min(header.readUnsignedMedium(), frames.readableBytes()));
+      byte type = header.readByte();
+      if (type == Http2FrameTypes.HEADERS
+          || (type == Http2FrameTypes.SETTINGS && announcesFailover(payload))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static boolean announcesFailover(ByteBuf settings) {
+    while (settings.isReadable(Http2CodecUtil.SETTING_ENTRY_LENGTH)) {
+      char id = settings.readChar();
+      int value = settings.readInt();
+      if (id == Http2CodecUtil.SETTINGS_MAX_HEADER_LIST_SIZE
+          && value == ApiServices.FAILOVER_HEADER_LIMIT) {
+        return true;
+      }
+    }
+    return false;
+  }
+}
