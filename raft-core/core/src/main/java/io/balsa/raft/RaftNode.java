@@ -410,6 +410,11 @@ public final class RaftNode<R> implements AutoCloseable {
     return driver.runtime();
   }
 
+  /** Returns whether the log or the state machine waits for disk space. Unlike {@link NodeStatus#stall}, this has no delay. */
+  public boolean isDiskFull() {
+    return driver.isDiskFull();
+  }
+
   /** Returns the node's latest status, which may be slightly out of date. */
   public NodeStatus status() {
     return statusOf(driver.status());

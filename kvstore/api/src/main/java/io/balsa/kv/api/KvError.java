@@ -1,9 +1,9 @@
 package io.balsa.kv.api;
 
-import java.util.stream.Stream;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The errors of the etcd v3 API. Their texts must match etcd's, because clients compare them. */
 public enum KvError {

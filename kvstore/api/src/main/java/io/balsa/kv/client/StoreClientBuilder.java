@@ -124,7 +124,8 @@ public final class StoreClientBuilder {
         UnixUrl.parse(url)
             .map(UnixChannels::to)
             .orElseGet(() -> tcpChannel(url))
-            .maxInboundMetadataSize(ApiServices.FAILOVER_HEADER_LIMIT).maxInboundMessageSize(Integer.MAX_VALUE);
+            .maxInboundMetadataSize(ApiServices.FAILOVER_HEADER_LIMIT)
+            .maxInboundMessageSize(Integer.MAX_VALUE);
     if (retries) {
       channel.keepAliveTime(PING_SECONDS, TimeUnit.SECONDS);
     }

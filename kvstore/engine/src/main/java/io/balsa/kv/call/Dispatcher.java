@@ -1,10 +1,8 @@
 package io.balsa.kv.call;
 
 import com.google.protobuf.Message;
-import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvError.Code;
 import io.balsa.kv.api.KvException;
-import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.rpc.CallException;
 import io.balsa.kv.rpc.ClientId;
@@ -15,7 +13,6 @@ import io.balsa.raft.spi.RaftRuntime;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**

@@ -1,19 +1,16 @@
 package io.balsa.kv.call;
 
 import io.balsa.kv.api.KvError;
-import io.balsa.kv.call.Fitness.State;
 import io.balsa.kv.api.KvError.Code;
+import io.balsa.kv.call.Fitness.State;
 import io.balsa.kv.rpc.CallException;
-import io.balsa.raft.NodeStatus;
 import io.balsa.raft.spi.RaftRuntime.Lane;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 
 /**
  * Applies the member's {@link Fitness} to calls. A member that starts holds a call briefly, and then refuses it. An unfit

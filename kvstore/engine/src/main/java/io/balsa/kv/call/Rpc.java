@@ -8,11 +8,11 @@ import static io.balsa.kv.call.Access.USER_READ;
 import static io.balsa.kv.call.Rpc.Trait.BIDI;
 import static io.balsa.kv.call.Rpc.Trait.DIAGNOSTIC;
 import static io.balsa.kv.call.Rpc.Trait.KV_ALIAS;
-import static io.balsa.kv.call.Rpc.Trait.LOCAL;
 import static io.balsa.kv.call.Rpc.Trait.LIMITED;
+import static io.balsa.kv.call.Rpc.Trait.LOCAL;
+import static io.balsa.kv.call.Rpc.Trait.MAINTENANCE;
 import static io.balsa.kv.call.Rpc.Trait.READ;
 import static io.balsa.kv.call.Rpc.Trait.RENEWAL;
-import static io.balsa.kv.call.Rpc.Trait.MAINTENANCE;
 import static io.balsa.kv.call.Rpc.Trait.STATELESS;
 import static io.balsa.kv.call.Rpc.Trait.STREAM;
 import static io.balsa.kv.call.Rpc.Trait.WRITE;
@@ -51,12 +51,19 @@ public enum Rpc {
   MEMBER_PROMOTE("etcdserverpb.Cluster/MemberPromote", ROOT, "cluster/member/promote"),
 
   ALARM("etcdserverpb.Maintenance/Alarm", Access.ALARMS, "maintenance/alarm"),
-  STATUS("etcdserverpb.Maintenance/Status", USER_READ, "maintenance/status", MAINTENANCE, LOCAL, DIAGNOSTIC),
+  STATUS(
+      "etcdserverpb.Maintenance/Status",
+      USER_READ,
+      "maintenance/status",
+      MAINTENANCE,
+      LOCAL,
+      DIAGNOSTIC),
   DEFRAGMENT("etcdserverpb.Maintenance/Defragment", ROOT, "maintenance/defragment", MAINTENANCE),
   HASH("etcdserverpb.Maintenance/Hash", ROOT_READ, "maintenance/hash", MAINTENANCE),
   HASH_KV("etcdserverpb.Maintenance/HashKV", ROOT_READ, "maintenance/hashkv", MAINTENANCE),
   SNAPSHOT("etcdserverpb.Maintenance/Snapshot", ROOT_READ, "maintenance/snapshot", STREAM, LOCAL),
-  MOVE_LEADER("etcdserverpb.Maintenance/MoveLeader", ROOT, "maintenance/transfer-leadership", MAINTENANCE),
+  MOVE_LEADER(
+      "etcdserverpb.Maintenance/MoveLeader", ROOT, "maintenance/transfer-leadership", MAINTENANCE),
   DOWNGRADE("etcdserverpb.Maintenance/Downgrade", ROOT, "maintenance/downgrade"),
 
   AUTHENTICATE("etcdserverpb.Auth/Authenticate", OPEN, "auth/authenticate"),
@@ -100,12 +107,7 @@ public enum Rpc {
   HEALTH_WATCH("grpc.health.v1.Health/Watch", OPEN, "", STREAM, LOCAL, STATELESS),
 
   REFLECTION(
-      "grpc.reflection.v1.ServerReflection/ServerReflectionInfo",
-      OPEN,
-      "",
-      BIDI,
-      LOCAL,
-      STATELESS),
+      "grpc.reflection.v1.ServerReflection/ServerReflectionInfo", OPEN, "", BIDI, LOCAL, STATELESS),
 
   OLD_REFLECTION(
       "grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo",

@@ -1,7 +1,5 @@
 package io.balsa.kv.engine;
 
-import io.balsa.kv.call.Fitness;
-import io.balsa.kv.request.FitnessMonitor;
 import io.balsa.kv.admin.AdminFeature;
 import io.balsa.kv.admin.CallTimers;
 import io.balsa.kv.api.KvError;
@@ -13,6 +11,7 @@ import io.balsa.kv.call.CallObserver;
 import io.balsa.kv.call.CancelledCalls;
 import io.balsa.kv.call.Dispatcher;
 import io.balsa.kv.call.ElementLimit;
+import io.balsa.kv.call.Fitness;
 import io.balsa.kv.call.Handlers;
 import io.balsa.kv.call.LeaderRequirement;
 import io.balsa.kv.call.ReadinessGate;
@@ -36,6 +35,7 @@ import io.balsa.kv.quota.RateLimiter;
 import io.balsa.kv.request.AdmissionControl;
 import io.balsa.kv.request.ClusterMemory;
 import io.balsa.kv.request.Feature;
+import io.balsa.kv.request.FitnessMonitor;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.PeerCalls;
 import io.balsa.kv.request.PrefixWriteCounter;
@@ -123,7 +123,9 @@ public final class Engine {
         new AdminFeature(context, timers, peers, watches, leases, backup, quota.quotaBytes());
     RequestValidator validator = new RequestValidator(config.txnOpsMax(), smallest::keyBytesMax);
     List<Feature> own =
-        List.of(new FitnessMonitor(context, peers), membership,
+        List.of(
+            new FitnessMonitor(context, peers),
+            membership,
             smallest,
             auth,
             leases,
@@ -160,7 +162,9 @@ public final class Engine {
         parts.runtime().lane("kv-timers"),
         parts.state(),
         members,
-        parts.node(), new Fitness(parts.node()::status), router,
+        parts.node(),
+        new Fitness(parts.node()::status),
+        router,
         reads,
         parts.memory(),
         parts.traffic(),
@@ -230,7 +234,8 @@ public final class Engine {
         new RateLimiter(
             config.quotas(), context.memory().rejections(), context.runtime()::nanoTime);
     return new Dispatcher(
-        handlers, new ReadinessGate(context.fitness(), context.timers()),
+        handlers,
+        new ReadinessGate(context.fitness(), context.timers()),
         leader,
         new CancelledCalls(config.memory().callsMax(), context.router()::readBarrier),
         auth.authenticator(),

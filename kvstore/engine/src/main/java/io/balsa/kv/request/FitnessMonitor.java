@@ -8,9 +8,8 @@ import io.balsa.kv.call.Fitness.State;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.NodeId;
-import io.balsa.raft.model.Role.Stall;
-import io.balsa.raft.spi.RaftRuntime.Lane;
 import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.RaftRuntime.Lane;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +19,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Decides the member's {@link Fitness} (decision 82). The member probes itself with a read barrier, which passes only if it
  * reaches a leader and has applied what is committed. While a probe waits, the member asks the voters when theirs last
- * passed. It becomes unfit only if one of them keeps doing clearly better. Thread-safe; doesn't block.
+ * passed. It becomes unfit only if one of them keeps doing clearly better, or has room while this member's disk is
+ * full. Thread-safe; doesn't block.
  */
 public final class FitnessMonitor implements Feature {
   private static final Logger log = LoggerFactory.getLogger(FitnessMonitor.class);
@@ -76,23 +76,28 @@ public final class FitnessMonitor implements Feature {
     fitness.set(State.FIT);
     peers.serve(PeerMethod.LAST_SERVED, (request, caller) -> answer());
     lane.repeat(electionTimeout.dividedBy(2), this::tick);
+    lane.repeat(electionTimeout.dividedBy(10), this::checkDisk);
   }
 
   private CompletableFuture<Int64Value> answer() {
-    return fitness.state() == State.FIT
+    return fitness.state() == State.FIT && !node.isDiskFull()
         ? CompletableFuture.completedFuture(Int64Value.of(runtime.nanoTime() - servedAt))
         : CompletableFuture.failedFuture(KvError.NOT_READY.exception());
   }
 
+  /** Runs often, because each write that reaches a full member fails. */
+  private void checkDisk() {
+    if (fitness.state() == State.FIT && node.isDiskFull()) {
+      askVoters();
+    }
+  }
+
   private void tick() {
-    NodeStatus status = node.status();
     judge();
     if (waitingSince != null || fitness.state().isUnfit()) {
-      status.membership().voters().stream()
-          .filter(voter -> !voter.equals(status.self()))
-          .forEach(this::ask);
+      askVoters();
     }
-    if (!isProbing && status.membership().members().size() > 1) {
+    if (!isProbing && node.status().membership().members().size() > 1) {
       probe();
     }
   }
@@ -119,12 +124,19 @@ public final class FitnessMonitor implements Feature {
     waitingSince = null;
     outdoneSince = null;
     if (fitness.state().isUnfit()) {
-      timelyProbes = waitedNanos < requestTimeoutNanos ? timelyProbes + 1 : 0;
+      timelyProbes = waitedNanos < requestTimeoutNanos && !node.isDiskFull() ? timelyProbes + 1 : 0;
       if (timelyProbes >= PROBES_TO_RECOVER) {
         log.info("this member has caught up, and serves clients again");
         fitness.set(State.FIT);
       }
     }
+  }
+
+  private void askVoters() {
+    NodeStatus status = node.status();
+    status.membership().voters().stream()
+        .filter(voter -> !voter.equals(status.self()))
+        .forEach(this::ask);
   }
 
   private void ask(NodeId voter) {
@@ -139,14 +151,19 @@ public final class FitnessMonitor implements Feature {
   private void onPeerServed(long time) {
     if (time - peerServedAt > 0) {
       peerServedAt = time;
-      judge();
+    }
+    judge();
+    // Only a new answer shows that the voter's disk hasn't filled up too.
+    if (fitness.state() == State.FIT
+        && node.isDiskFull()
+        && runtime.nanoTime() - time < requestTimeoutNanos / 2) {
+      letClientsGo(State.DISK_FULL);
     }
   }
 
   private void judge() {
     long now = runtime.nanoTime();
-    NodeStatus status = node.status();
-    if (status.leader().isPresent()) {
+    if (node.status().leader().isPresent()) {
       leaderSeenAt = now;
     }
     long peerAge = now - peerServedAt;
@@ -160,18 +177,16 @@ public final class FitnessMonitor implements Feature {
       outdoneSince = null;
     } else {
       outdoneSince = outdoneSince == null ? now : outdoneSince;
-      onOutdone(status, now - outdoneSince, now - leaderSeenAt);
+      onOutdone(now - outdoneSince, now - leaderSeenAt);
     }
   }
 
   /** A slow member keeps its clients until their calls time out in any case, because they may know no other member. */
-  private void onOutdone(NodeStatus status, long outdoneNanos, long leaderlessNanos) {
+  private void onOutdone(long outdoneNanos, long leaderlessNanos) {
     if (Math.min(outdoneNanos, leaderlessNanos) >= CUT_OFF_TIMEOUTS * electionTimeout.toNanos()) {
       letClientsGo(State.CUT_OFF);
-    } else if (status.stall().filter(Stall::isDiskFull).isPresent()) {
-      letClientsGo(State.DISK_FULL);
     } else if (outdoneNanos >= requestTimeoutNanos) {
-      letClientsGo(State.BEHIND);
+      letClientsGo(node.isDiskFull() ? State.DISK_FULL : State.BEHIND);
     }
   }
 

@@ -1,7 +1,7 @@
 package io.balsa.kv.request;
 
-import com.google.protobuf.Int64Value;
 import com.google.protobuf.Empty;
+import com.google.protobuf.Int64Value;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import io.balsa.kv.proto.HashKVRequest;

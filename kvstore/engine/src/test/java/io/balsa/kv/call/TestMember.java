@@ -41,7 +41,11 @@ public final class TestMember implements Authenticator {
   /** @param budget the memory for everything */
   public TestMember(MemoryBudget budget) {
     Lane timer = runtime.lane("calls");
-    Fitness fitness = new Fitness(() -> { throw new AssertionError("the member is fit"); });
+    Fitness fitness =
+        new Fitness(
+            () -> {
+              throw new AssertionError("the member is fit");
+            });
     fitness.set(Fitness.State.FIT);
     dispatcher =
         new Dispatcher(

@@ -41,7 +41,7 @@ public final class HealthEndpoint implements HttpHandler {
   private CompletableFuture<Optional<String>> problem(List<String> excluded, boolean serializable) {
     Optional<String> refusal = member.refusal();
     // The serializable check is used as a liveness probe, and a restart makes no member fit.
- if (refusal.isPresent() && (!serializable || member.isStarting())) {
+    if (refusal.isPresent() && (!serializable || member.isStarting())) {
       return CompletableFuture.completedFuture(refusal);
     }
     Optional<AlarmType> alarm =

@@ -10,10 +10,10 @@ import java.util.concurrent.CompletableFuture;
 public interface HealthSource {
 
   /** Returns why the member serves no clients; empty if it is fit to serve. */
- Optional<String> refusal();
+  Optional<String> refusal();
 
-/** Whether the member hasn't caught up since its start. */
-boolean isStarting();
+  /** Whether the member hasn't caught up since its start. */
+  boolean isStarting();
 
   /** Returns the active alarms, and NOSPACE while the member refuses writes because of full disks. */
   Collection<AlarmType> alarms();

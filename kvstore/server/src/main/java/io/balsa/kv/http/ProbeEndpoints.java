@@ -8,7 +8,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -47,21 +46,15 @@ public final class ProbeEndpoints {
     Check caughtUp =
         new Check("caught_up", () -> CompletableFuture.completedFuture(member.refusal()));
     add(routes, "/livez", List.of(serializable, progress(member)));
-    add(
-        routes,
-        "/readyz",
-        List.of(
-            corruption,
-            serializable,
-            linearizable,
-            nonLearner,
-            caughtUp));
+    add(routes, "/readyz", List.of(corruption, serializable, linearizable, nonLearner, caughtUp));
   }
 
   private static Check progress(HealthSource member) {
     return new Check(
         "progress",
-        () -> CompletableFuture.completedFuture(member.stall().filter(ProbeEndpoints::isHung).map(Stall::toString)));
+        () ->
+            CompletableFuture.completedFuture(
+                member.stall().filter(ProbeEndpoints::isHung).map(Stall::toString)));
   }
 
   /** A restart frees no disk space, and would begin a slow snapshot again. */

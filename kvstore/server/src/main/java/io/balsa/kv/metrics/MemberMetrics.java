@@ -179,7 +179,7 @@ public final class MemberMetrics {
     gauge(
         "balsa_server_ready",
         "Whether this member is fit to serve clients: 0 while it starts, or sends them to other members.",
-() -> member.fitness().state() == Fitness.State.FIT ? 1 : 0);
+        () -> member.fitness().state() == Fitness.State.FIT ? 1 : 0);
     gauge(
         "balsa_server_pending_voters",
         "Members that are listed as voters, but count towards no quorum until they have caught up.",

@@ -1,7 +1,6 @@
 package io.balsa.kv.server;
 
 import io.balsa.kv.call.Fitness;
-import io.balsa.kv.call.ReadinessGate;
 import io.balsa.kv.http.HealthSource;
 import io.balsa.kv.maintenance.DiskMonitor;
 import io.balsa.kv.proto.AlarmType;
@@ -27,10 +26,13 @@ final class MemberHealth implements HealthSource {
 
   @Override
   public Optional<String> refusal() {
-    return member.fitness().problem(); }
+    return member.fitness().problem();
+  }
 
-@Override
-public boolean isStarting() { return member.fitness().state() == Fitness.State.STARTING; }
+  @Override
+  public boolean isStarting() {
+    return member.fitness().state() == Fitness.State.STARTING;
+  }
 
   @Override
   public Collection<AlarmType> alarms() {

@@ -1,6 +1,5 @@
 package io.balsa.kv.server;
 
-import io.balsa.kv.server.grpc.ConnectionGate;
 import io.balsa.kv.call.CallObserver;
 import io.balsa.kv.call.Dispatcher;
 import io.balsa.kv.engine.Engine;
@@ -19,6 +18,7 @@ import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.server.config.CallTracer;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.grpc.ClientPort;
+import io.balsa.kv.server.grpc.ConnectionGate;
 import io.balsa.kv.server.grpc.GrpcServices;
 import io.balsa.kv.server.grpc.HealthService;
 import io.balsa.kv.server.grpc.InProcessChannel;
@@ -66,7 +66,7 @@ final class TcpFrontend implements Frontend {
   private final PrometheusRegistry registry = new PrometheusRegistry();
   private final DiskMetrics disk = new DiskMetrics(registry);
   private final HealthService health = new HealthService();
- private final SlowApplyLog slowApplies;
+  private final SlowApplyLog slowApplies;
   private final Consumer<InProcessChannel> onServing;
   private @Nullable MemberMetrics metrics;
 
@@ -141,10 +141,10 @@ final class TcpFrontend implements Frontend {
     List<ReservedPort> clientSockets = clients.secured(tls);
     List<ReservedPort> httpSockets = http.secured(tls);
     // Before the dispatcher's listener, so that a client doesn't repeat an ended call here.
-ConnectionGate gate = new ConnectionGate();
-context.fitness().addListener(gate::onChange);
-context.fitness().addListener(health::onChange);
-Dispatcher dispatcher = dispatcher(engine, measured);
+    ConnectionGate gate = new ConnectionGate();
+    context.fitness().addListener(gate::onChange);
+    context.fitness().addListener(health::onChange);
+    Dispatcher dispatcher = dispatcher(engine, measured);
     HttpEndpoint endpoint =
         new HttpEndpoint(
             context.runtime(),
@@ -160,7 +160,9 @@ Dispatcher dispatcher = dispatcher(engine, measured);
             clientSockets,
             config.clientPort(),
             GrpcServices.of(dispatcher),
-            httpSockets.isEmpty() ? endpoint.handler() : this::rejectHttp, limits, gate);
+            httpSockets.isEmpty() ? endpoint.handler() : this::rejectHttp,
+            limits,
+            gate);
     resources.add("the client port", port::close);
     onServing.accept(serveInProcess(context, dispatcher, limits));
     log.info(

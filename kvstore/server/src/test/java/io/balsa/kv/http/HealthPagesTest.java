@@ -27,15 +27,19 @@ final class HealthPagesTest {
     private List<AlarmType> alarms = List.of();
     private boolean hasLeader = true;
     private boolean isLearner;
-private Optional<String> refusal = Optional.empty();
+    private Optional<String> refusal = Optional.empty();
     private boolean reads = true;
     private boolean readsLinearizably = true;
 
     @Override
     public Optional<String> refusal() {
-      return refusal; }
+      return refusal;
+    }
 
-@Override public boolean isStarting() { return false; }
+    @Override
+    public boolean isStarting() {
+      return false;
+    }
 
     @Override
     public Collection<AlarmType> alarms() {
@@ -130,8 +134,7 @@ private Optional<String> refusal = Optional.empty();
             ok
             """);
     assertThat(get("/readyz?verbose&exclude=linearizable_read&exclude=non_learner&exclude=other"))
-        .isEqualTo(
-            "200 [+]data_corruption ok\n[+]serializable_read ok\n[+]caught_up ok\nok\n");
+        .isEqualTo("200 [+]data_corruption ok\n[+]serializable_read ok\n[+]caught_up ok\nok\n");
   }
 
   @Test
@@ -152,15 +155,15 @@ private Optional<String> refusal = Optional.empty();
 
   @Test
   void unfitMemberIsLiveButNotReady() {
-member.refusal = Optional.of("its disk is full");
-assertThat(get("/readyz")).startsWith("503 ").contains("its disk is full");
-assertThat(get("/health")).startsWith("503 ").contains("its disk is full");
-assertThat(get("/livez")).startsWith("200 ");
-assertThat(get("/health?serializable=true")).startsWith("200 ");
-}
+    member.refusal = Optional.of("its disk is full");
+    assertThat(get("/readyz")).startsWith("503 ").contains("its disk is full");
+    assertThat(get("/health")).startsWith("503 ").contains("its disk is full");
+    assertThat(get("/livez")).startsWith("200 ");
+    assertThat(get("/health?serializable=true")).startsWith("200 ");
+  }
 
-@Test
-void stallAloneKeepsReadinessAndEndsLivenessOnlyIfARestartMayHelp() {
+  @Test
+  void stallAloneKeepsReadinessAndEndsLivenessOnlyIfARestartMayHelp() {
     member.stall = Optional.of(new Stall(Stall.Kind.APPLY, Duration.ofSeconds(2), false));
     assertThat(get("/readyz")).startsWith("200 ");
     assertThat(get("/livez")).startsWith("200 ");

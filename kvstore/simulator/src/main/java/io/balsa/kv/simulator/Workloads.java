@@ -1,6 +1,5 @@
 package io.balsa.kv.simulator;
 
-import io.balsa.kv.simulator.oracle.FitnessOracle;
 import io.balsa.kv.simulator.archive.ArchiveWorkload;
 import io.balsa.kv.simulator.auth.AuthWorkload;
 import io.balsa.kv.simulator.fault.AbsentMinority;
@@ -23,6 +22,7 @@ import io.balsa.kv.simulator.operator.Operator;
 import io.balsa.kv.simulator.oracle.CopiesOracle;
 import io.balsa.kv.simulator.oracle.ExceptionOracle;
 import io.balsa.kv.simulator.oracle.ExitOracle;
+import io.balsa.kv.simulator.oracle.FitnessOracle;
 import io.balsa.kv.simulator.oracle.LivenessOracle;
 import io.balsa.kv.simulator.oracle.MemberListOracle;
 import io.balsa.kv.simulator.oracle.RevisionOracle;
@@ -69,7 +69,8 @@ final class Workloads {
           sometimes("locks", 35, LockWorkload::new),
           sometimes("standby", 12, StandbyWorkload::new).excluding("prefixes", "fitness"),
           sometimes("prefixes", 20, PrefixWorkload::new),
-          sometimes("rates", 8, RateWorkload::new).excluding("long-stall", "short-terms", "fitness"),
+          sometimes("rates", 8, RateWorkload::new)
+              .excluding("long-stall", "short-terms", "fitness"),
 
           // The operator's tools.
           sometimes("maintenance", 30, MaintenanceWorkload::new),
@@ -108,7 +109,9 @@ final class Workloads {
           "leases",
           "long-stall",
           "short-terms",
-          "fitness", "locks", "standby",
+          "fitness",
+          "locks",
+          "standby",
           "maintenance",
           "backup",
           "corruption");

@@ -1,32 +1,33 @@
 package io.balsa.kv.simulator;
 
-import io.balsa.kv.simulator.oracle.FitnessOracle;
-import com.google.protobuf.Message;
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.balsa.raft.testkit.world.World.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
 import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.call.Rpc;
+import io.balsa.kv.proto.LeaseGrantRequest;
+import io.balsa.kv.proto.StatusRequest;
+import io.balsa.kv.proto.StatusResponse;
+import io.balsa.kv.proto.lock.LockRequest;
+import io.balsa.kv.proto.lock.LockResponse;
+import io.balsa.kv.proto.lock.UnlockRequest;
 import io.balsa.kv.simulator.client.Reply;
 import io.balsa.kv.simulator.client.SimClient;
 import io.balsa.kv.simulator.lease.KeepAlive;
 import io.balsa.kv.simulator.member.SimMember;
-import io.balsa.kv.simulator.run.StoreRun;
-import io.balsa.raft.testkit.world.World;
-import io.balsa.raft.testkit.simulator.RunScope;
+import io.balsa.kv.simulator.oracle.FitnessOracle;
 import io.balsa.kv.simulator.oracle.LivenessOracle;
-import io.balsa.kv.proto.LeaseGrantRequest;
-import io.balsa.kv.proto.lock.LockRequest;
-import io.balsa.kv.proto.lock.LockResponse;
-import io.balsa.kv.proto.lock.UnlockRequest;
-import io.balsa.kv.proto.StatusRequest;
-import io.balsa.kv.proto.StatusResponse;
+import io.balsa.kv.simulator.run.StoreRun;
+import io.balsa.raft.testkit.simulator.RunScope;
+import io.balsa.raft.testkit.world.World;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -45,7 +46,11 @@ final class UnfitMemberTest {
     run.add(new LivenessOracle(run));
     run.execute();
     SimMember leader = run.cluster().leader().orElseThrow();
-    follower = run.cluster().running().stream().filter(member -> !member.equals(leader)).findFirst().orElseThrow();
+    follower =
+        run.cluster().running().stream()
+            .filter(member -> !member.equals(leader))
+            .findFirst()
+            .orElseThrow();
     atLeader = run.cluster().clients().create("lucky").pin(leader);
     atFollower = run.cluster().clients().create("unlucky").pin(follower);
   }
@@ -73,7 +78,8 @@ final class UnfitMemberTest {
     fillDisk();
 
     assertThat(run.await(waiting).is(KvError.CALL_ABANDONED)).isTrue();
-    run.served(atLeader, Rpc.UNLOCK, UnlockRequest.newBuilder().setKey(held.response().getKey()).build());
+    run.served(
+        atLeader, Rpc.UNLOCK, UnlockRequest.newBuilder().setKey(held.response().getKey()).build());
     run.served(atLeader, Rpc.LOCK, lock(3));
   }
 
@@ -85,15 +91,21 @@ final class UnfitMemberTest {
     KeepAlive keepAlive = new KeepAlive(run, atFollower);
     keepAlive.keep(1);
     assertThat(world.await(() -> keepAlive.renewedNanos() > 0, 2 * SECOND)).isTrue();
-    Reply<StatusResponse> status = run.served(atFollower, Rpc.STATUS, StatusRequest.getDefaultInstance());
-    assertThat(status.response().getErrorsList()).singleElement().asString().contains("its disk is full");
+    Reply<StatusResponse> status =
+        run.served(atFollower, Rpc.STATUS, StatusRequest.getDefaultInstance());
+    assertThat(status.response().getErrorsList())
+        .singleElement()
+        .asString()
+        .contains("its disk is full");
   }
 
   @Test
   void lastMemberServesWhatItCan() {
     fillDisk();
 
-    run.cluster().running().stream().filter(member -> !member.equals(follower)).forEach(run.cluster()::retire);
+    run.cluster().running().stream()
+        .filter(member -> !member.equals(follower))
+        .forEach(run.cluster()::retire);
     world.sleep(8 * SECOND);
 
     assertThat(readLocally().isOk()).isTrue();
@@ -107,11 +119,13 @@ final class UnfitMemberTest {
   }
 
   private Reply<Message> readLocally() {
-    return run.await(atFollower.call(Rpc.RANGE, KeySpan.of("k").range().setSerializable(true).build()));
+    return run.await(
+        atFollower.call(Rpc.RANGE, KeySpan.of("k").range().setSerializable(true).build()));
   }
 
   private void grant(long lease) {
-    run.served(atLeader, Rpc.LEASE_GRANT, LeaseGrantRequest.newBuilder().setID(lease).setTTL(600).build());
+    run.served(
+        atLeader, Rpc.LEASE_GRANT, LeaseGrantRequest.newBuilder().setID(lease).setTTL(600).build());
   }
 
   private static LockRequest lock(long lease) {

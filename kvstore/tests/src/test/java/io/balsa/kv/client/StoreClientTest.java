@@ -11,6 +11,8 @@ import io.balsa.kv.proto.AuthEnableRequest;
 import io.balsa.kv.proto.AuthUserAddRequest;
 import io.balsa.kv.proto.AuthUserChangePasswordRequest;
 import io.balsa.kv.proto.AuthUserGrantRoleRequest;
+import io.balsa.kv.proto.DeleteRangeRequest;
+import io.balsa.kv.proto.DeleteRangeResponse;
 import io.balsa.kv.proto.KVGrpc;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.PutResponse;
@@ -64,6 +66,15 @@ final class StoreClientTest {
     public void range(RangeRequest request, StreamObserver<RangeResponse> response) {
       response.onError(Status.UNAVAILABLE.asException());
     }
+
+    @Override
+    public void deleteRange(
+        DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> response) {
+      response.onError(
+          Status.FAILED_PRECONDITION
+              .withDescription(KvError.NOT_SUPPORTED_FOR_LEARNER.text())
+              .asException());
+    }
   }
 
   private static StoreClientBuilder client(String... endpoints) {
@@ -115,7 +126,11 @@ final class StoreClientTest {
             .start();
     StoreClientBuilder both = client("127.0.0.1:" + failing.getPort(), up);
     try (StoreClient writer = both.build();
-        StoreClient reader = both.build()) {
+        StoreClient reader = both.build();
+        StoreClient refused = both.build()) {
+      assertThat(refused.delete("k"))
+          .as("the refusal concerns the member")
+          .succeedsWithin(PATIENCE);
       assertThatThrownBy(() -> writer.put("k", "v").join()).matches(StoreErrors::isOutcomeUnknown);
       assertThat(reader.get("k").join()).isEmpty();
       assertThat(writer.put("k", "v").join()).as("the next write").isEqualTo(2);

@@ -1,6 +1,5 @@
 package io.balsa.kv.server;
 
-import io.balsa.kv.server.grpc.ConnectionGate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.kv.http.HttpConnection;
@@ -8,6 +7,7 @@ import io.balsa.kv.http.HttpReply;
 import io.balsa.kv.http.HttpRoutes;
 import io.balsa.kv.http.VersionEndpoint;
 import io.balsa.kv.rpc.MemoryBudget;
+import io.balsa.kv.server.grpc.ConnectionGate;
 import io.balsa.kv.server.grpc.PrefaceDetector;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -39,7 +39,8 @@ final class IdleConnectionTest {
         .addLast(
             new PrefaceDetector(
                 grpc,
-                pipeline -> HttpConnection.addTo(pipeline, routes, 0, MemoryBudget.UNLIMITED), new ConnectionGate()));
+                pipeline -> HttpConnection.addTo(pipeline, routes, 0, MemoryBudget.UNLIMITED),
+                new ConnectionGate()));
     return channel;
   }
 

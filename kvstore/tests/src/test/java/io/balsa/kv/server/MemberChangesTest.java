@@ -161,8 +161,9 @@ final class MemberChangesTest {
     cluster.member(learner).launch(ClusterMember.JOIN);
     cluster.member(learner).awaitReady();
     client(learner).put("forwarded", "w");
-assertThat(client(learner).kv().range(MemberClient.rangeRequest("forwarded")).getCount()).isOne();
-assertThat(client(learner).memberList(true).getMembersList()).hasSize(2);
+    assertThat(client(learner).kv().range(MemberClient.rangeRequest("forwarded")).getCount())
+        .isOne();
+    assertThat(client(learner).memberList(true).getMembersList()).hasSize(2);
     RangeRequest own = MemberClient.rangeRequest("k").toBuilder().setSerializable(true).build();
     assertThat(client(learner).kv().range(own).getKvs(0).getValue().toStringUtf8()).isEqualTo("v");
     assertThat(

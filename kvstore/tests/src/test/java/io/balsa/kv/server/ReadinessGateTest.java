@@ -1,10 +1,9 @@
 package io.balsa.kv.server;
 
-import io.balsa.kv.client.StoreClient;
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.ctl.Ctl;
 import io.balsa.kv.proto.AuthGrpc;
 import io.balsa.kv.proto.ClusterGrpc;
@@ -30,6 +29,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;

@@ -1,6 +1,5 @@
 package io.balsa.kv.server;
 
-import io.balsa.kv.server.grpc.ConnectionGate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -21,6 +20,7 @@ import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.server.grpc.ClientPort;
+import io.balsa.kv.server.grpc.ConnectionGate;
 import io.balsa.kv.server.grpc.GrpcServices;
 import io.balsa.kv.server.port.ClientLimits;
 import io.balsa.kv.server.port.ReservedPort;
@@ -97,7 +97,8 @@ final class WatchFanOutTest {
                 ClientMemory.UNLIMITED,
                 new TestMember(),
                 Scheduler.ofThreads(new ManualRuntime(1), "test", 1),
-                SETTINGS.messageBytesMax()), new ConnectionGate());
+                SETTINGS.messageBytesMax()),
+            new ConnectionGate());
     channel = NettyChannelBuilder.forAddress(socket.address()).usePlaintext().build();
     requests = WatchGrpc.newStub(channel).watch(new Queueing());
   }

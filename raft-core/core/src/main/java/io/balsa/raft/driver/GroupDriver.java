@@ -304,6 +304,10 @@ public final class GroupDriver<R> {
     return eventHandler.stall();
   }
 
+  public boolean isDiskFull() {
+    return eventHandler.isDiskFull();
+  }
+
   public GroupMetrics metrics() {
     return context.metrics();
   }

@@ -395,6 +395,10 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     return progress.stall();
   }
 
+  boolean isDiskFull() {
+    return progress.isDiskFull();
+  }
+
   void persistCommitHint() {
     core.persistCommitHint();
     commitHintDueAt = Long.MAX_VALUE;

@@ -57,6 +57,11 @@ final class ProgressMonitor {
     return stall;
   }
 
+  /** Thread-safe. */
+  boolean isDiskFull() {
+    return applier.isDiskFull() || context.host().writer().isDiskFull();
+  }
+
   /** Returns when {@link #update} is due. A group without unfinished work needs no timer. */
   long nextDeadline() {
     boolean isIdle =

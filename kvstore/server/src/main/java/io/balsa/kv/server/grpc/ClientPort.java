@@ -83,7 +83,9 @@ public final class ClientPort implements AutoCloseable {
       Settings settings,
       List<ServerServiceDefinition> services,
       HttpHandler http,
-      ClientLimits limits, ConnectionGate gate) { EventLoopGroup acceptor = eventLoops(1, "kv-accept");
+      ClientLimits limits,
+      ConnectionGate gate) {
+    EventLoopGroup acceptor = eventLoops(1, "kv-accept");
     EventLoopGroup workers = eventLoops(ClientLimits.WORKERS, "kv-client");
     return start(sockets, settings, services, http, limits, gate, acceptor, workers);
   }
@@ -100,7 +102,9 @@ public final class ClientPort implements AutoCloseable {
       Settings settings,
       List<ServerServiceDefinition> services,
       HttpHandler http,
-      ClientLimits limits, ConnectionGate gate, EventLoopGroup acceptor,
+      ClientLimits limits,
+      ConnectionGate gate,
+      EventLoopGroup acceptor,
       EventLoopGroup workers) {
     OpenCalls calls = new OpenCalls(limits);
     calls.startChecks(workers.next());
@@ -117,7 +121,8 @@ public final class ClientPort implements AutoCloseable {
             .withChildOption(ChannelOption.SO_KEEPALIVE, null)
             .withChildOption(ChannelOption.SO_SNDBUF, SEND_BUFFER_BYTES)
             .withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WATER_MARK)
-            .protocolNegotiator(new PortMultiplexer(http, settings.jsonBytesMax(), limits, calls, gate))
+            .protocolNegotiator(
+                new PortMultiplexer(http, settings.jsonBytesMax(), limits, calls, gate))
             // Disables gRPC's handshake timeout, because HTTP/1.1 connections never complete that
             // handshake. PrefaceDetector closes connections on which the client sends nothing.
             .handshakeTimeout(365, TimeUnit.DAYS)

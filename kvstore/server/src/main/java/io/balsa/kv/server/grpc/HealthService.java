@@ -1,9 +1,9 @@
 package io.balsa.kv.server.grpc;
 
-import io.balsa.kv.call.Fitness;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvError.Code;
 import io.balsa.kv.call.Call;
+import io.balsa.kv.call.Fitness;
 import io.balsa.kv.call.Handlers;
 import io.balsa.kv.call.Rpc;
 import io.balsa.kv.call.StreamCall;
@@ -64,7 +64,7 @@ public final class HealthService implements Feature {
   }
 
   /** Must be called after each change of the member's fitness. Has no effect after {@link #endStreams}. */
- public synchronized void onChange(Fitness.State state) {
+  public synchronized void onChange(Fitness.State state) {
     if (!stopped) {
       publish(state == Fitness.State.FIT ? ServingStatus.SERVING : ServingStatus.NOT_SERVING);
     }

@@ -26,9 +26,14 @@ final class PortMultiplexer implements InternalProtocolNegotiator.ProtocolNegoti
   private final HttpStreams.Service http2;
   private final ClientLimits limits;
   private final OpenCalls calls;
- private final ConnectionGate gate;
+  private final ConnectionGate gate;
 
-  PortMultiplexer(HttpHandler http, int bodyBytesMax, ClientLimits limits, OpenCalls calls, ConnectionGate gate) {
+  PortMultiplexer(
+      HttpHandler http,
+      int bodyBytesMax,
+      ClientLimits limits,
+      OpenCalls calls,
+      ConnectionGate gate) {
     MemoryBudget requests = limits.memory().requests();
     this.http1 = pipeline -> HttpConnection.addTo(pipeline, http, bodyBytesMax, requests);
     this.http2 =
@@ -36,7 +41,8 @@ final class PortMultiplexer implements InternalProtocolNegotiator.ProtocolNegoti
             pipeline -> HttpConnection.addToStream(pipeline, http, bodyBytesMax, requests),
             new Semaphore(limits.waitingRequestsMax()));
     this.limits = limits;
-    this.calls = calls; this.gate = gate;
+    this.calls = calls;
+    this.gate = gate;
   }
 
   @Override

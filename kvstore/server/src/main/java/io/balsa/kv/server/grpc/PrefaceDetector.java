@@ -1,6 +1,5 @@
 package io.balsa.kv.server.grpc;
 
-import java.time.Duration;
 import io.grpc.Attributes;
 import io.grpc.netty.InternalProtocolNegotiationEvent;
 import io.netty.buffer.ByteBuf;
@@ -10,6 +9,7 @@ import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.util.concurrent.ScheduledFuture;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -46,18 +46,21 @@ public final class PrefaceDetector extends ByteToMessageDecoder {
    * @param grpc gRPC's plaintext negotiation
    * @param http1 adds the handlers of an HTTP/1.1 connection
    */
-  public PrefaceDetector(ChannelHandler grpc, Consumer<ChannelPipeline> http1, ConnectionGate gate) { this.gate = gate; this.grpc = grpc;
+  public PrefaceDetector(
+      ChannelHandler grpc, Consumer<ChannelPipeline> http1, ConnectionGate gate) {
+    this.gate = gate;
+    this.grpc = grpc;
     this.http1 = http1;
   }
 
   @Override
   public void handlerAdded(ChannelHandlerContext ctx) {
     closeAfter(ctx, TIMEOUT);
-}
+  }
 
-private void closeAfter(ChannelHandlerContext ctx, Duration delay) {
-cancelTimeout();
-Runnable close =
+  private void closeAfter(ChannelHandlerContext ctx, Duration delay) {
+    cancelTimeout();
+    Runnable close =
         () -> {
           var unused = ctx.close();
         };
@@ -67,10 +70,10 @@ Runnable close =
   @Override
   protected void handlerRemoved0(ChannelHandlerContext ctx) {
     cancelTimeout();
-}
+  }
 
-private void cancelTimeout() {
-if (timeout != null) {
+  private void cancelTimeout() {
+    if (timeout != null) {
       timeout.cancel(false);
     }
   }

@@ -111,7 +111,8 @@ final class ClientLimitsTest {
             2 * MIB, 100, keepAliveMinTime, Duration.ofHours(2), Duration.ofSeconds(20)),
         List.of(new Kv().bindService()),
         new HttpRoutes(),
-        limits, new ConnectionGate());
+        limits,
+        new ConnectionGate());
   }
 
   @AfterEach

@@ -1,13 +1,11 @@
 package io.balsa.kv.server.grpc;
 
-import io.grpc.ConnectivityState;
-import io.balsa.kv.call.Fitness;
-import io.balsa.kv.client.StoreClient;
-import java.util.concurrent.CountDownLatch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.balsa.kv.call.Fitness;
 import io.balsa.kv.call.TestMember;
+import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.http.HttpReply;
 import io.balsa.kv.http.HttpRoutes;
 import io.balsa.kv.http.VersionEndpoint;
@@ -24,6 +22,7 @@ import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.server.port.ClientLimits;
 import io.balsa.kv.server.port.ReservedPort;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -42,6 +41,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -71,7 +71,7 @@ final class ClientPortTest {
   private ReservedPort first;
   private ReservedPort second;
   private ClientPort port;
-private final ConnectionGate gate = new ConnectionGate();
+  private final ConnectionGate gate = new ConnectionGate();
 
   @BeforeEach
   void serve() {
@@ -83,9 +83,11 @@ private final ConnectionGate gate = new ConnectionGate();
             SETTINGS,
             List.of(new CountingKv().bindService()),
             routes(),
-            LIMITS, gate); }
+            LIMITS,
+            gate);
+  }
 
-@AfterEach
+  @AfterEach
   void close() {
     port.close();
   }
@@ -102,44 +104,50 @@ private final ConnectionGate gate = new ConnectionGate();
 
   @Test
   void unfitMemberLeavesTheRotationButCanBeAsked() throws Exception {
-ManagedChannel channel = channelTo(first);
-try (StoreClient own = StoreClient.builder(List.of(uri(first, "").toString())).build()) {
-awaitState(channel, ConnectivityState.READY);
+    ManagedChannel channel = channelTo(first);
+    try (StoreClient own = StoreClient.builder(List.of(uri(first, "").toString())).build()) {
+      awaitState(channel, ConnectivityState.READY);
 
-gate.onChange(Fitness.State.DISK_FULL);
+      gate.onChange(Fitness.State.DISK_FULL);
 
-awaitState(channel, ConnectivityState.TRANSIENT_FAILURE);
-assertThat(own.kv().range(RangeRequest.getDefaultInstance()).getCount()).isEqualTo(42);
-assertThat(get(first, "/version").statusCode()).isEqualTo(200);
-} finally { channel.shutdownNow(); }
-}
+      awaitState(channel, ConnectivityState.TRANSIENT_FAILURE);
+      assertThat(own.kv().range(RangeRequest.getDefaultInstance()).getCount()).isEqualTo(42);
+      assertThat(get(first, "/version").statusCode()).isEqualTo(200);
+    } finally {
+      channel.shutdownNow();
+    }
+  }
 
-@Test
-void heldConnectionIsServedOnceTheMemberIsFit() throws Exception {
-gate.onChange(Fitness.State.STARTING);
-ManagedChannel channel = channelTo(first);
-try {
-var stub = KVGrpc.newFutureStub(channel);
-var patient = stub.range(RangeRequest.getDefaultInstance());
-var hasty = stub.withDeadlineAfter(Duration.ofMillis(500)).range(RangeRequest.getDefaultInstance());
-assertThatThrownBy(hasty::get).hasMessageContaining("DEADLINE_EXCEEDED");
+  @Test
+  void heldConnectionIsServedOnceTheMemberIsFit() throws Exception {
+    gate.onChange(Fitness.State.STARTING);
+    ManagedChannel channel = channelTo(first);
+    try {
+      var stub = KVGrpc.newFutureStub(channel);
+      var patient = stub.range(RangeRequest.getDefaultInstance());
+      var hasty =
+          stub.withDeadlineAfter(Duration.ofMillis(500)).range(RangeRequest.getDefaultInstance());
+      assertThatThrownBy(hasty::get).hasMessageContaining("DEADLINE_EXCEEDED");
 
-gate.onChange(Fitness.State.FIT);
+      gate.onChange(Fitness.State.FIT);
 
-assertThat(patient.get().getCount()).isEqualTo(42);
-} finally { channel.shutdownNow(); }
-}
+      assertThat(patient.get().getCount()).isEqualTo(42);
+    } finally {
+      channel.shutdownNow();
+    }
+  }
 
-private static void awaitState(ManagedChannel channel, ConnectivityState wanted) throws InterruptedException {
-for (var state = channel.getState(true); state != wanted; state = channel.getState(true)) {
-CountDownLatch changed = new CountDownLatch(1);
-channel.notifyWhenStateChanged(state, changed::countDown);
-changed.await();
-}
-}
+  private static void awaitState(ManagedChannel channel, ConnectivityState wanted)
+      throws InterruptedException {
+    for (var state = channel.getState(true); state != wanted; state = channel.getState(true)) {
+      CountDownLatch changed = new CountDownLatch(1);
+      channel.notifyWhenStateChanged(state, changed::countDown);
+      changed.await();
+    }
+  }
 
-@Test
-void otherMethodsAndUnknownPathsAreRejected() throws Exception {
+  @Test
+  void otherMethodsAndUnknownPathsAreRejected() throws Exception {
     HttpRequest post =
         HttpRequest.newBuilder(uri(first, "/health"))
             .POST(HttpRequest.BodyPublishers.ofString("{}"))
@@ -239,7 +247,9 @@ void otherMethodsAndUnknownPathsAreRejected() throws Exception {
       socket
           .getOutputStream()
           .write("GET /health HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
-      ClientPort late = ClientPort.serve(List.of(early), SETTINGS, List.of(), routes(), LIMITS, new ConnectionGate());
+      ClientPort late =
+          ClientPort.serve(
+              List.of(early), SETTINGS, List.of(), routes(), LIMITS, new ConnectionGate());
       try {
         assertThat(readAll(socket)).startsWith("HTTP/1.1 200 OK");
       } finally {

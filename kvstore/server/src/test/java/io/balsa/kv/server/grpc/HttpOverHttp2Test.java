@@ -1,6 +1,5 @@
 package io.balsa.kv.server.grpc;
 
-import io.balsa.kv.call.Fitness;
 import static io.balsa.kv.server.grpc.RawHttp2Client.DATA;
 import static io.balsa.kv.server.grpc.RawHttp2Client.END_STREAM;
 import static io.balsa.kv.server.grpc.RawHttp2Client.HEADERS;
@@ -8,6 +7,7 @@ import static io.balsa.kv.server.grpc.RawHttp2Client.RST_STREAM;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.kv.call.EncodedRequest;
+import io.balsa.kv.call.Fitness;
 import io.balsa.kv.call.TestMember;
 import io.balsa.kv.http.HttpExchange;
 import io.balsa.kv.http.HttpReply;
@@ -77,9 +77,9 @@ final class HttpOverHttp2Test {
     ClientPort.Settings settings =
         new ClientPort.Settings(1 << 20, 100, Duration.ofNanos(1), hour, hour);
     // Such requests need no member that is fit, because probes are among them.
-ConnectionGate gate = new ConnectionGate();
-gate.onChange(Fitness.State.BEHIND);
-port = ClientPort.serve(List.of(socket), settings, List.of(), exchanges::add, limits, gate);
+    ConnectionGate gate = new ConnectionGate();
+    gate.onChange(Fitness.State.BEHIND);
+    port = ClientPort.serve(List.of(socket), settings, List.of(), exchanges::add, limits, gate);
     client = new RawHttp2Client(socket.address());
     // The port's flow-control window applies once its settings are acknowledged.
     client.send(Http2FrameTypes.SETTINGS, Http2Flags.ACK, 0, new byte[0]);

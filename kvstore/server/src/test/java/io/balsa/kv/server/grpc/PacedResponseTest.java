@@ -81,12 +81,8 @@ final class PacedResponseTest {
             List.of(new Kv().bindService(), new Backup().bindService()),
             new HttpRoutes(),
             ClientLimits.of(
-                MemoryPlan.DEFAULT,
-                1000,
-                ClientMemory.UNLIMITED,
-                new TestMember(),
-                scheduler,
-                MIB), new ConnectionGate());
+                MemoryPlan.DEFAULT, 1000, ClientMemory.UNLIMITED, new TestMember(), scheduler, MIB),
+            new ConnectionGate());
     channel =
         NettyChannelBuilder.forAddress(socket.address())
             .usePlaintext()

@@ -239,8 +239,8 @@ public final class AuthWorkload implements Workload, MemberListener {
     for (SimMember member : run.cluster().healthy()) {
       MemberContext context = member.engine().orElseThrow().context();
       run.served(carol.pin(member), Rpc.AUTH_STATUS, AuthStatusRequest.getDefaultInstance());
-        run.served(carol, Rpc.RANGE, KeySpan.ALL.range().build());
- policies.compare(member.process().orElseThrow(), context.state());
+      run.served(carol, Rpc.RANGE, KeySpan.ALL.range().build());
+      policies.compare(member.process().orElseThrow(), context.state());
     }
     run.sleep(random.nextLong(2 * SECOND));
     Visitor late = new Visitor(carol, attempts.next(Rpc.RANGE));

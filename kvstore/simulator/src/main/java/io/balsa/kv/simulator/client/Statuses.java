@@ -56,8 +56,7 @@ public final class Statuses {
 
   /** Returns whether no handler has received the call, and another member may serve it. */
   static boolean isRefusal(CallStatus status) {
-    return status.equals(NOT_CONNECTED)
-        || is(status, KvError.NOT_READY, KvError.NO_LEADER);
+    return status.equals(NOT_CONNECTED) || is(status, KvError.NOT_READY, KvError.NO_LEADER);
   }
 
   static boolean needsOtherMember(CallStatus status) {

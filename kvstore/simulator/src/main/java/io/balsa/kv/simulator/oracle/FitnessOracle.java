@@ -2,12 +2,12 @@ package io.balsa.kv.simulator.oracle;
 
 import static io.balsa.raft.testkit.world.World.MILLI;
 import static io.balsa.raft.testkit.world.World.SECOND;
+
 import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.call.Rpc;
 import io.balsa.kv.rpc.CallStatus;
 import io.balsa.kv.simulator.client.Receiver;
-import io.balsa.kv.simulator.client.Reply;
 import io.balsa.kv.simulator.client.SimCall;
 import io.balsa.kv.simulator.client.SimClient;
 import io.balsa.kv.simulator.client.Statuses;
@@ -18,10 +18,9 @@ import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.simulator.run.Workload;
 import io.balsa.raft.testkit.world.LinkSets;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.LinkedHashMap;
-import java.util.Optional;
 import java.util.SplittableRandom;
 
 /**
@@ -35,7 +34,7 @@ public final class FitnessOracle implements Workload {
 
   /** What happens to one follower, unless the name says otherwise. */
   public enum Trouble {
-    FULL_DISK(4),
+    FULL_DISK(1),
     HUNG_DISK(11),
     HUNG_STATE_MACHINE(11),
     CUT_FROM_LEADER(7),
