@@ -105,7 +105,11 @@ public final class FitnessOracle implements Workload {
     List<SimMember> all = cluster.healthy();
     switch (trouble) {
       case FULL_DISK -> victim.disk().fillCopyOnWrite(TROUBLE_NANOS);
-      case HUNG_DISK -> victim.disk().stall(TROUBLE_NANOS);
+      case HUNG_DISK -> {
+        victim.disk().stall(TROUBLE_NANOS);
+        // A stalled disk lets each lane finish one task, which suffices to store a small snapshot.
+        victim.process().orElseThrow().runtime().stall("balsa-transfer", TROUBLE_NANOS);
+      }
       case HUNG_STATE_MACHINE -> stallApply(victim, TROUBLE_NANOS);
       case CUT_FROM_LEADER -> cut(victim, List.of(leader));
       case SLOW_DISK -> slowDown(victim);
