@@ -3,7 +3,6 @@ package io.balsa.kv.api;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** The errors of the etcd v3 API. Their texts must match etcd's, because clients compare them. */
 public enum KvError {
@@ -182,13 +181,14 @@ public enum KvError {
   /**
    * Returns whether an error concerns the member, so that another member may serve the same request. Any other error
    * concerns the request. Most clients decide by the code alone, so a new error about a member must be UNAVAILABLE. The
-   * exceptions are errors whose code etcd has defined.
+   * exceptions are errors whose code etcd has defined. TOO_MANY_REQUESTS isn't one: its client must slow down, and not
+   * spread its load.
    */
   public static boolean concernsMember(Code code, String text) {
     return code == Code.UNAVAILABLE
         || code == Code.DEADLINE_EXCEEDED
-        || Stream.of(TOO_MANY_REQUESTS, NOT_LEADER, NOT_SUPPORTED_FOR_LEARNER)
-            .anyMatch(error -> error.matches(text));
+        || NOT_LEADER.matches(text)
+        || NOT_SUPPORTED_FOR_LEARNER.matches(text);
   }
 
   public KvException exception() {

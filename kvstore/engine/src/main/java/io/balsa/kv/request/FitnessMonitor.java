@@ -36,6 +36,7 @@ public final class FitnessMonitor implements Feature {
   private final PeerCalls peers;
   private final RaftRuntime runtime;
   private final Duration electionTimeout;
+  private final Duration diskCheckInterval;
   private final long requestTimeoutNanos;
 
   /** Not shared, so that no task that waits for a hung disk delays the verdict. */
@@ -64,6 +65,7 @@ public final class FitnessMonitor implements Feature {
     this.peers = peers;
     this.runtime = context.runtime();
     this.electionTimeout = context.electionTimeout();
+    this.diskCheckInterval = electionTimeout.dividedBy(10);
     this.requestTimeoutNanos = context.router().timeout().toNanos();
     this.lane = runtime.lane("kv-fitness");
     this.leaderSeenAt = runtime.nanoTime();
@@ -76,7 +78,7 @@ public final class FitnessMonitor implements Feature {
     fitness.set(State.FIT);
     peers.serve(PeerMethod.LAST_SERVED, (request, caller) -> answer());
     lane.repeat(electionTimeout.dividedBy(2), this::tick);
-    lane.repeat(electionTimeout.dividedBy(10), this::checkDisk);
+    lane.repeat(diskCheckInterval, this::checkDisk);
   }
 
   private CompletableFuture<Int64Value> answer() {
@@ -88,8 +90,16 @@ public final class FitnessMonitor implements Feature {
   /** Runs often, because each write that reaches a full member fails. */
   private void checkDisk() {
     if (fitness.state() == State.FIT && node.isDiskFull()) {
+      probe();
       askVoters();
     }
+  }
+
+  /** While a majority is full, nothing is committed, and a full member serves as well as any other. */
+  private boolean isFullAndBehind() {
+    return node.isDiskFull()
+        && waitingSince != null
+        && runtime.nanoTime() - waitingSince >= diskCheckInterval.toNanos();
   }
 
   private void tick() {
@@ -97,12 +107,13 @@ public final class FitnessMonitor implements Feature {
     if (waitingSince != null || fitness.state().isUnfit()) {
       askVoters();
     }
-    if (!isProbing && node.status().membership().members().size() > 1) {
-      probe();
-    }
+    probe();
   }
 
   private void probe() {
+    if (isProbing || node.status().membership().members().size() == 1) {
+      return;
+    }
     long start = runtime.nanoTime();
     long since = waitingSince == null ? start : waitingSince;
     waitingSince = since;
@@ -124,7 +135,7 @@ public final class FitnessMonitor implements Feature {
     waitingSince = null;
     outdoneSince = null;
     if (fitness.state().isUnfit()) {
-      timelyProbes = waitedNanos < requestTimeoutNanos && !node.isDiskFull() ? timelyProbes + 1 : 0;
+      timelyProbes = waitedNanos < requestTimeoutNanos ? timelyProbes + 1 : 0;
       if (timelyProbes >= PROBES_TO_RECOVER) {
         log.info("this member has caught up, and serves clients again");
         fitness.set(State.FIT);
@@ -155,7 +166,7 @@ public final class FitnessMonitor implements Feature {
     judge();
     // Only a new answer shows that the voter's disk hasn't filled up too.
     if (fitness.state() == State.FIT
-        && node.isDiskFull()
+        && isFullAndBehind()
         && runtime.nanoTime() - time < requestTimeoutNanos / 2) {
       letClientsGo(State.DISK_FULL);
     }

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.testkit.cluster.Cluster;
+import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
@@ -13,6 +15,7 @@ import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.stub.StreamObserver;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -30,7 +33,8 @@ final class GrpcHealthTest {
   @Test
   void healthIsServingFromReadyUntilStop() throws Exception {
     try (Cluster cluster = TestClusters.startFirstOf(dir, 3);
-        MemberClient client = new MemberClient(cluster, 0)) {
+        StoreClient own = StoreClient.builder(List.of(cluster.member(0).clientUrl())).build()) {
+      Channel client = own.channel(); // Other clients get no connection yet.
       BlockingQueue<Object> received = watch(client, "");
       assertThat(next(received)).isEqualTo(ServingStatus.NOT_SERVING);
       assertThat(check(client, "")).isEqualTo(ServingStatus.NOT_SERVING);
@@ -49,7 +53,8 @@ final class GrpcHealthTest {
   @Test
   void healthOfSingleServiceIsUnknown() throws Exception {
     try (Cluster cluster = TestClusters.start(dir, 1);
-        MemberClient client = new MemberClient(cluster, 0)) {
+        MemberClient member = new MemberClient(cluster, 0)) {
+      Channel client = member.channel();
       assertThatThrownBy(() -> check(client, "etcdserverpb.KV"))
           .isInstanceOfSatisfying(
               StatusRuntimeException.class,
@@ -61,17 +66,17 @@ final class GrpcHealthTest {
     }
   }
 
-  private static ServingStatus check(MemberClient client, String service) {
-    return HealthGrpc.newBlockingStub(client.channel())
+  private static ServingStatus check(Channel client, String service) {
+    return HealthGrpc.newBlockingStub(client)
         .withDeadlineAfter(30, TimeUnit.SECONDS)
         .check(HealthCheckRequest.newBuilder().setService(service).build())
         .getStatus();
   }
 
   /** Returns a queue that receives each status, and finally the description of the error. */
-  private static BlockingQueue<Object> watch(MemberClient client, String service) {
+  private static BlockingQueue<Object> watch(Channel client, String service) {
     BlockingQueue<Object> received = new LinkedBlockingQueue<>();
-    HealthGrpc.newStub(client.channel())
+    HealthGrpc.newStub(client)
         .watch(
             HealthCheckRequest.newBuilder().setService(service).build(),
             new StreamObserver<HealthCheckResponse>() {

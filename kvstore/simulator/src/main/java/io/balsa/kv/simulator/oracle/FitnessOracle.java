@@ -40,6 +40,7 @@ public final class FitnessOracle implements Workload {
     CUT_FROM_LEADER(7),
     SLOW_DISK(0),
     ALL_DISKS_SLOW(0),
+    ALL_FOLLOWERS_FULL(0),
     LONG_COMMAND_ON_ALL(0),
     LEADER_ISOLATED(0),
     ALL_ISOLATED(0);
@@ -114,6 +115,10 @@ public final class FitnessOracle implements Workload {
       case CUT_FROM_LEADER -> cut(victim, List.of(leader));
       case SLOW_DISK -> slowDown(victim);
       case ALL_DISKS_SLOW -> all.forEach(this::slowDown);
+      case ALL_FOLLOWERS_FULL ->
+          all.stream()
+              .filter(member -> !member.equals(leader))
+              .forEach(member -> member.disk().fillCopyOnWrite(TROUBLE_NANOS));
       case LONG_COMMAND_ON_ALL ->
           all.forEach(member -> stallApply(member, TROUBLE_NANOS - random.nextLong(4 * SECOND)));
       case LEADER_ISOLATED -> cut(leader, all);
