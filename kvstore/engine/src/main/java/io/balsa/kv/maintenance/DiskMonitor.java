@@ -73,7 +73,7 @@ public final class DiskMonitor {
     this.volumes = volumes;
     this.quotaBytes = quotaBytes;
     this.nextTransferNanos = runtime.nanoTime();
-    this.plan = currentPlan();
+    this.plan = currentPlan(0);
     LOG.info("disk plan: {}", plan);
     long stateVolumeBytes = volumes.get(0).totalBytes();
     // A file system is a little smaller than its device.
@@ -86,9 +86,9 @@ public final class DiskMonitor {
   }
 
   /** Plans for the smaller volume. A volume can be enlarged while the member runs. */
-  private DiskPlan currentPlan() {
+  private DiskPlan currentPlan(long storedBytes) {
     return new DiskPlan(
-        quotaBytes, volumes.stream().mapToLong(Volume::totalBytes).min().orElseThrow());
+        quotaBytes, volumes.stream().mapToLong(Volume::totalBytes).min().orElseThrow(), storedBytes);
   }
 
   DiskPlan plan() {
@@ -128,11 +128,12 @@ public final class DiskMonitor {
   /**
    * Measures the volumes, and reacts. May block. Called periodically, by one thread at a time, after the node has started.
    *
+   * @param storedBytes the size of the data, which the reserve follows
    * @param deletionBytes the space that deleting all keys needs. It counts as used, because a committed deletion that doesn't fit would
    *     stop all members, and the compaction that frees space could never follow
    */
-  void measure(long deletionBytes) {
-    plan = currentPlan();
+  void measure(long storedBytes, long deletionBytes) {
+    plan = currentPlan(storedBytes);
     long usable =
         Math.max(
             0,

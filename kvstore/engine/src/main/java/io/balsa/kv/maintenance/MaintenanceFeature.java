@@ -81,7 +81,7 @@ public final class MaintenanceFeature implements Feature {
     } catch (StorageException e) {
       LOG.debug("keeping the previous size of the keys", e);
     }
-    disk.measure(deletionBytes);
+    disk.measure(space.totalBytes(), deletionBytes);
     snapshots.releaseSpace(disk.isUnderPressure());
   }
 

@@ -1,13 +1,14 @@
 package io.balsa.kv.model;
 
 /**
- * Derives the limits of everything that a member keeps on its disk from the quota and the size of the volume (decision 71). All sizes are
- * bytes. Immutable.
+ * Derives the limits of everything that a member keeps on its disk from the quota, the size of the volume, and the data that exists
+ * (decision 71). All sizes are bytes. Immutable.
  *
  * @param quotaBytes the limit of the keys and their history; 0 or less for none
  * @param volumeBytes the size of the file system; {@link Long#MAX_VALUE} if it is unknown
+ * @param storedBytes the keys and the history that are in the files now
  */
-public record DiskPlan(long quotaBytes, long volumeBytes) {
+public record DiskPlan(long quotaBytes, long volumeBytes, long storedBytes) {
   private static final long MIB = 1 << 20;
 
   /** Less dead data isn't worth the work of freeing it, unless the quota or the free space is small. */
@@ -18,6 +19,20 @@ public record DiskPlan(long quotaBytes, long volumeBytes) {
 
   /** More than empty memtables report, so that an idle store is never rewritten. */
   private static final long DEAD_BYTES_MIN = 8 << 10;
+
+  /** Room to flush all memtables, and for two segments of the log. */
+  private static final long RESERVE_BYTES_MIN = 64 * MIB;
+
+  /** What one compaction of RocksDB writes before it deletes its input. */
+  private static final long REWRITE_BYTES = 128 * MIB;
+
+  /** Smaller stores come under pressure as early as one of this size, because their logs can grow just as fast. */
+  private static final long PRESSURE_STORE_BYTES = 1024 * MIB;
+
+  /** The plan of an empty store. */
+  public DiskPlan(long quotaBytes, long volumeBytes) {
+    this(quotaBytes, volumeBytes, 0);
+  }
 
   private long dataBytes() {
     return quotaBytes > 0 ? Math.min(quotaBytes, Long.MAX_VALUE / 8) : UNLIMITED_BYTES;
@@ -37,9 +52,14 @@ public record DiskPlan(long quotaBytes, long volumeBytes) {
     return Math.max(64 << 10, Math.min(16 * MIB, Long.highestOneBit(reserveBytes() / 4)));
   }
 
-  /** The free space that is kept for deletions, compactions, and the rewriting of files. */
+  /** The free space that is kept for deletions, compactions, and the rewriting of files. It grows with the data. */
   public long reserveBytes() {
-    return Math.min(volumeBytes / 8, Math.max(128 * MIB, dataBytes() / 4));
+    return reserveFor(storedBytes);
+  }
+
+  private long reserveFor(long bytes) {
+    long smallStore = Math.min(REWRITE_BYTES, RESERVE_BYTES_MIN + bytes);
+    return Math.min(volumeBytes / 8, Math.max(smallStore, Math.min(bytes, dataBytes()) / 4));
   }
 
   /** The free space up to which a member is short of space. A shortage ends at a higher mark, or the next put would start it again. */
@@ -49,7 +69,7 @@ public record DiskPlan(long quotaBytes, long volumeBytes) {
 
   /** The free space below which the disk is under pressure. Pressure ends at a higher mark, because the log then grows again. */
   public long pressureBytes(boolean underPressure) {
-    return (underPressure ? 3 : 2) * reserveBytes();
+    return (underPressure ? 3 : 2) * reserveFor(Math.max(storedBytes, PRESSURE_STORE_BYTES));
   }
 
   /** The removed history that may stay in the files. It grows with the live data, which must be rewritten to free it. */
@@ -68,8 +88,8 @@ public record DiskPlan(long quotaBytes, long volumeBytes) {
 
   @Override
   public String toString() {
-    return "log %d MiB, removed history %d MiB, reserve %d MiB"
+    return "log %d MiB, removed history %d MiB, reserve %d to %d MiB"
         .formatted(
-            logBytes(false) / MIB, deadBytes(dataBytes(), false) / MIB, reserveBytes() / MIB);
+            logBytes(false) / MIB, deadBytes(dataBytes(), false) / MIB, reserveBytes() / MIB, reserveFor(dataBytes()) / MIB);
   }
 }

@@ -59,6 +59,7 @@ final class DiskSpaceTest {
     final MemberClient client;
     final AtomicLong peakBytes = new AtomicLong();
     volatile boolean isFilled;
+    volatile long otherFilesBytes;
     KvServer server;
 
     Machine(int number) {
@@ -81,7 +82,7 @@ final class DiskSpaceTest {
     public long usableBytes() {
       long used = bytesIn(member.dataDir());
       peakBytes.accumulateAndGet(used, Math::max);
-      return isFilled ? MIB : volumeBytes - used;
+      return isFilled ? MIB : volumeBytes - otherFilesBytes - used;
     }
 
     int statusOf(String path) {
@@ -159,6 +160,19 @@ final class DiskSpaceTest {
     leader.isFilled = false;
     cluster.await(() -> machines.stream().allMatch(Machine::acceptsPut));
     assertThat(machines).extracting(machine -> machine.statusOf("/health")).containsOnly(200);
+  }
+
+  @Test
+  void smallStoreWithALargeQuotaAcceptsWritesOnASharedVolume() {
+    start(1, 40L << 30, "--quota-backend-bytes=" + (8L << 30));
+    Machine machine = machines.get(0);
+    machine.isFilled = true;
+    cluster.await(() -> !machine.acceptsPut());
+
+    machine.otherFilesBytes = volumeBytes - 200 * MIB;
+    machine.isFilled = false;
+
+    cluster.await(machine::acceptsPut);
   }
 
   @Test
