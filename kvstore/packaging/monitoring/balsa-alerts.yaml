@@ -95,13 +95,13 @@ groups:
           description: "{{ $value | humanize }} writes a second fail or have an unknown outcome."
 
       - alert: BalsaClientsRejected
-        expr: sum by (job, instance, reason) (increase(balsa_client_rejections_total{job=~".*balsa.*"}[10m])) > 0
+        expr: sum by (job, instance, reason) (increase(balsa_client_rejections_total{job=~".*balsa.*", reason!="no_space"}[10m])) > 0
         for: 10m
         labels:
           severity: warning
         annotations:
           summary: "{{ $labels.job }}: {{ $labels.instance }} rejects clients ({{ $labels.reason }})"
-          description: "The member ended {{ $value | humanize }} connections or calls in ten minutes to protect itself."
+          description: "The member ended {{ $value | humanize }} connections or calls in ten minutes. Its log names the remedy."
 
       - alert: BalsaPrefixQuotaAlmostFull
         expr: max by (job, prefix) (balsa_prefix_used_bytes{job=~".*balsa.*"} / balsa_prefix_quota_bytes) > 0.9

@@ -4,7 +4,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletionException;
 
 /** Thrown if a request fails with one of the API's errors. Has no stack trace, because such failures are expected. */
-public final class KvException extends RuntimeException {
+public class KvException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   private final KvError error;

@@ -24,7 +24,8 @@ public final class AuthFeature implements Feature {
       ClusterMemory smallest,
       int processors) {
     KvStateMachine state = context.state();
-    Passwords passwords = new Passwords(context.runtime(), processors, config.bcryptCost());
+    Passwords passwords =
+        new Passwords(context.runtime(), processors, config.bcryptCost(), plan.callsMax());
     this.tokens = tokens(context, config, plan);
     this.authenticator =
         new UserAuthenticator(state::auth, tokens, context.router(), config.certificateUsers());
@@ -56,6 +57,7 @@ public final class AuthFeature implements Feature {
         () -> context.replica().status().appliedIndex(),
         config.tokenTtl(),
         plan.bytes(MemoryPlan.Part.TOKENS),
+        context.memory().rejections(),
         context.runtime()::nanoTime,
         context.runtime()::secureRandom);
   }

@@ -39,7 +39,9 @@ import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.request.RequestRouter;
+import io.balsa.kv.rpc.ClientRejections.Reason;
 import io.balsa.kv.rpc.CommandResults;
+import io.balsa.kv.rpc.LimitException;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.auth.Permissions;
@@ -265,7 +267,7 @@ final class AuthService {
               AuthState auth = state.auth();
               T response = reader.apply(auth, Permissions.of(auth, caller));
               if (!call.memory().tryKeep(response.getSerializedSize())) {
-                throw KvError.TOO_MANY_REQUESTS.exception();
+                throw new LimitException(Reason.UNREAD_RESPONSES);
               }
               return response;
             });

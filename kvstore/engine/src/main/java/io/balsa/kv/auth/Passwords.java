@@ -5,6 +5,8 @@ import at.favre.lib.crypto.bcrypt.LongPasswordStrategies;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.rpc.ClientId;
+import io.balsa.kv.rpc.ClientRejections.Reason;
+import io.balsa.kv.rpc.LimitException;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.RaftRuntime.Pool;
 import java.nio.charset.StandardCharsets;
@@ -25,13 +27,14 @@ import java.util.function.Supplier;
  * hashes, on at most half of the processors. Clients take turns, so a flood of logins delays mainly its sender. Thread-safe.
  */
 public final class Passwords {
-  private static final int QUEUE_MAX = 1024;
+  private static final int QUEUE_LENGTH_MIN = 1024;
   private static final int SALT_BYTES = 16;
 
   private static final BCrypt.Version VERSION = BCrypt.Version.VERSION_2A;
 
   private final RaftRuntime runtime;
   private final int cost;
+  private final int waitingMax;
   private final Pool pool;
 
   /** The waiting hashes of each client; the first client is next. Guarded by this. */
@@ -45,8 +48,12 @@ public final class Passwords {
 
   private record Task(Runnable work, CompletableFuture<?> result) {}
 
-  /** @param cost the base-2 logarithm of the number of rounds: 4 to 31 */
-  public Passwords(RaftRuntime runtime, int processors, int cost) {
+  /**
+   * @param cost the base-2 logarithm of the number of rounds: 4 to 31
+   * @param clientsMax the number of clients that the member can hold. After a restart, they all log in at once
+   */
+  public Passwords(RaftRuntime runtime, int processors, int cost, int clientsMax) {
+    this.waitingMax = Math.max(QUEUE_LENGTH_MIN, clientsMax);
     this.runtime = runtime;
     this.cost = cost;
     int threadCount = Math.max(1, processors / 2);
@@ -128,7 +135,7 @@ public final class Passwords {
         };
     Optional<Task> dropped = add(client, new Task(complete, result));
     if (dropped.isPresent()) {
-      dropped.get().result().completeExceptionally(KvError.TOO_MANY_REQUESTS.exception());
+      dropped.get().result().completeExceptionally(new LimitException(Reason.TOO_MANY_LOGINS));
     } else {
       pool.execute(() -> next().work().run());
     }
@@ -138,7 +145,7 @@ public final class Passwords {
   /** If too many tasks wait, removes and returns the newest one of the client that has the most. */
   private synchronized Optional<Task> add(ClientId client, Task task) {
     queues.computeIfAbsent(client, first -> new ArrayDeque<>()).add(task);
-    if (waiting < QUEUE_MAX) {
+    if (waiting < waitingMax) {
       waiting++;
       return Optional.empty();
     }

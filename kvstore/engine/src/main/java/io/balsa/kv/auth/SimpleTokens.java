@@ -7,6 +7,8 @@ import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.proto.command.TokenIssue;
 import io.balsa.kv.request.RequestRouter;
+import io.balsa.kv.rpc.ClientRejections;
+import io.balsa.kv.rpc.ClientRejections.Reason;
 import io.balsa.kv.rpc.CommandResults;
 import io.balsa.kv.state.auth.AuthState;
 import java.nio.charset.StandardCharsets;
@@ -51,6 +53,7 @@ final class SimpleTokens implements Tokens {
   private final LongSupplier appliedIndex;
   private final long ttlNanos;
   private final long bytesMax;
+  private final ClientRejections rejections;
   private final LongSupplier nanoClock;
   private final Supplier<RandomGenerator> secureRandom;
   private final Map<ByteString, Session> sessions = new ConcurrentHashMap<>();
@@ -80,11 +83,13 @@ final class SimpleTokens implements Tokens {
       LongSupplier appliedIndex,
       Duration ttl,
       long bytesMax,
+      ClientRejections rejections,
       LongSupplier nanoClock,
       Supplier<RandomGenerator> secureRandom) {
     this.secureRandom = secureRandom;
     this.router = router;
     this.bytesMax = bytesMax;
+    this.rejections = rejections;
     this.appliedIndex = appliedIndex;
     this.ttlNanos = ttl.toNanos();
     this.nanoClock = nanoClock;
@@ -137,8 +142,12 @@ final class SimpleTokens implements Tokens {
     sweepAt = now + ttlNanos;
     usedBytes = 0;
     for (Use use : uses) {
-      if (use.idleNanos > ttlNanos || usedBytes + use.bytes > bytesMax - bytesMax / 4) {
+      if (use.idleNanos > ttlNanos) {
         sessions.remove(use.digest);
+      } else if (usedBytes + use.bytes > bytesMax - bytesMax / 4) {
+        sessions.remove(use.digest);
+        rejections.add(
+            Reason.TOO_MANY_TOKENS, () -> "the least recently used tokens expired early");
       } else {
         usedBytes += use.bytes;
       }

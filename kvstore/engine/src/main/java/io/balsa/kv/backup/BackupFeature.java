@@ -1,6 +1,5 @@
 package io.balsa.kv.backup;
 
-import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvError.Code;
 import io.balsa.kv.call.Call;
 import io.balsa.kv.call.Handlers;
@@ -15,7 +14,9 @@ import io.balsa.kv.proto.command.TimelineStart;
 import io.balsa.kv.request.Feature;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.rpc.CallException;
+import io.balsa.kv.rpc.ClientRejections.Reason;
 import io.balsa.kv.rpc.CommandResults;
+import io.balsa.kv.rpc.LimitException;
 import io.balsa.kv.state.rows.TimelineTable;
 import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.Archiver;
@@ -244,7 +245,7 @@ public final class BackupFeature implements Feature {
     }
     Archive archive = config.archive().get();
     if (consultations.waiting() > 0) {
-      throw KvError.TOO_MANY_REQUESTS.exception();
+      throw new LimitException(Reason.TOO_MANY_ADMIN_CALLS);
     }
     ClaimBackupResponse.Builder response =
         ClaimBackupResponse.newBuilder().setUrl(config.url()).setIsEncrypted(archive.isEncrypted());

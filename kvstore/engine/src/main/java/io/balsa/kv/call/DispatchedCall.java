@@ -12,6 +12,7 @@ import io.balsa.kv.rpc.CallStatus;
 import io.balsa.kv.rpc.ClientId;
 import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.rpc.ClientRejections.Reason;
+import io.balsa.kv.rpc.LimitException;
 import io.balsa.kv.rpc.MemoryBudget;
 import io.balsa.kv.rpc.ResponseMemory;
 import java.util.ArrayList;
@@ -197,7 +198,8 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
       throw new CallException(Code.INTERNAL, "Too many requests");
     }
     int elements = encoded.elements();
-    dispatcher.elements().check(rpc, elements);
+    dispatcher.requestLimit().checkElements(rpc, elements);
+    dispatcher.requestLimit().checkSize(encoded.size());
     long bytes = encoded.decodedBytes(elements);
     if (Math.max(bytes, encoded.size()) > EncodedRequest.UNCOUNTED_BYTES && !acceptsLargeInput()) {
       return;
@@ -205,8 +207,7 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
     if (bytes <= EncodedRequest.UNCOUNTED_BYTES || decodedMemory().tryExtend(bytes)) {
       accept(encoded);
     } else if (encoded.isUnreserved() || rpc.has(Rpc.Trait.BIDI)) {
-      dispatcher.memory().rejections().add(Reason.TOO_MANY_LARGE_REQUESTS);
-      throw KvError.TOO_MANY_REQUESTS.exception();
+      throw new LimitException(Reason.TOO_MANY_LARGE_REQUESTS);
     } else {
       Executor thread = Objects.requireNonNullElse(loop(), Runnable::run);
       decoding =
@@ -339,7 +340,13 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
   @Override
   public void fail(Throwable failure) {
     if (markClosed()) {
-      close(CallStatus.of(failure));
+      CallStatus status = CallStatus.of(failure);
+      dispatcher
+          .memory()
+          .rejections()
+          .onFailure(
+              failure, () -> "a %s call of %s failed (%s)".formatted(rpc, client(), status.text()));
+      close(status);
     }
   }
 

@@ -7,6 +7,7 @@ import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.rpc.CallException;
 import io.balsa.kv.rpc.ClientId;
 import io.balsa.kv.rpc.ClientMemory;
+import io.balsa.kv.rpc.ClientRejections.Reason;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.auth.Permissions;
 import io.balsa.raft.spi.RaftRuntime;
@@ -21,7 +22,7 @@ import java.util.function.Consumer;
  *
  * <pre>
  *   headers         memory for headers, readiness (may wait), fitness, leader, cancelled calls and user (may wait)
- *   each request    elements, memory for decoding (may wait), user, permission in a stream of requests, rate limit
+ *   each request    size, memory for decoding (may wait), user, permission in a stream of requests, rate limit
  *   half-close      user again and permission (may wait), before the handler receives a single request
  *   each response   permission, for reads
  * </pre>
@@ -39,7 +40,7 @@ public record Dispatcher(
     Authenticator auth,
     Consumer<ClientId> rateLimit,
     ClientMemory memory,
-    ElementLimit elements,
+    RequestLimit requestLimit,
     List<CallObserver> observers,
     RaftRuntime runtime) {
 
@@ -63,6 +64,9 @@ public record Dispatcher(
   private void reserveHeaders(DispatchedCall call, long bytes) {
     if (bytes > EncodedRequest.UNCOUNTED_BYTES && call.acceptsLargeInput()) {
       if (!call.openReservation(memory.headers()).tryExtend(bytes)) {
+        memory
+            .rejections()
+            .add(Reason.TOO_MANY_LARGE_REQUESTS, () -> "refused the headers of " + call.client());
         throw new CallException(
             Code.UNAVAILABLE,
             "etcdserver: this member has no memory for %d bytes of headers".formatted(bytes));

@@ -10,11 +10,11 @@ import io.balsa.kv.backup.StandbyService;
 import io.balsa.kv.call.CallObserver;
 import io.balsa.kv.call.CancelledCalls;
 import io.balsa.kv.call.Dispatcher;
-import io.balsa.kv.call.ElementLimit;
 import io.balsa.kv.call.Fitness;
 import io.balsa.kv.call.Handlers;
 import io.balsa.kv.call.LeaderRequirement;
 import io.balsa.kv.call.ReadinessGate;
+import io.balsa.kv.call.RequestLimit;
 import io.balsa.kv.keys.KvService;
 import io.balsa.kv.keys.RequestValidator;
 import io.balsa.kv.lease.LeaseFeature;
@@ -230,9 +230,7 @@ public final class Engine {
     LeaderRequirement leader =
         new LeaderRequirement(context::hasLeader, context.electionTimeout(), context.timers());
     context.node().addListener(status -> leader.onLeaderChange());
-    RateLimiter rates =
-        new RateLimiter(
-            config.quotas(), context.memory().rejections(), context.runtime()::nanoTime);
+    RateLimiter rates = new RateLimiter(config.quotas(), context.runtime()::nanoTime);
     return new Dispatcher(
         handlers,
         new ReadinessGate(context.fitness(), context.timers()),
@@ -241,7 +239,8 @@ public final class Engine {
         auth.authenticator(),
         rates::admit,
         context.memory(),
-        new ElementLimit(smallest::decodedCommandBytesMax, config.txnOpsMax()),
+        new RequestLimit(
+            smallest::commandBytesMax, smallest::decodedCommandBytesMax, config.txnOpsMax()),
         Stream.concat(Stream.of(timers), observers.stream()).toList(),
         context.runtime());
   }

@@ -1,7 +1,6 @@
 package io.balsa.kv.keys;
 
 import com.google.protobuf.Message;
-import io.balsa.kv.api.KvError;
 import io.balsa.kv.call.Call;
 import io.balsa.kv.call.Handlers;
 import io.balsa.kv.call.Rpc;
@@ -28,6 +27,7 @@ import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.rpc.ClientRejections.Reason;
 import io.balsa.kv.rpc.CommandResults;
+import io.balsa.kv.rpc.LimitException;
 import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.ReadView;
@@ -191,8 +191,8 @@ public final class KvService implements Feature {
   private <T extends Message> CompletableFuture<T> write(
       KvCommand.Builder command, Class<T> responseType, Call call, UnaryOperator<T> finish) {
     if (clientMemory.responses().isOverdrawn() && RequestValidator.asksForData(command)) {
-      clientMemory.rejections().add(Reason.UNREAD_RESPONSES);
-      throw KvError.TOO_MANY_REQUESTS.exception(); // Better than an effect without a response.
+      // Better than an effect without a response.
+      throw new LimitException(Reason.UNREAD_RESPONSES);
     }
     return router.propose(
         command,

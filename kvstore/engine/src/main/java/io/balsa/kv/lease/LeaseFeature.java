@@ -51,7 +51,10 @@ public final class LeaseFeature implements Feature {
                         }));
     LeaseLimit limit =
         new LeaseLimit(
-            context.state().leases(), context.memory().leases(), smallest::leaseBytesMax);
+            context.state().leases(),
+            context.memory().leases(),
+            smallest::leaseBytesMax,
+            bytes -> context.state().lendCacheMemory(plan.borrowedByLeases(bytes)));
     // The state machine checks only whole states, but a new member may receive everything from the
     // log.
     this.heapChecked =

@@ -6,7 +6,7 @@ import io.balsa.kv.rpc.MemoryBudget;
 import io.balsa.kv.state.ApplyListener;
 import io.balsa.kv.state.LeaseView;
 import io.balsa.kv.state.rows.LeaseRecord;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,7 +24,7 @@ final class LeaseLimit implements ApplyListener {
   private final MemoryBudget budget;
   private final LongSupplier clusterBytesMax;
   private final MemoryBudget.Reservation memory;
-  private final AtomicBoolean isLogged = new AtomicBoolean();
+  private final LongConsumer onResized;
 
   /** The number of leases. Written by the apply thread. */
   private volatile long count;
@@ -36,8 +36,11 @@ final class LeaseLimit implements ApplyListener {
    * Must be called before further commands are applied.
    *
    * @param clusterBytesMax the budget of the smallest member
+   * @param onResized receives the memory of all leases, to make room for them
    */
-  LeaseLimit(LeaseView leases, MemoryBudget budget, LongSupplier clusterBytesMax) {
+  LeaseLimit(
+      LeaseView leases, MemoryBudget budget, LongSupplier clusterBytesMax, LongConsumer onResized) {
+    this.onResized = onResized;
     this.clusterBytesMax = clusterBytesMax;
     this.leases = leases;
     this.budget = budget;
@@ -48,6 +51,7 @@ final class LeaseLimit implements ApplyListener {
   private void set(long newCount) {
     count = newCount;
     memory.set(newCount * LEASE_BYTES);
+    onResized.accept(newCount * LEASE_BYTES);
     warnIfMemoryIsShort(newCount);
   }
 
@@ -72,31 +76,18 @@ final class LeaseLimit implements ApplyListener {
 
   /** The grants that this member may have proposed, but not applied. Its limit for calls could exceed all leases of a smaller member. */
   long grantsMax() {
-    return clusterBytesMax.getAsLong() / LEASE_BYTES / 2;
+    return clusterBytesMax.getAsLong() / LEASE_BYTES / 4;
   }
 
   /** The calls that this member answers for all others at once. Their clients are charged only on those members. */
   long forwardedCallsMax() {
-    return budget.bytesMax() / LEASE_BYTES / 2;
+    return budget.bytesMax() / LEASE_BYTES / 4;
   }
 
   /** Returns whether another lease may be granted. */
   boolean allowsAnother() {
     long bytesMax = Math.min(budget.bytesMax(), clusterBytesMax.getAsLong());
-    long free = bytesMax - budget.used();
-    if (free >= LEASE_BYTES) {
-      if (free > bytesMax / 10) {
-        isLogged.set(false);
-      }
-      return true;
-    }
-    if (!isLogged.getAndSet(true)) {
-      LOG.warn(
-          "rejecting new leases, because the limit of {} leases is reached. Revoke leases that aren't needed, or"
-              + " increase the heap of all members (BALSA_HEAP)",
-          bytesMax / LEASE_BYTES);
-    }
-    return false;
+    return bytesMax - budget.used() >= LEASE_BYTES;
   }
 
   @Override

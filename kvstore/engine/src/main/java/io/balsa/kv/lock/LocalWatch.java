@@ -8,6 +8,8 @@ import io.balsa.kv.proto.WatchCreateRequest;
 import io.balsa.kv.proto.WatchCreateRequest.FilterType;
 import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.proto.WatchResponse;
+import io.balsa.kv.rpc.ClientRejections.Reason;
+import io.balsa.kv.rpc.LimitException;
 import io.balsa.kv.watch.WatchHub;
 import io.balsa.kv.watch.WatchSink;
 import io.balsa.kv.watch.WatchStream;
@@ -80,7 +82,7 @@ final class LocalWatch implements WatchSink {
     if (response.getCanceled()) {
       stream.onCancel();
       if (response.getCompactRevision() == 0) {
-        fail(KvError.TOO_MANY_REQUESTS);
+        ended.completeExceptionally(new LimitException(Reason.TOO_MANY_WATCHES));
       } else {
         ended.complete(Optional.empty());
       }

@@ -88,7 +88,9 @@ public final class DiskMonitor {
   /** Plans for the smaller volume. A volume can be enlarged while the member runs. */
   private DiskPlan currentPlan(long storedBytes) {
     return new DiskPlan(
-        quotaBytes, volumes.stream().mapToLong(Volume::totalBytes).min().orElseThrow(), storedBytes);
+        quotaBytes,
+        volumes.stream().mapToLong(Volume::totalBytes).min().orElseThrow(),
+        storedBytes);
   }
 
   DiskPlan plan() {

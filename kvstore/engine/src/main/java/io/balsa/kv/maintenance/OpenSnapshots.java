@@ -1,11 +1,12 @@
 package io.balsa.kv.maintenance;
 
-import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvError.Code;
 import io.balsa.kv.call.StreamPump.Source;
 import io.balsa.kv.model.DiskPlan;
 import io.balsa.kv.proto.SnapshotResponse;
 import io.balsa.kv.rpc.CallException;
+import io.balsa.kv.rpc.ClientRejections.Reason;
+import io.balsa.kv.rpc.LimitException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashSet;
@@ -45,7 +46,7 @@ final class OpenSnapshots {
         open.removeIf(OpenSnapshot::endIfStalled);
       }
       if (open.size() == openMax) {
-        throw KvError.TOO_MANY_REQUESTS.exception();
+        throw new LimitException(Reason.TOO_MANY_ADMIN_CALLS);
       }
       open.add(snapshot);
     }

@@ -1,7 +1,8 @@
 package io.balsa.kv.maintenance;
 
-import io.balsa.kv.api.KvError;
+import io.balsa.kv.rpc.ClientRejections.Reason;
 import io.balsa.kv.rpc.ConcurrencyLimit;
+import io.balsa.kv.rpc.LimitException;
 import io.balsa.kv.state.StateSpace;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.StorageException;
@@ -30,7 +31,7 @@ final class SpaceReclaimer {
 
   /** Limits the calls that wait for a run, which can take minutes. Cancelled ones still count. */
   private final ConcurrencyLimit waiters =
-      new ConcurrencyLimit(() -> 100, KvError.TOO_MANY_REQUESTS::exception);
+      new ConcurrencyLimit(() -> 100, () -> new LimitException(Reason.TOO_MANY_ADMIN_CALLS));
 
   private final RaftRuntime runtime;
   private final StateSpace space;

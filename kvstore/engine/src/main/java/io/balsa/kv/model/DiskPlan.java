@@ -90,6 +90,9 @@ public record DiskPlan(long quotaBytes, long volumeBytes, long storedBytes) {
   public String toString() {
     return "log %d MiB, removed history %d MiB, reserve %d to %d MiB"
         .formatted(
-            logBytes(false) / MIB, deadBytes(dataBytes(), false) / MIB, reserveBytes() / MIB, reserveFor(dataBytes()) / MIB);
+            logBytes(false) / MIB,
+            deadBytes(dataBytes(), false) / MIB,
+            reserveBytes() / MIB,
+            reserveFor(dataBytes()) / MIB);
   }
 }

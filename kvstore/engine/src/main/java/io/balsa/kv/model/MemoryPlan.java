@@ -27,7 +27,13 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
   public static final int LEASE_BYTES = 256;
 
   /** The approximate heap size of an open call. */
-  private static final int CALL_BYTES = 4 << 10;
+  public static final int CALL_BYTES = 4 << 10;
+
+  /** The approximate heap size of a connection with one call. */
+  public static final int CONNECTION_BYTES = (8 << 10) + CALL_BYTES;
+
+  private static final long COMMAND_COPIES =
+      Arrays.stream(Part.values()).mapToLong(part -> part.commands).sum();
 
   /** The plan of a member with a heap of 512 MiB and the default limit for requests. */
   public static final MemoryPlan DEFAULT = new MemoryPlan(512 * MIB, 1600 << 10);
@@ -42,13 +48,15 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
     /** What requests take beyond their size on the wire: their objects, and their decompressed bytes. */
     DECODED_REQUESTS(0, 2, 6),
     HEADERS(0, 1, 1),
-    WATCHES(0, 6, 6),
+    WATCHES(0, 5, 6),
     LEASES(0, 10, 8),
     /** Users, roles and permissions. */
     USERS(0, 2, 1),
     TOKENS(0, 1, 1),
     CONNECTIONS(0, 8, 8),
     CALLS(0, 9, 9),
+    /** The connections and calls of the ports for metrics. */
+    MONITORING(0, 1),
     RAFT_INBOX(1, 2),
     /** Raft's entry cache, which includes the entries that wait for the disk. */
     LOG_ENTRIES(1, 6),
@@ -90,10 +98,37 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
     this(heapBytes, heapBytes, commandBytes, false);
   }
 
+  /**
+   * Returns the plan for commands of the wanted size, or for smaller ones if those don't fit. Operators raise that size as a precaution,
+   * so it is no reason to refuse the start.
+   *
+   * @throws UsageException if the heap is too small even for commands of the default size
+   */
+  public static MemoryPlan fitting(
+      long heapBytes, long baseBytes, int wantedCommandBytes, boolean hasArchive) {
+    boolean fits = sharedBytes(heapBytes, wantedCommandBytes, hasArchive) >= SHARED_BYTES_MIN;
+    long commandBytes =
+        fits ? wantedCommandBytes : Math.min(wantedCommandBytes, fallbackCommandBytes(heapBytes));
+    return new MemoryPlan(heapBytes, baseBytes, (int) commandBytes, hasArchive);
+  }
+
+  /** The copies of such a command leave two thirds of the heap to everything else. */
+  private static long fallbackCommandBytes(long heapBytes) {
+    return Math.max(DEFAULT.commandBytes, heapBytes / 24);
+  }
+
+  /** The size of the largest command that other members may propose. */
+  public long commandBytesMax() {
+    return Math.max(commandBytes, fallbackCommandBytes(heapBytes));
+  }
+
   private static long sharedBytes(long heapBytes, int commandBytes, boolean hasArchive) {
-    long commands = Arrays.stream(Part.values()).mapToLong(part -> part.commands).sum();
     long archive = hasArchive ? archiveBytes(heapBytes, commandBytes) : 0;
-    return heapBytes - IDLE_BYTES - snapshotBytes(heapBytes) - archive - commands * commandBytes;
+    return heapBytes
+        - IDLE_BYTES
+        - snapshotBytes(heapBytes)
+        - archive
+        - COMMAND_COPIES * commandBytes;
   }
 
   /** The buffer, as much for encoding objects and for the index of the longer log, and one large command. */
@@ -131,8 +166,23 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
         + (shared - base) / 100 * part.percentBeyondBase;
   }
 
+  /** The memory that a part keeps when it lends to others, so that no borrower can starve it (decision 84). */
+  public long keptBytes(Part part) {
+    return bytes(part) / 4;
+  }
+
+  /** The limit of leases. They borrow from the range cache, which can always give way, because a member can't refuse a committed lease. */
+  public long leaseBytesMax() {
+    return bytes(Part.LEASES) + bytes(Part.RANGE_CACHE) - keptBytes(Part.RANGE_CACHE);
+  }
+
+  /** The memory that leases of this size take from the range cache. */
+  public long borrowedByLeases(long leaseBytes) {
+    return Math.max(0, Math.min(leaseBytes, leaseBytesMax()) - bytes(Part.LEASES));
+  }
+
   /**
-   * Checks that the heap can hold existing leases and users. They may exceed their parts more than five times, so a member
+   * Checks that the heap can hold existing leases and users. They may exceed their limits three times, so a member
    * accepts what concurrent grants have added beyond its limits.
    *
    * @throws InvalidConfigException if they would leave no room for the caches and queues
@@ -142,8 +192,7 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
       return;
     }
     MemoryPlan needed = this;
-    while (needed.bytes(Part.LEASES) < leases * LEASE_BYTES
-        || needed.bytes(Part.USERS) < userBytes) {
+    while (needed.leaseBytesMax() < leases * LEASE_BYTES || needed.bytes(Part.USERS) < userBytes) {
       long larger = needed.heapBytes + needed.heapBytes / 16;
       needed = new MemoryPlan(larger, larger, commandBytes, hasArchive);
     }
@@ -155,7 +204,7 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
             .formatted(mib(heapBytes), leases, mib(userBytes), jvmBytes / MIB));
   }
 
-  /** The number of calls that clients may have open. */
+  /** The number of calls that clients may have open, besides the first one of each connection. */
   public int callsMax() {
     return (int) Math.min(bytes(Part.CALLS) / CALL_BYTES, Integer.MAX_VALUE);
   }

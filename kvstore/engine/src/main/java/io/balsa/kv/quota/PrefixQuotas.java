@@ -3,7 +3,6 @@ package io.balsa.kv.quota;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
 import io.balsa.kv.api.KvError;
-import io.balsa.kv.model.LogLimiter;
 import io.balsa.kv.model.SpaceCost;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.command.KvCommand;
@@ -23,7 +22,6 @@ import io.balsa.raft.spi.RaftRuntime;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
@@ -41,13 +39,11 @@ public final class PrefixQuotas implements AdmissionControl, AutoCloseable {
 
   private final MemoryBudget waitingChecks;
   private final Map<ByteString, Long> quotas;
-  private final RaftRuntime runtime;
   private final KvStateMachine state;
   private final RequestRouter router;
   private final Executor reads;
   private final PrefixSizes sizes;
   private final ClientRejections rejections;
-  private final Map<ByteString, LogLimiter> lines = new ConcurrentHashMap<>();
 
   /**
    * Must be created before entries are applied, and closed before the state.
@@ -62,7 +58,6 @@ public final class PrefixQuotas implements AdmissionControl, AutoCloseable {
       Executor reads,
       ClientMemory memory) {
     this.quotas = settings.prefixBytes();
-    this.runtime = runtime;
     this.state = state;
     this.router = router;
     this.reads = reads;
@@ -155,20 +150,15 @@ public final class PrefixQuotas implements AdmissionControl, AutoCloseable {
   }
 
   private void report(Excess excess) {
-    rejections.add(ClientRejections.Reason.PREFIX_QUOTA);
-    lines
-        .computeIfAbsent(excess.prefix, first -> new LogLimiter(1))
-        .admit(runtime.nanoTime())
-        .ifPresent(
-            omitted ->
-                LOG.warn(
-                    "rejected a write that would add {} bytes to the prefix '{}', which uses {} of"
-                        + " its {} bytes; delete keys with this prefix, or raise --balsa-prefix-quotas{}",
+    rejections.add(
+        ClientRejections.Reason.PREFIX_QUOTA,
+        () ->
+            "rejected a write that would add %d bytes to the prefix '%s', which uses %d of its %d bytes"
+                .formatted(
                     excess.growth,
                     TextFormat.escapeBytes(excess.prefix),
                     excess.used,
-                    excess.quota,
-                    LogLimiter.suffix(omitted)));
+                    excess.quota));
   }
 
   @Override

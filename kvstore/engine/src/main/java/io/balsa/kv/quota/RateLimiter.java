@@ -1,12 +1,10 @@
 package io.balsa.kv.quota;
 
-import io.balsa.kv.api.KvError;
-import io.balsa.kv.model.LogLimiter;
 import io.balsa.kv.rpc.ClientId;
-import io.balsa.kv.rpc.ClientRejections;
+import io.balsa.kv.rpc.ClientRejections.Reason;
+import io.balsa.kv.rpc.LimitException;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,18 +16,13 @@ public final class RateLimiter {
   private final Map<String, Long> callsPerSecond;
   private final long otherClients;
   private final LongSupplier nanoClock;
-  private final ClientRejections rejections;
   private final TokenBuckets buckets = new TokenBuckets();
 
-  /** The log lines of each name with a limit of its own, and of all other clients together. */
-  private final Map<String, LogLimiter> lines = new ConcurrentHashMap<>();
-
-  public RateLimiter(QuotaSettings settings, ClientRejections rejections, LongSupplier nanoClock) {
+  public RateLimiter(QuotaSettings settings, LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
     this.callsPerSecond = settings.callsPerSecond();
     this.otherClients =
         callsPerSecond.getOrDefault(QuotaSettings.OTHER_CLIENTS, QuotaSettings.UNLIMITED);
-    this.rejections = rejections;
     new TreeMap<>(callsPerSecond).forEach(RateLimiter::logLimit);
   }
 
@@ -52,20 +45,6 @@ public final class RateLimiter {
     if (limit == QuotaSettings.UNLIMITED || buckets.tryTake(owner, limit, now)) {
       return;
     }
-    rejections.add(ClientRejections.Reason.RATE_LIMIT);
-    String entry =
-        callsPerSecond.containsKey(client.name()) ? client.name() : QuotaSettings.OTHER_CLIENTS;
-    lines
-        .computeIfAbsent(entry, first -> new LogLimiter(1))
-        .admit(now)
-        .ifPresent(
-            omitted ->
-                LOG.warn(
-                    "rejected a call of {}, which exceeds its limit of {} calls per second; slow"
-                        + " the client down, or raise --balsa-client-rate-limits{}",
-                    client,
-                    limit,
-                    LogLimiter.suffix(omitted)));
-    throw KvError.TOO_MANY_REQUESTS.exception();
+    throw new LimitException(Reason.RATE_LIMIT);
   }
 }

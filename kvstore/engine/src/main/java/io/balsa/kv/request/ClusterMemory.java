@@ -35,9 +35,10 @@ public final class ClusterMemory implements Feature {
     this.own =
         MemoryLimits.newBuilder()
             .setMemberId(context.self().value())
-            .setLeases(plan.bytes(Part.LEASES))
+            .setLeases(plan.leaseBytesMax())
             .setUsers(plan.bytes(Part.USERS))
             .setKey(plan.keyBytesMax())
+            .setCommand(plan.commandBytesMax())
             .setDecodedCommand(plan.decodedCommandBytesMax())
             .build();
     this.refreshedNanos = context.runtime().nanoTime();
@@ -67,6 +68,10 @@ public final class ClusterMemory implements Feature {
 
   public long keyBytesMax() {
     return smallest(MemoryLimits::getKey);
+  }
+
+  public long commandBytesMax() {
+    return smallest(MemoryLimits::getCommand);
   }
 
   public long decodedCommandBytesMax() {

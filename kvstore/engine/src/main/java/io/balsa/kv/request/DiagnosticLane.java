@@ -1,6 +1,7 @@
 package io.balsa.kv.request;
 
-import io.balsa.kv.api.KvError;
+import io.balsa.kv.rpc.ClientRejections.Reason;
+import io.balsa.kv.rpc.LimitException;
 import io.balsa.raft.spi.RaftRuntime;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -22,6 +23,6 @@ public final class DiagnosticLane {
   public <T> CompletableFuture<T> run(Supplier<T> report) {
     return lane.waiting() < WAITING_MAX
         ? CompletableFuture.supplyAsync(report, lane)
-        : CompletableFuture.failedFuture(KvError.TOO_MANY_REQUESTS.exception());
+        : CompletableFuture.failedFuture(new LimitException(Reason.TOO_MANY_ADMIN_CALLS));
   }
 }

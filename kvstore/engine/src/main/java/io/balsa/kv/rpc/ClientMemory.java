@@ -2,6 +2,8 @@ package io.balsa.kv.rpc;
 
 import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.model.MemoryPlan.Part;
+import io.balsa.kv.rpc.MemoryPool.Account;
+import java.util.function.LongSupplier;
 
 /**
  * The memory that all clients together can make this member use. Immutable.
@@ -18,42 +20,45 @@ public record ClientMemory(
     MemoryBudget requests,
     MemoryBudget decodedRequests,
     MemoryBudget headers,
-    MemoryBudget watches,
     MemoryBudget leases,
+    MemoryPool pool,
     ClientRejections rejections) {
   public static final ClientMemory UNLIMITED =
       new ClientMemory(
           MemoryBudget.UNLIMITED,
           MemoryBudget.UNLIMITED,
           MemoryBudget.UNLIMITED,
-          MemoryBudget.UNLIMITED,
-          new ClientRejections());
+          new MemoryPool(
+              Account.fixed(Long.MAX_VALUE),
+              Account.fixed(Long.MAX_VALUE),
+              Account.fixed(Long.MAX_VALUE)),
+          new ClientRejections(() -> 0));
 
   /** Gives decoded requests and headers as much memory as {@code requests} each. */
   public ClientMemory(
       MemoryBudget responses,
       MemoryBudget requests,
-      MemoryBudget watches,
       MemoryBudget leases,
+      MemoryPool pool,
       ClientRejections rejections) {
     this(
         responses,
         requests,
         new MemoryBudget(requests.bytesMax()),
         new MemoryBudget(requests.bytesMax()),
-        watches,
         leases,
+        pool,
         rejections);
   }
 
-  public static ClientMemory of(MemoryPlan plan) {
+  public static ClientMemory of(MemoryPlan plan, LongSupplier nanoClock) {
     return new ClientMemory(
         new MemoryBudget(plan.bytes(Part.RESPONSES)),
         new MemoryBudget(plan.bytes(Part.REQUESTS)),
         new MemoryBudget(plan.bytes(Part.DECODED_REQUESTS)),
         new MemoryBudget(plan.bytes(Part.HEADERS)),
-        new MemoryBudget(plan.bytes(Part.WATCHES)),
-        new MemoryBudget(plan.bytes(Part.LEASES)),
-        new ClientRejections());
+        new MemoryBudget(plan.leaseBytesMax()),
+        MemoryPool.of(plan),
+        new ClientRejections(nanoClock));
   }
 }

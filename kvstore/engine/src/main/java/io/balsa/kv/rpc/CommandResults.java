@@ -26,4 +26,9 @@ public final class CommandResults {
         "etcdserver: the request was applied, but its response doesn't fit into the"
             + " memory of this member; omit prev_kv, or read fewer keys in a transaction that writes");
   }
+
+  static boolean isResponseDropped(Throwable cause) {
+    return cause instanceof CallException failed
+        && failed.status().equals(responseDropped().status());
+  }
 }

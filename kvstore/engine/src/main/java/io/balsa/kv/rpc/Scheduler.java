@@ -2,6 +2,7 @@ package io.balsa.kv.rpc;
 
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.model.ResultMemory;
+import io.balsa.kv.rpc.ClientRejections.Reason;
 import io.balsa.kv.rpc.FairQueue.Turn;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
@@ -111,7 +112,7 @@ public final class Scheduler implements Executor, AutoCloseable {
   @Override
   public void execute(Runnable read) {
     if (shortThreads.waiting() >= SHORT_READS_WAITING_MAX) {
-      throw KvError.TOO_MANY_REQUESTS.exception();
+      throw new LimitException(Reason.TOO_MANY_READS);
     }
     if (!shortThreads.tryExecute(read)) {
       throw KvError.SERVER_STOPPED.exception();
@@ -160,7 +161,7 @@ public final class Scheduler implements Executor, AutoCloseable {
     } else if (reads.size(client) < WAITING_PER_CLIENT_MAX) {
       reads.add(client, read, now);
     } else {
-      throw KvError.TOO_MANY_REQUESTS.exception();
+      throw new LimitException(Reason.TOO_MANY_READS);
     }
   }
 

@@ -248,6 +248,11 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
     return space;
   }
 
+  /** Shrinks the range cache by this size, until the next call or restore. Called by the apply thread, or before it starts. */
+  public void lendCacheMemory(long totalBytes) {
+    rangeCache.lend(totalBytes);
+  }
+
   public CacheSizes cacheSizes() {
     return publisher.read(
         now ->

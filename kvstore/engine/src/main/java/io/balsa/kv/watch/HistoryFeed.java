@@ -1,7 +1,6 @@
 package io.balsa.kv.watch;
 
 import io.balsa.kv.model.KvFailpoint;
-import io.balsa.kv.model.LogLimiter;
 import io.balsa.kv.proto.Event;
 import io.balsa.kv.state.history.EventSource;
 import io.balsa.kv.state.history.HistoryBatch;
@@ -12,7 +11,6 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,8 +28,6 @@ final class HistoryFeed {
   private final WatchDispatcher dispatcher;
   private final EventSource source;
   private final WatchConfig config;
-  private final LongSupplier nanoClock;
-  private final LogLimiter warnings = new LogLimiter(1);
 
   /** The streams that can read, in the order in which they are served. */
   private final Deque<WatchStream> queue = new ArrayDeque<>();
@@ -39,12 +35,10 @@ final class HistoryFeed {
   /** The number of unsynced watchers on all streams. Any thread may read it. */
   final AtomicInteger watcherCount = new AtomicInteger();
 
-  HistoryFeed(
-      WatchDispatcher dispatcher, EventSource source, WatchConfig config, LongSupplier nanoClock) {
+  HistoryFeed(WatchDispatcher dispatcher, EventSource source, WatchConfig config) {
     this.dispatcher = dispatcher;
     this.source = source;
     this.config = config;
-    this.nanoClock = nanoClock;
   }
 
   void schedule(WatchStream stream) {
@@ -191,15 +185,7 @@ final class HistoryFeed {
         "etcdserver: the events of revision "
             + watcher.nextRevision
             + " are too large for one response of this member; read the keys again, or watch with the option fragment";
-    warnings
-        .admit(nanoClock.getAsLong())
-        .ifPresent(
-            omitted ->
-                LOG.warn(
-                    "cancelled a watch: {}. All responses share {} bytes, which grow with the heap{}",
-                    reason,
-                    watcher.stream.readMemory.bytesMax(),
-                    LogLimiter.suffix(omitted)));
+    watcher.stream.memory().onTooLarge(reason);
     dispatcher.cancelCompacted(watcher, watcher.nextRevision + 1, reason);
   }
 }

@@ -15,7 +15,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongFunction;
-import java.util.function.LongSupplier;
 
 /** Manages the watch streams of a member and assigns their watchers to the feeds. Confined to the hub's thread. */
 final class WatchDispatcher {
@@ -59,14 +58,13 @@ final class WatchDispatcher {
       EventSource source,
       WatchConfig config,
       LongFunction<ResponseHeader> headers,
-      ProgressReporter progress,
-      LongSupplier nanoClock) {
+      ProgressReporter progress) {
     this.source = source;
     this.config = config;
     this.headers = headers;
     this.progress = progress;
     this.live = new LiveFeed(this, source, config);
-    this.history = new HistoryFeed(this, source, config, nanoClock);
+    this.history = new HistoryFeed(this, source, config);
   }
 
   // ---- streams ----

@@ -61,7 +61,7 @@ public final class WatchHub implements ApplyListener, AutoCloseable {
     this.nanoClock = nanoClock;
     this.inbox = new HubInbox(config.liveQueueBytesMax(), () -> lane.execute(this::step));
     ProgressReporter progress = new ProgressReporter(headers, lane, nanoClock, inbox::wake);
-    this.core = new WatchDispatcher(source, config, headers, progress, nanoClock);
+    this.core = new WatchDispatcher(source, config, headers, progress);
     this.lane = lane;
   }
 

@@ -4,7 +4,10 @@ import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.WatchCreateRequest;
 import io.balsa.kv.rpc.ClientMemory;
+import io.balsa.kv.rpc.ClientRejections;
+import io.balsa.kv.rpc.ClientRejections.Reason;
 import io.balsa.kv.rpc.MemoryBudget;
+import io.balsa.kv.rpc.MemoryPool;
 import io.balsa.kv.state.mvcc.RevisionEvents;
 import java.util.List;
 
@@ -15,7 +18,8 @@ final class WatchMemory {
 
   private final MemoryBudget responseBudget;
   private final MemoryBudget.Reservation responses;
-  private final MemoryBudget.Reservation watchers;
+  private final MemoryPool.Account watchers;
+  private final ClientRejections rejections;
 
   /** The maximum memory of the stream's watchers: half of the total, so that a single stream can't use all of it. */
   private final long streamBytesMax;
@@ -28,8 +32,9 @@ final class WatchMemory {
     this.copies = copies;
     this.responseBudget = memory.responses();
     this.responses = memory.responses().open();
-    this.watchers = memory.watches().open();
-    this.streamBytesMax = memory.watches().bytesMax() / 2;
+    this.watchers = memory.pool().watches();
+    this.rejections = memory.rejections();
+    this.streamBytesMax = watchers.bytesMax() / 2;
   }
 
   static long sizeOf(WatchCreateRequest request) {
@@ -39,7 +44,13 @@ final class WatchMemory {
   /** Counts a new watcher. Returns false if there isn't enough memory. */
   boolean addWatcher(WatchCreateRequest request) {
     long total = watcherBytes + sizeOf(request);
-    if (total > streamBytesMax || !watchers.tryExtend(total)) {
+    if (total > streamBytesMax || !watchers.tryTake(sizeOf(request))) {
+      rejections.add(
+          Reason.TOO_MANY_WATCHES,
+          () ->
+              "refused a watch; its stream's watches use %d of %d bytes, and all watches %d of %d"
+                  .formatted(
+                      watcherBytes, streamBytesMax, watchers.used(), watchers.currentBytesMax()));
       return false;
     }
     watcherBytes = total;
@@ -48,7 +59,12 @@ final class WatchMemory {
 
   void removeWatcher(long bytes) {
     watcherBytes -= bytes;
-    watchers.set(watcherBytes);
+    watchers.release(bytes);
+  }
+
+  /** Reports a watch that is cancelled because its next response can never fit. */
+  void onTooLarge(String reason) {
+    rejections.add(Reason.RESPONSE_TOO_LARGE, () -> "cancelled a watch (" + reason + ")");
   }
 
   /** Whether the responses in flight to all clients have used up the memory for responses. */
@@ -91,6 +107,6 @@ final class WatchMemory {
 
   void close() {
     responses.close();
-    watchers.close();
+    removeWatcher(watcherBytes);
   }
 }

@@ -7,11 +7,13 @@ import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.rpc.ClientId;
 import io.balsa.raft.runtime.ThreadRuntime;
+import io.balsa.raft.testkit.runtime.ManualRuntime;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -19,7 +21,7 @@ final class PasswordsTest {
   private static final ClientId CLIENT = new ClientId("", "10.0.0.1");
 
   @AutoClose private final ThreadRuntime runtime = new ThreadRuntime();
-  private final Passwords passwords = new Passwords(runtime, 2, 4);
+  private final Passwords passwords = new Passwords(runtime, 2, 4, 1);
 
   private boolean matches(String password, String hash) {
     return passwords.matches(CLIENT, password, ByteString.copyFromUtf8(hash), () -> false).join();
@@ -82,5 +84,14 @@ final class PasswordsTest {
     resume.complete(true);
 
     assertThat(servedBefore.join()).isLessThanOrEqualTo(2);
+  }
+
+  @Test
+  void allClientsOfAMemberMayLogInAtOnce() {
+    Passwords busy = new Passwords(new ManualRuntime(1), 2, 4, 3000);
+
+    assertThat(Stream.generate(() -> busy.hash(CLIENT, "x")).limit(3000))
+        .noneMatch(CompletableFuture::isDone);
+    assertThat(busy.hash(CLIENT, "x")).isCompletedExceptionally();
   }
 }

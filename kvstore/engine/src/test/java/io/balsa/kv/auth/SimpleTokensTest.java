@@ -11,6 +11,7 @@ import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.proto.command.TokenIssue;
 import io.balsa.kv.request.ImmediateReplica;
 import io.balsa.kv.request.RequestRouter;
+import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.state.ApplyListener;
 import io.balsa.kv.state.KvResult;
 import io.balsa.kv.state.KvStateConfig;
@@ -44,9 +45,22 @@ final class SimpleTokensTest {
   private long otherApplied;
   private final SimpleTokens tokens =
       new SimpleTokens(
-          router, () -> state.lastApplied().index(), TTL, 10_000, now::get, runtime::secureRandom);
+          router,
+          () -> state.lastApplied().index(),
+          TTL,
+          10_000,
+          ClientMemory.UNLIMITED.rejections(),
+          now::get,
+          runtime::secureRandom);
   private final SimpleTokens other =
-      new SimpleTokens(router, () -> otherApplied, TTL, 10_000, now::get, runtime::secureRandom);
+      new SimpleTokens(
+          router,
+          () -> otherApplied,
+          TTL,
+          10_000,
+          ClientMemory.UNLIMITED.rejections(),
+          now::get,
+          runtime::secureRandom);
   private final List<TokenIssue> issuedTokens = new ArrayList<>();
 
   @BeforeEach
@@ -130,6 +144,7 @@ final class SimpleTokensTest {
             () -> state.lastApplied().index(),
             TTL,
             10_000,
+            ClientMemory.UNLIMITED.rejections(),
             now::get,
             runtime::secureRandom);
     restarted.onIssued(issuedTokens.get(0));

@@ -56,8 +56,17 @@ public final class TestMember implements Authenticator {
             this,
             client -> {},
             new ClientMemory(
-                budget, budget, budget, budget, budget, budget, new ClientRejections()),
-            new ElementLimit(MemoryPlan.DEFAULT::decodedCommandBytesMax, 128),
+                budget,
+                budget,
+                budget,
+                budget,
+                budget,
+                ClientMemory.UNLIMITED.pool(),
+                new ClientRejections(runtime::nanoTime)),
+            new RequestLimit(
+                MemoryPlan.DEFAULT::commandBytesMax,
+                MemoryPlan.DEFAULT::decodedCommandBytesMax,
+                128),
             List.of((rpc, transport) -> (status, nanos) -> outcomes.add(status)),
             runtime);
   }

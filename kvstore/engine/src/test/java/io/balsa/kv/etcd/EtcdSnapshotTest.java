@@ -137,7 +137,7 @@ final class EtcdSnapshotTest {
     assertThat(state.auth().user("ada").orElseThrow().getRolesList()).containsExactly("reader");
     assertThat(state.auth().role("reader").orElseThrow().getKeyPermissionCount()).isEqualTo(1);
     try (ThreadRuntime runtime = new ThreadRuntime()) {
-      Passwords passwords = new Passwords(runtime, 2, 4);
+      Passwords passwords = new Passwords(runtime, 2, 4, 1);
       ByteString hash = state.auth().user("ada").orElseThrow().getPassword();
       assertThat(passwords.matches(new ClientId("", ""), "pw-ada", hash, () -> false).join())
           .isTrue();

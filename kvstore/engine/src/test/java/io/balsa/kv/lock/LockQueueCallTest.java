@@ -479,8 +479,8 @@ final class LockQueueCallTest {
         new ClientMemory(
             unlimited.responses(),
             unlimited.requests(),
-            new MemoryBudget(1),
             unlimited.leases(),
+            unlimited.pool().withWatchBytes(1),
             unlimited.rejections());
     try (WatchHub fullHub =
         new WatchHub(

@@ -12,7 +12,6 @@ import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.proto.WatchResponse;
 import io.balsa.kv.proto.command.AuthSettings;
 import io.balsa.kv.rpc.ClientMemory;
-import io.balsa.kv.rpc.ClientRejections;
 import io.balsa.kv.rpc.MemoryBudget;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.auth.Permissions;
@@ -45,8 +44,8 @@ class LargeRevisionTest {
               memory,
               MemoryBudget.UNLIMITED,
               MemoryBudget.UNLIMITED,
-              MemoryBudget.UNLIMITED,
-              new ClientRejections()));
+              ClientMemory.UNLIMITED.pool(),
+              ClientMemory.UNLIMITED.rejections()));
 
   LargeRevisionTest() {
     writeAll(Optional.of("v".repeat(2000)));

@@ -15,7 +15,9 @@ import io.balsa.kv.proto.WatchResponse;
 import io.balsa.kv.proto.command.AuthSettings;
 import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.rpc.ClientRejections;
+import io.balsa.kv.rpc.ClientRejections.Reason;
 import io.balsa.kv.rpc.MemoryBudget;
+import io.balsa.kv.rpc.MemoryPool;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.auth.Permissions;
 import io.balsa.kv.state.mvcc.RevisionEvents;
@@ -39,7 +41,8 @@ class WatchHubTest {
 
   private long nanosPerRead;
   private final MemoryBudget responseMemory = new MemoryBudget(4 << 20);
-  private final MemoryBudget watchMemory = new MemoryBudget(1 << 20);
+  private final MemoryPool pool = ClientMemory.UNLIMITED.pool().withWatchBytes(1 << 20);
+  private final ClientRejections rejections = new ClientRejections(() -> 0);
   private WatchHub hub = hub(WatchConfig.DEFAULT);
   private WatchStream stream = open(sink);
 
@@ -51,11 +54,7 @@ class WatchHubTest {
         runtime.lane("hub"),
         () -> runtime.nanoTime() + history.reads() * nanosPerRead,
         new ClientMemory(
-            responseMemory,
-            MemoryBudget.UNLIMITED,
-            watchMemory,
-            MemoryBudget.UNLIMITED,
-            new ClientRejections()));
+            responseMemory, MemoryBudget.UNLIMITED, MemoryBudget.UNLIMITED, pool, rejections));
   }
 
   private WatchStream open(WatchSink opened) {
@@ -302,12 +301,13 @@ class WatchHubTest {
     assertThat(last().getCreated()).isTrue();
     assertThat(last().getCanceled()).isTrue();
     assertThat(last().getCancelReason()).contains("too many watches");
+    assertThat(rejections.counts()).containsEntry(Reason.TOO_MANY_WATCHES, 1L);
     request(cancel(0));
     create("a".repeat(keyBytes), request -> request);
     assertThat(last().getCanceled()).isFalse();
     stream.onCancel();
     runHub();
-    assertThat(watchMemory.used()).isZero();
+    assertThat(pool.watches().used()).isZero();
   }
 
   @Test

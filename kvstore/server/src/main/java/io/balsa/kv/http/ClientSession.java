@@ -2,6 +2,8 @@ package io.balsa.kv.http;
 
 import io.balsa.kv.call.Authenticator;
 import io.balsa.kv.call.Credentials;
+import io.balsa.kv.rpc.ClientMemory;
+import io.balsa.kv.rpc.ClientRejections.Reason;
 import io.balsa.kv.rpc.MemoryBudget;
 import io.netty.channel.Channel;
 import io.netty.util.AttributeKey;
@@ -14,23 +16,27 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClientSession {
   /** For clients that no port has accepted, such as those in this JVM. */
-  public static final ClientSession TRUSTED = new ClientSession(null, MemoryBudget.UNLIMITED);
+  public static final ClientSession TRUSTED =
+      new ClientSession(null, ClientMemory.UNLIMITED, false);
 
   private static final AttributeKey<ClientSession> KEY =
       AttributeKey.valueOf(ClientSession.class, "session");
 
-  private final MemoryBudget headers;
+  private final ClientMemory memory;
+  private final boolean isSpare;
 
   /** Null once the connection has had a user. */
   private volatile @Nullable Authenticator auth;
 
-  private ClientSession(@Nullable Authenticator auth, MemoryBudget headers) {
+  private ClientSession(@Nullable Authenticator auth, ClientMemory memory, boolean isSpare) {
     this.auth = auth;
-    this.headers = headers;
+    this.memory = memory;
+    this.isSpare = isSpare;
   }
 
-  public static void attach(Channel connection, Authenticator auth, MemoryBudget headers) {
-    connection.attr(KEY).set(new ClientSession(auth, headers));
+  public static void attach(
+      Channel connection, Authenticator auth, ClientMemory memory, boolean isSpare) {
+    connection.attr(KEY).set(new ClientSession(auth, memory, isSpare));
   }
 
   /** Returns the session of a connection, or of one of its HTTP/2 streams. */
@@ -45,6 +51,11 @@ public final class ClientSession {
   public boolean isAnonymous() {
     Authenticator users = auth;
     return users != null && users.state().enabled();
+  }
+
+  /** Whether the connection exceeds the limit of connections. It is only meant for pages, such as probes and metrics. */
+  public boolean isSpare() {
+    return isSpare;
   }
 
   public boolean hasUser() {
@@ -72,6 +83,15 @@ public final class ClientSession {
 
   /** The budget for input whose user isn't known yet. */
   MemoryBudget headers() {
-    return headers;
+    return memory.headers();
+  }
+
+  /** Reports input that is refused because its budget is full. */
+  void onInputRefused(Channel connection) {
+    memory
+        .rejections()
+        .add(
+            Reason.TOO_MANY_LARGE_REQUESTS,
+            () -> "closed the connection of " + connection.remoteAddress());
   }
 }

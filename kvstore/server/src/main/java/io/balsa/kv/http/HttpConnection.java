@@ -23,6 +23,7 @@ import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
+import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponseStatus;
@@ -233,7 +234,18 @@ public final class HttpConnection extends ChannelDuplexHandler {
     }
   }
 
+  private static boolean asksForPage(HttpRequest request) {
+    return (request.method().equals(HttpMethod.GET) || request.method().equals(HttpMethod.HEAD))
+        && !request.headers().contains(HttpHeaderNames.UPGRADE);
+  }
+
   private void begin(ChannelHandlerContext ctx, HttpRequest request) {
+    if (ClientSession.of(ctx.channel()).isSpare() && !asksForPage(request)) {
+      // Clients move to another member after a closed connection, but not after every status.
+      isClosing = true;
+      var unused = ctx.close();
+      return;
+    }
     try {
       RequestTarget.toOriginForm(request);
       framer = JsonGateway.hasRequestStream(request) ? new JsonFramer() : null;

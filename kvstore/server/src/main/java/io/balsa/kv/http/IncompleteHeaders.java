@@ -91,6 +91,7 @@ public final class IncompleteHeaders extends ChannelInboundHandlerAdapter {
     if (needed > uncountedBytes) {
       reservedBytes = needed;
       if (needed > bytesMax || !memory.tryExtend(COPIES * needed)) {
+        ClientSession.of(ctx.channel()).onInputRefused(ctx.channel());
         var unused = ctx.close();
       }
     } else if (reservedBytes > 0) {

@@ -125,7 +125,7 @@ abstract class JsonCall implements CallTransport {
           new JsonBody(
               json,
               prototypes.request(),
-              count -> gateway.dispatcher().elements().check(rpc, count)));
+              count -> gateway.dispatcher().requestLimit().checkElements(rpc, count)));
     }
     deliver();
   }

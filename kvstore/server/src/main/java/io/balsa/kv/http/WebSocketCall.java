@@ -142,6 +142,7 @@ final class WebSocketCall extends JsonCall {
     protected void channelRead0(ChannelHandlerContext ctx, WebSocketFrame message) {
       if (!isRefused && !tryReserve(message.content().readableBytes())) {
         isRefused = true;
+        ClientSession.of(ctx.channel()).onInputRefused(ctx.channel());
         close(CallStatus.of(KvError.TOO_MANY_REQUESTS));
       }
       if (isRefused) {

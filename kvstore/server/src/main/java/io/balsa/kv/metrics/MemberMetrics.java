@@ -12,6 +12,8 @@ import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.rpc.MemoryBudget;
+import io.balsa.kv.rpc.MemoryPool;
+import io.balsa.kv.rpc.MemoryPool.Account;
 import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.rpc.ServerVersion;
 import io.balsa.kv.state.CacheSizes;
@@ -32,7 +34,6 @@ import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.PrometheusNaming;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -355,26 +356,36 @@ public final class MemberMetrics {
             memory.responses(),
             "requests",
             memory.requests(),
-            "watches",
-            memory.watches(),
             "decoded_requests",
             memory.decodedRequests(),
             "headers",
             memory.headers(),
             "leases",
             memory.leases());
+    MemoryPool pool = memory.pool();
+    Map<String, Account> accounts =
+        Map.of("connections", pool.connections(), "calls", pool.calls(), "watches", pool.watches());
     ofBudgets(
-        "balsa_client_memory_bytes", "Memory in use for clients.", budgets, MemoryBudget::used);
+        "balsa_client_memory_bytes",
+        "Memory in use for clients.",
+        budgets,
+        MemoryBudget::used,
+        accounts,
+        Account::used);
     ofBudgets(
         "balsa_client_memory_max_bytes",
         "Memory that all clients together may use.",
         budgets,
-        MemoryBudget::bytesMax);
+        MemoryBudget::bytesMax,
+        accounts,
+        Account::currentBytesMax);
     ofBudgets(
         "balsa_client_memory_waiting",
         "Calls that wait for memory.",
         budgets,
-        MemoryBudget::waiting);
+        MemoryBudget::waiting,
+        accounts,
+        account -> 0);
     CounterWithCallback.builder()
         .name("balsa_client_rejections_total")
         .help("Connections and calls that were ended to protect this member.")
@@ -384,9 +395,7 @@ public final class MemberMetrics {
                 memory
                     .rejections()
                     .counts()
-                    .forEach(
-                        (reason, count) ->
-                            counter.call(count, reason.name().toLowerCase(Locale.ROOT))))
+                    .forEach((reason, count) -> counter.call(count, reason.label())))
         .register(registry);
   }
 
@@ -432,14 +441,19 @@ public final class MemberMetrics {
       String name,
       String help,
       Map<String, MemoryBudget> budgets,
-      ToDoubleFunction<MemoryBudget> value) {
+      ToDoubleFunction<MemoryBudget> ofBudget,
+      Map<String, Account> accounts,
+      ToDoubleFunction<Account> ofAccount) {
     GaugeWithCallback.builder()
         .name(name)
         .help(help)
         .labelNames("kind")
         .callback(
-            gauge ->
-                budgets.forEach((kind, budget) -> gauge.call(value.applyAsDouble(budget), kind)))
+            gauge -> {
+              budgets.forEach((kind, budget) -> gauge.call(ofBudget.applyAsDouble(budget), kind));
+              accounts.forEach(
+                  (kind, account) -> gauge.call(ofAccount.applyAsDouble(account), kind));
+            })
         .register(registry);
   }
 

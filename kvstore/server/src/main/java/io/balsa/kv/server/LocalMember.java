@@ -182,7 +182,8 @@ public final class LocalMember {
 
   private Engine createEngine(PeerPort peerPort, EtcdFiles etcd) {
     MemberIdentity self = directory.identity();
-    ClientMemory memory = config.tuning().clients(ClientMemory.of(config.memory()));
+    ClientMemory memory =
+        config.tuning().clients(ClientMemory.of(config.memory(), runtime::nanoTime));
     KvStateMachine state =
         KvStateMachine.on(
             environment.store(directory.state(), config.state()),

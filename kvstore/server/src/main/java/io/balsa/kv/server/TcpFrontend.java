@@ -194,10 +194,10 @@ final class TcpFrontend implements Frontend {
             context.scheduler(),
             config.clientPort().messageBytesMax());
     log.info(
-        "memory plan: {}; up to {} client connections and {} calls, with a limit of {} open files",
+        "memory plan: {}; up to {} client connections and {} further calls, with a limit of {} open files",
         config.memory(),
         limits.connections().connectionsMax(),
-        limits.callsMax(),
+        config.memory().callsMax(),
         config.descriptors().limit());
     return limits;
   }

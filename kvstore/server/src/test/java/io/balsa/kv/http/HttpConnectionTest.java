@@ -355,7 +355,8 @@ final class HttpConnectionTest {
     String head = "POST / HTTP/1.1\r\nContent-Length: 1\r\n" + "a:b\r\n".repeat(4000) + "\r\n";
     List<EmbeddedChannel> clients = List.of(new EmbeddedChannel(), new EmbeddedChannel());
     for (EmbeddedChannel client : clients) {
-      ClientSession.attach(client, new TestMember(), headers);
+      ClientSession.attach(
+          client, new TestMember(), new TestMember(headers).dispatcher.memory(), false);
       HttpConnection.addTo(client.pipeline(), new HttpRoutes(), 1, MemoryBudget.UNLIMITED);
       client.writeInbound(Unpooled.copiedBuffer(head, StandardCharsets.US_ASCII));
     }

@@ -91,7 +91,7 @@ class LeaseServiceTest {
   private final Scheduler reads = Scheduler.ofThreads(runtime, "test", 2);
   private final MemoryBudget leaseMemory = new MemoryBudget(1 << 20);
   private final LeaseLimit limit =
-      new LeaseLimit(state.leases(), leaseMemory, leaseMemory::bytesMax);
+      new LeaseLimit(state.leases(), leaseMemory, leaseMemory::bytesMax, bytes -> {});
   private final Map<NodeId, Function<Bytes, CompletableFuture<Bytes>>> handlers =
       new ConcurrentHashMap<>();
   private final Member leader = new Member("leader", LEADER_ID);
@@ -310,8 +310,8 @@ class LeaseServiceTest {
             .limit(5000)
             .toList();
 
-    assertThat(leader.replica.heldProposals()).isBetween(2048, 4096);
-    assertThatThrownBy(grants.get(2048)::join)
+    assertThat(leader.replica.heldProposals()).isBetween(1024, 2048);
+    assertThatThrownBy(grants.get(1024)::join)
         .hasMessageEndingWith(KvError.TOO_MANY_REQUESTS.text());
     leader.replica.holdProposals(false);
     assertThat(leader.stub().leaseGrant(grant(1, 60)).getID()).isEqualTo(1);
@@ -328,7 +328,7 @@ class LeaseServiceTest {
     Supplier<CompletableFuture<Bytes>> forward =
         () -> Objects.requireNonNull(handlers.get(LEADER_ID)).apply(request);
     leader.replica.holdBarriers(true);
-    List<CompletableFuture<Bytes>> calls = Stream.generate(forward).limit(2048).toList();
+    List<CompletableFuture<Bytes>> calls = Stream.generate(forward).limit(1024).toList();
 
     assertThat(forward.get()).isDone();
     calls.get(0).cancel(false);
@@ -339,7 +339,8 @@ class LeaseServiceTest {
   void restoredLeasesAreCounted() {
     var unused = leader.stub().leaseGrant(grant(1, 60));
     MemoryBudget afterRestart = new MemoryBudget(1 << 20);
-    LeaseLimit restarted = new LeaseLimit(state.leases(), afterRestart, () -> Long.MAX_VALUE);
+    LeaseLimit restarted =
+        new LeaseLimit(state.leases(), afterRestart, () -> Long.MAX_VALUE, bytes -> {});
     assertThat(afterRestart.used()).isEqualTo(MemoryPlan.LEASE_BYTES);
     restarted.onRestored();
     assertThat(afterRestart.used()).isEqualTo(MemoryPlan.LEASE_BYTES);

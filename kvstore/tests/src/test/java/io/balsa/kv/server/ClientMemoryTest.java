@@ -281,8 +281,9 @@ final class ClientMemoryTest {
   }
 
   @Test
-  void rolesAndOperationsAreLimitedByTheSmallestMember() throws Exception {
-    AuthClient client = start(2, "--balsa-memory=128MiB", "--max-txn-ops=100000");
+  void rolesAndRequestsAreLimitedByTheSmallestMember() throws Exception {
+    AuthClient client =
+        start(2, "--balsa-memory=128MiB", "--max-txn-ops=100000", "--max-request-bytes=8000000");
     cluster.member(1).stop();
     cluster.member(1).start(SMALLEST);
     cluster.member(1).awaitReady();
@@ -291,6 +292,14 @@ final class ClientMemoryTest {
     assertFailsWithin(20, KvError.TOO_MANY_USERS, number -> client.addRole(name + number));
     assertThat(client.kv().txn(nested(15_000, 1)).getResponsesCount()).isEqualTo(15_000);
     assertFails(KvError.TOO_MANY_OPS, () -> client.kv().txn(nested(16_000, 1)));
+    PutRequest large =
+        PutRequest.newBuilder()
+            .setKey(KEY)
+            .setValue(ByteString.copyFrom(new byte[3_000_000]))
+            .build();
+    assertFails(KvError.REQUEST_TOO_LARGE, () -> client.kv().put(large));
+    assertThat(metrics())
+        .contains("{reason=\"too_many_users\"} 1", "{reason=\"request_too_large\"} 2");
 
     AuthClient root = client.enableAuth();
     root.auth().roleDelete(AuthRoleDeleteRequest.newBuilder().setRole(name + 1).build());

@@ -160,16 +160,16 @@ final class StandbyTest {
       FollowedChanges.Builder roles = FollowedChanges.newBuilder();
       roles.getAuthBuilder().addRolesBuilder().setName(ByteString.copyFrom(new byte[500_000]));
 
-      follow(standby, leases(1, 5000));
-      follow(standby, leases(1, 5000)); // Known leases need no further memory.
-      for (FollowedChanges.Builder more : List.of(leases(5001, 5000), roles)) {
+      follow(standby, leases(1, 9000));
+      follow(standby, leases(1, 9000)); // Known leases need no further memory.
+      for (FollowedChanges.Builder more : List.of(leases(9001, 9000), roles)) {
         assertThatThrownBy(() -> follow(standby, more)).hasMessageContaining("BALSA_HEAP");
       }
 
       standby.member(0).stop();
       standby.startAll(); // The leases exceed the limit for grants.
       follow(standby, FollowedChanges.newBuilder().setPromoteBump(1));
-      assertThat(ctl(standby, "lease list")).startsWith("found 5000 leases");
+      assertThat(ctl(standby, "lease list")).startsWith("found 9000 leases");
     }
   }
 

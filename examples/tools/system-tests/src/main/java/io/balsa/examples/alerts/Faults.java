@@ -124,7 +124,7 @@ final class Faults {
     var unused = client.kv().compact(CompactionRequest.newBuilder().setRevision(revision).build());
   }
 
-  /** Opens more connections than the member accepts. */
+  /** Opens connections for more than half of the member's file descriptors. */
   private void leakConnections(Runnable during) {
     try (Closer sockets = Closer.create()) {
       for (int i = 0; i < 2_400; i++) {

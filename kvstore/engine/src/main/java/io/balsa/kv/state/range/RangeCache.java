@@ -54,6 +54,7 @@ public final class RangeCache {
 
   // The following fields are guarded by `this`.
   private long bytes;
+  private long lentBytes;
 
   private byte[] lastEvicted = new byte[0];
 
@@ -138,8 +139,18 @@ public final class RangeCache {
   }
 
   /** Whether a segment can be added without evicting others. */
-  boolean hasRoom() {
-    return bytes() + segmentBytesMax() <= bytesMax;
+  synchronized boolean hasRoom() {
+    return bytes + segmentBytesMax() <= capacity();
+  }
+
+  /** Gives up this much of the cache's memory until the next call, and evicts segments if necessary. */
+  public synchronized void lend(long totalBytes) {
+    lentBytes = totalBytes;
+    evict();
+  }
+
+  private long capacity() {
+    return Math.max(0, bytesMax - lentBytes);
   }
 
   /** Returns the segment that contains a row and is valid for a revision; null if there is none. */
@@ -282,7 +293,7 @@ public final class RangeCache {
 
   /** Evicts segments in key order. This is nearly as effective as LRU, but reads need no bookkeeping. */
   private void evict() {
-    while (bytes > bytesMax) {
+    while (bytes > capacity()) {
       Map.Entry<byte[], Segment> next = segments.higherEntry(lastEvicted);
       if (next == null) {
         next = segments.firstEntry();

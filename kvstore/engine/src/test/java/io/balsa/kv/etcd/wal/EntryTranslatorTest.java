@@ -122,7 +122,7 @@ class EntryTranslatorTest {
     AuthUserAddRequest user = CommandCodec.decode(translated.payload()).getUserAdd();
     assertThat(user.getPassword()).isEmpty();
     assertThat(
-            new Passwords(runtime, 1, 4)
+            new Passwords(runtime, 1, 4, 1)
                 .matches(
                     new ClientId("", ""), "secret", bytes(user.getHashedPassword()), () -> false)
                 .join())

@@ -27,6 +27,19 @@ class RangeCacheTest {
   }
 
   @Test
+  void lentMemoryHoldsNoSegmentsUntilItIsReturned() {
+    add(cache, "a", "b", 7);
+    cache.lend(LARGE);
+    assertThat(cache.bytes()).isZero();
+    add(cache, "a", "b", 7);
+    assertThat(cache.bytes()).isZero();
+
+    cache.lend(0);
+    add(cache, "a", "b", 7);
+    assertThat(cache.get(row("a"), 7)).isNotNull();
+  }
+
+  @Test
   void writeRemovesOnlySegmentThatContainsKey() {
     add(cache, "a", "b", 7);
     add(cache, "b", "d", 7);

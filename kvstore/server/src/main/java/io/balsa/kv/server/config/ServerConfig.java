@@ -43,6 +43,7 @@ import java.util.stream.Stream;
  * The validated settings of a member. Immutable.
  *
  * @param joinsExisting whether the member joins a running cluster; only relevant at the first start, as in etcd
+ * @param wantedRequestBytes the value of {@code --max-request-bytes}, which may be more than the heap allows
  * @param selfRepair whether a member with damaged data replaces itself
  * @param discovery finds the initial members at the first start; {@code initialCluster} then contains only this member
  * @param reusePort whether other processes may listen on the same ports (SO_REUSEPORT)
@@ -57,6 +58,7 @@ public record ServerConfig(
     boolean joinsExisting,
     boolean forceNewCluster,
     MemoryPlan memory,
+    int wantedRequestBytes,
     DescriptorPlan descriptors,
     RaftConfig raft,
     ClientPort.Settings clientPort,
@@ -137,9 +139,10 @@ public record ServerConfig(
     TlsFlags peerTls = TlsFlags.peerPort(flags);
     requireCertificate("", urls.listenWithClientTls(), clientTls);
     requireCertificate("peer-", urls.listenPeer(), peerTls);
-    int requestBytesMax = (int) flags.number("max-request-bytes", 1, REQUEST_BYTES_MAX);
+    int wantedRequestBytes = (int) flags.number("max-request-bytes", 1, REQUEST_BYTES_MAX);
+    MemoryPlan memory = memory(flags, wantedRequestBytes);
+    int requestBytesMax = memory.commandBytes() - COMMAND_ENVELOPE_BYTES;
     ClientPort.Settings clientPort = clientPort(flags, requestBytesMax);
-    MemoryPlan memory = memory(flags, requestBytesMax);
     return new ServerConfig(
         name,
         dataDir,
@@ -150,6 +153,7 @@ public record ServerConfig(
         flags.oneOf("initial-cluster-state", "new", "existing").equals("existing"),
         flags.isOn("force-new-cluster"),
         memory,
+        wantedRequestBytes,
         DescriptorPlan.ofProcess(),
         raft(flags, memory, tuning),
         clientPort,
@@ -223,6 +227,13 @@ public record ServerConfig(
     warnings.addAll(plaintextWarnings("client", urls.listenHttp(), clientTls));
     warnings.addAll(plaintextWarnings("peer", urls.listenPeer(), peerTls));
     warnings.addAll(unreachableUrlWarnings());
+    if (clientPort.requestBytesMax() < wantedRequestBytes) {
+      warnings.add(
+          ("--max-request-bytes is %d, but a heap of %d MiB can't hold such requests, so the cluster refuses those above %d bytes."
+                  + " If clients send larger ones, increase the heap (BALSA_HEAP, --balsa-memory) to at least ten times the flag")
+              .formatted(
+                  wantedRequestBytes, memory.heapBytes() >> 20, clientPort.requestBytesMax()));
+    }
     if (autoCompaction.revisions() >= Duration.ofSeconds(1).toNanos()) {
       warnings.add(
           "--auto-compaction-retention keeps "
@@ -351,7 +362,7 @@ public record ServerConfig(
 
   private static MemoryPlan memory(Flags flags, int requestBytesMax) {
     long heap = heapBytes(flags);
-    return new MemoryPlan(
+    return MemoryPlan.fitting(
         heap,
         flags.given(MEMORY).isPresent() ? heap : JvmHeap.baseBytes(),
         requestBytesMax + COMMAND_ENVELOPE_BYTES,

@@ -7,6 +7,7 @@ import io.balsa.kv.server.port.ClientLimits;
 import io.balsa.kv.server.port.ConnectionLimit;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
@@ -44,6 +45,9 @@ final class CallGuard extends Http2FrameListenerDecorator {
 
   private boolean hasSettings;
 
+  /** The calls for which this connection has memory. It comes with that of one, so a probe is never refused. */
+  private int coveredCalls = 1;
+
   /** Set when the client starts its first call, before {@link #calls} learns of this connection. */
   private @Nullable ChannelHandlerContext context;
 
@@ -79,7 +83,6 @@ final class CallGuard extends Http2FrameListenerDecorator {
               @Override
               public void onStreamActive(Http2Stream stream) {
                 guard.streams.incrementAndGet();
-                calls.onOpened();
               }
 
               @Override
@@ -89,8 +92,7 @@ final class CallGuard extends Http2FrameListenerDecorator {
 
               @Override
               public void onStreamClosed(Http2Stream stream) {
-                guard.streams.decrementAndGet();
-                calls.onClosed();
+                guard.onCallClosed();
                 guard.requests.onClosed(stream);
                 guard.http.onClosed(stream);
               }
@@ -153,11 +155,26 @@ final class CallGuard extends Http2FrameListenerDecorator {
     if (stream == null) {
       return true;
     }
-    if (calls.areTooMany() && !calls.makeRoom(this)) {
-      cancel(ctx, stream, Reason.TOO_MANY_CALLS);
+    if (ClientSession.of(ctx.channel()).isSpare()
+        && HttpMethod.POST.asciiName().contentEquals(headers.method())) {
+      cancel(ctx, stream, Reason.TOO_MANY_CONNECTIONS);
       return false;
     }
+    if (streams.get() > coveredCalls) {
+      if (!calls.tryTake(this)) {
+        cancel(ctx, stream, Reason.TOO_MANY_CALLS);
+        return false;
+      }
+      coveredCalls++;
+    }
     return !http.takesHeaders(ctx, stream, headers, endOfStream);
+  }
+
+  private void onCallClosed() {
+    if (coveredCalls > Math.max(1, streams.decrementAndGet())) {
+      coveredCalls--;
+      calls.release();
+    }
   }
 
   @Override
@@ -245,7 +262,10 @@ final class CallGuard extends Http2FrameListenerDecorator {
 
   /** Cancels a call for exceeding a limit. Clients treat a refused call as not processed and may retry it. */
   void cancel(ChannelHandlerContext ctx, Http2Stream stream, Reason reason) {
-    limits.memory().rejections().add(reason);
+    limits
+        .memory()
+        .rejections()
+        .add(reason, () -> "ended a call of " + ctx.channel().remoteAddress());
     long code =
         (reason == Reason.SLOW_RESPONSE ? Http2Error.CANCEL : Http2Error.REFUSED_STREAM).code();
     try {

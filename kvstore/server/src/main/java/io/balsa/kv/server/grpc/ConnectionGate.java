@@ -2,6 +2,7 @@ package io.balsa.kv.server.grpc;
 
 import io.balsa.kv.api.ApiServices;
 import io.balsa.kv.call.Fitness.State;
+import io.balsa.kv.http.ClientSession;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.handler.codec.http2.Http2CodecUtil;
@@ -20,8 +21,8 @@ public final class ConnectionGate {
   /** A client that waits is served the moment the member is fit, whereas a rejected one backs off. gRPC waits this long. */
   private static final Duration HOLD = Duration.ofSeconds(20);
 
-  /** A full disk rarely recovers soon, and a client that tries its endpoints one by one should reach the next. */
-  private static final Duration FULL_DISK_HOLD = Duration.ofSeconds(1);
+  /** A shortage of disk space or connections rarely ends soon, and a client that tries its endpoints one by one should reach the next. */
+  private static final Duration SHORT_HOLD = Duration.ofSeconds(1);
 
   /** A client that sends more than this doesn't wait for the settings. */
   private static final int HELD_BYTES_MAX = 512;
@@ -48,13 +49,14 @@ public final class ConnectionGate {
     connection.closeFuture().addListener(closed -> connections.remove(connection));
   }
 
-  boolean isOpen() {
-    return state == State.FIT;
+  /** The gate never opens for a connection beyond the limit, which is only meant for probes. */
+  boolean isOpen(Channel connection) {
+    return state == State.FIT && !ClientSession.of(connection).isSpare();
   }
 
   /** Returns how long a connection may wait for the gate before it is closed. */
-  Duration holdTime() {
-    return state == State.DISK_FULL ? FULL_DISK_HOLD : HOLD;
+  Duration holdTime(Channel connection) {
+    return state == State.DISK_FULL || ClientSession.of(connection).isSpare() ? SHORT_HOLD : HOLD;
   }
 
   /**

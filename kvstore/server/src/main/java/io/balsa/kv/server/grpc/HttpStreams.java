@@ -127,7 +127,12 @@ final class HttpStreams {
   boolean takesData(Http2Stream stream, ByteBuf data, boolean isLast) {
     HttpStream channel = stream.getProperty(key);
     if (channel != null && !channel.receive(data, isLast)) {
-      limits.memory().rejections().add(Reason.TOO_MANY_LARGE_REQUESTS);
+      limits
+          .memory()
+          .rejections()
+          .add(
+              Reason.TOO_MANY_LARGE_REQUESTS,
+              () -> "ended a request of " + channel.parent().remoteAddress());
       channel.abort();
     }
     return channel != null;

@@ -36,7 +36,7 @@ final class InProcessMonitor implements ServerInterceptor {
     for (Stream<?> stream : streams) {
       if (!stream.call.isReady()
           && stream.stalledChecks.incrementAndGet() == ResponseMonitor.STALLED_CHECKS_MAX) {
-        memory.rejections().add(Reason.SLOW_RESPONSE);
+        memory.rejections().add(Reason.SLOW_RESPONSE, () -> "ended a call of a client in this JVM");
         stream.events.fail(
             new CallException(
                 Code.UNAVAILABLE,

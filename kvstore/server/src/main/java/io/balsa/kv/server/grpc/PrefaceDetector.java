@@ -102,18 +102,19 @@ public final class PrefaceDetector extends ByteToMessageDecoder {
     if (!isHttp2) {
       isHttp2 = true;
       gate.add(ctx.channel(), () -> onGateChange(ctx));
-      closeAfter(ctx, gate.holdTime());
+      closeAfter(ctx, gate.holdTime(ctx.channel()));
     }
-    if (gate.isOpen() || ConnectionGate.isExempt(in.slice().skipBytes(PREFACE.length))) {
+    if (gate.isOpen(ctx.channel())
+        || ConnectionGate.isExempt(in.slice().skipBytes(PREFACE.length))) {
       switchToGrpc(ctx);
     }
   }
 
   private void onGateChange(ChannelHandlerContext ctx) {
     boolean isHeld = !ctx.isRemoved();
-    if (isHeld && gate.isOpen() && ctx.channel().isActive()) {
+    if (isHeld && gate.isOpen(ctx.channel()) && ctx.channel().isActive()) {
       switchToGrpc(ctx);
-    } else if (!isHeld && !gate.isOpen()) {
+    } else if (!isHeld && !gate.isOpen(ctx.channel())) {
       var unused = ctx.channel().close(); // gRPC sends GOAWAY, and waits for the open calls.
     }
   }

@@ -1,16 +1,19 @@
 package io.balsa.kv.server.port;
 
+import static io.balsa.kv.model.MemoryPlan.CONNECTION_BYTES;
+
 import io.balsa.kv.call.Authenticator;
 import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.model.MemoryPlan.Part;
 import io.balsa.kv.rpc.ClientMemory;
+import io.balsa.kv.rpc.MemoryPool.Account;
 import io.balsa.kv.rpc.Scheduler;
 import java.time.Duration;
 
 /**
  * Limits for all client ports together, which protect the member from faulty and malicious clients. Thread-safe.
  *
- * @param callsMax the maximum number of open gRPC calls on all connections; clients may retry refused calls
+ * @param calls the memory for the calls of all connections, besides the first one of each; clients may retry refused calls
  * @param cancellationsMax the maximum number of calls that a client may cancel within ten seconds. A client that exceeds
  *     the limit is disconnected, which stops HTTP/2 Rapid Reset attacks (CVE-2023-44487)
  * @param progressInterval how often the progress of large requests and responses is checked; slow calls are cancelled
@@ -22,7 +25,7 @@ public record ClientLimits(
     int messageBytesMax,
     ConnectionLimit connections,
     ConnectionLimit monitoringConnections,
-    int callsMax,
+    Account calls,
     int cancellationsMax,
     Duration progressInterval) {
   /**
@@ -35,15 +38,14 @@ public record ClientLimits(
   public static final int WORKERS =
       Math.min(32, Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
 
-  /** The approximate heap size of an open connection. */
-  private static final int CONNECTION_BYTES = 8 << 10;
-
   private static final int EVENT_LOOP_DESCRIPTORS = 3;
 
   private static final int CANCELLATIONS_MAX = 20_000;
 
-  /** The fraction of all connections that is reserved for the monitoring ports. */
-  private static final int MONITORING_FRACTION = 8;
+  // The bounds of each of three groups: connections for monitoring, and spare ones for both kinds
+  // of port.
+  private static final int PROBES_MIN = 8;
+  private static final int PROBES_MAX = 64;
 
   private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(10);
 
@@ -56,20 +58,23 @@ public record ClientLimits(
       Scheduler scheduler,
       int messageBytesMax) {
     int sockets = descriptors - WORKERS * EVENT_LOOP_DESCRIPTORS;
-    int connections = (int) Math.min(plan.bytes(Part.CONNECTIONS) / CONNECTION_BYTES, sockets);
-    int monitoring = connections / MONITORING_FRACTION;
+    // The last quarter of the memory for monitoring is for its calls.
+    long affordable = Math.min(plan.bytes(Part.MONITORING) / CONNECTION_BYTES / 4, sockets / 32);
+    int probes = (int) Math.max(PROBES_MIN, Math.min(PROBES_MAX, affordable));
     return new ClientLimits(
         memory,
         scheduler,
         messageBytesMax,
-        new ConnectionLimit(connections - monitoring, memory, auth),
-        new ConnectionLimit(monitoring, memory, auth),
-        plan.callsMax(),
+        new ConnectionLimit(
+            sockets - 3 * probes, probes, memory.pool().connections(), memory, auth),
+        new ConnectionLimit(
+            sockets, probes, Account.fixed((long) probes * CONNECTION_BYTES), memory, auth),
+        memory.pool().calls(),
         CANCELLATIONS_MAX,
         PROGRESS_INTERVAL);
   }
 
-  /** Returns the limits for monitoring ports, which count their connections separately from the client ports. */
+  /** Returns the limits for monitoring ports, which count their connections and calls separately from the client ports. */
   public ClientLimits forMonitoring() {
     return new ClientLimits(
         memory,
@@ -77,7 +82,7 @@ public record ClientLimits(
         messageBytesMax,
         monitoringConnections,
         monitoringConnections,
-        callsMax,
+        Account.fixed((long) monitoringConnections.connectionsMax() * CONNECTION_BYTES),
         cancellationsMax,
         progressInterval);
   }

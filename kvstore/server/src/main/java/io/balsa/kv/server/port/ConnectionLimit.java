@@ -1,41 +1,64 @@
 package io.balsa.kv.server.port;
 
+import static io.balsa.kv.model.MemoryPlan.CONNECTION_BYTES;
+
 import io.balsa.kv.call.Authenticator;
 import io.balsa.kv.http.ClientSession;
 import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.rpc.ClientRejections.Reason;
+import io.balsa.kv.rpc.MemoryPool.Account;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler.Sharable;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 
 /**
- * Counts the connections that one or more listening sockets accept, and closes those that exceed the limit. While
- * authentication is enabled, a new connection replaces the oldest one without a user. Thread-safe.
+ * Limits the connections that one or more listening sockets accept. Thread-safe.
+ *
+ * <p>At the limit, a new connection replaces the oldest one without a user, if authentication is enabled. Otherwise, it becomes a
+ * short-lived {@linkplain ClientSession#isSpare spare} connection, because it may be a liveness probe.
  */
 @Sharable
 public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
+  /** Longer than the default request timeout, for which a health check may wait. */
+  private static final long SPARE_SECONDS = 10;
 
-  private final int connectionsMax;
+  private final int socketsMax;
+  private final int sparesMax;
+  private final Account heap;
   private final ClientMemory memory;
   private final Authenticator auth;
-  private final AtomicInteger open = new AtomicInteger();
 
-  /** The connections that may still be anonymous, oldest first. Guarded by this. */
-  private final Set<Channel> candidates = new LinkedHashSet<>();
+  // The following fields are guarded by `this`. Both collections have the oldest connection first.
+  private int open;
+  private long arrivals;
+  private final Set<Channel> spares = new LinkedHashSet<>();
 
-  public ConnectionLimit(int connectionsMax, ClientMemory memory, Authenticator auth) {
-    this.connectionsMax = connectionsMax;
+  /** The connections that may still be anonymous, with their positions among the {@link #arrivals}. */
+  private final Map<Channel, Long> candidates = new LinkedHashMap<>();
+
+  /**
+   * @param socketsMax the file descriptors for connections, without the spare ones
+   * @param heap the memory for connections, without the spare ones
+   */
+  public ConnectionLimit(
+      int socketsMax, int sparesMax, Account heap, ClientMemory memory, Authenticator auth) {
+    this.socketsMax = socketsMax;
+    this.sparesMax = sparesMax;
+    this.heap = heap;
     this.memory = memory;
     this.auth = auth;
   }
 
+  /** The limit while calls and watches borrow no memory. */
   public int connectionsMax() {
-    return connectionsMax;
+    return (int) Math.min(socketsMax, heap.bytesMax() / CONNECTION_BYTES);
   }
 
   /** Whether authentication is enabled. */
@@ -44,49 +67,88 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
   }
 
   @Override
-  public void channelRead(ChannelHandlerContext ctx, Object message) {
+  public synchronized void channelRead(ChannelHandlerContext ctx, Object message) {
     Channel connection = (Channel) message;
-    if (open.incrementAndGet() > connectionsMax) {
-      memory.rejections().add(Reason.TOO_MANY_CONNECTIONS);
-      if (!closeOldestAnonymous(ctx.channel())) {
-        open.decrementAndGet();
-        connection.unsafe().closeForcibly();
-        return;
-      }
-    }
-    ClientSession.attach(connection, auth, memory.headers());
-    connection.closeFuture().addListener(closed -> onClosed(connection));
+    arrivals++;
+    boolean isSpare = !tryAdmit(ctx.channel(), connection);
+    ClientSession.attach(connection, auth, memory, isSpare);
     ctx.fireChannelRead(message); // Assigns the event loop.
-    addCandidate(connection);
+    if (isSpare) {
+      addSpare(ctx.channel(), connection);
+    } else {
+      open++;
+      candidates.put(connection, arrivals);
+      connection.closeFuture().addListener(closed -> onClosed(connection));
+    }
   }
 
-  private synchronized void addCandidate(Channel connection) {
-    if (connection.isOpen()) {
-      candidates.add(connection);
+  private boolean tryAdmit(Channel listener, Channel connection) {
+    if (open < socketsMax && heap.tryTake(CONNECTION_BYTES)) {
+      return true;
     }
+    memory.rejections().add(Reason.TOO_MANY_CONNECTIONS, () -> describeExcess(connection));
+    if (!closeOldestAnonymous(listener)) {
+      return false;
+    }
+    heap.takeInAdvance(CONNECTION_BYTES);
+    return true;
+  }
+
+  private String describeExcess(Channel connection) {
+    String resource = open < socketsMax ? "memory (BALSA_HEAP)" : "file descriptors (ulimit -n)";
+    return "%s connected to %s, whose %d connections use all their %s"
+        .formatted(connection.remoteAddress(), connection.localAddress(), open, resource);
   }
 
   private synchronized void onClosed(Channel connection) {
-    open.decrementAndGet();
+    open--;
+    heap.release(CONNECTION_BYTES);
     candidates.remove(connection);
   }
 
-  /** The listener accepts no further connections until the closed one has released its file descriptor. */
-  private synchronized boolean closeOldestAnonymous(Channel listener) {
-    for (Iterator<Channel> all = candidates.iterator(); all.hasNext() && requiresUsers(); ) {
-      Channel oldest = all.next();
+  /** Leaves the newest connections alone, so that a probe has as much time here as on a spare connection. */
+  private boolean closeOldestAnonymous(Channel listener) {
+    for (var all = candidates.entrySet().iterator(); all.hasNext() && requiresUsers(); ) {
+      Map.Entry<Channel, Long> oldest = all.next();
+      if (arrivals - oldest.getValue() < sparesMax) {
+        return false;
+      }
+      Channel connection = oldest.getKey();
       all.remove();
-      if (!ClientSession.of(oldest).hasUser()) {
-        listener.config().setAutoRead(false);
-        oldest
-            .closeFuture()
-            .addListener(
-                closed -> listener.eventLoop().execute(() -> listener.config().setAutoRead(true)));
-        abort(oldest);
+      if (!ClientSession.of(connection).hasUser()) {
+        evict(listener, connection);
         return true;
       }
     }
     return false;
+  }
+
+  /** The oldest spare connection gives way, so that silent ones can't keep a probe out. */
+  private void addSpare(Channel listener, Channel connection) {
+    if (spares.size() >= sparesMax) {
+      Channel oldest = spares.iterator().next();
+      spares.remove(oldest);
+      evict(listener, oldest);
+    }
+    spares.add(connection);
+    Future<?> expiry =
+        connection.eventLoop().schedule(() -> abort(connection), SPARE_SECONDS, TimeUnit.SECONDS);
+    connection.closeFuture().addListener(closed -> onSpareClosed(connection, expiry));
+  }
+
+  private synchronized void onSpareClosed(Channel connection, Future<?> expiry) {
+    spares.remove(connection);
+    expiry.cancel(false);
+  }
+
+  /** The listener accepts no further connections until the closed one has released its file descriptor. */
+  private static void evict(Channel listener, Channel connection) {
+    listener.config().setAutoRead(false);
+    connection
+        .closeFuture()
+        .addListener(
+            closed -> listener.eventLoop().execute(() -> listener.config().setAutoRead(true)));
+    abort(connection);
   }
 
   /** Closes a connection without its handlers, which would wait for the end of its calls. */

@@ -46,7 +46,21 @@ final class ResourcePlansTest {
     assertThatThrownBy(() -> new DescriptorPlan(256)).hasMessageContaining("ulimit -n");
   }
 
-  private static ServerConfig config(String flag) {
-    return ServerConfig.of(Flags.parse(List.of(flag), new TreeMap<>()));
+  private static ServerConfig config(String... flags) {
+    return ServerConfig.of(Flags.parse(List.of(flags), new TreeMap<>()));
+  }
+
+  @Test
+  void requestSizeThatExceedsTheHeapIsLoweredWithAWarning() {
+    ServerConfig lowered = config("--balsa-memory=96MiB", "--max-request-bytes=" + (32 << 20));
+    ServerConfig fitting = config("--balsa-memory=96MiB", "--max-request-bytes=" + (10 << 20));
+
+    assertThat(lowered.clientPort().requestBytesMax()).isBetween(3 << 20, 4 << 20);
+    assertThat(lowered.warnings())
+        .singleElement()
+        .asString()
+        .contains("--max-request-bytes", "BALSA_HEAP");
+    assertThat(fitting.clientPort().requestBytesMax()).isEqualTo(10 << 20);
+    assertThat(fitting.warnings()).isEmpty();
   }
 }

@@ -1,7 +1,9 @@
 package io.balsa.kv.server.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.io.Closer;
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.call.TestMember;
@@ -17,6 +19,7 @@ import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.rpc.ClientRejections;
 import io.balsa.kv.rpc.ClientRejections.Reason;
 import io.balsa.kv.rpc.MemoryBudget;
+import io.balsa.kv.rpc.MemoryPool.Account;
 import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.server.port.ClientLimits;
 import io.balsa.kv.server.port.ConnectionLimit;
@@ -31,6 +34,7 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
+import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -61,18 +65,18 @@ final class ClientLimitsTest {
 
   private final MemoryBudget responses = new MemoryBudget(8 * MIB);
   private final MemoryBudget requests = new MemoryBudget(8 * MIB);
-  private final ClientRejections rejections = new ClientRejections();
+  private final ClientRejections rejections = new ClientRejections(System::nanoTime);
   private final ClientMemory memory =
       new ClientMemory(
-          responses, requests, MemoryBudget.UNLIMITED, MemoryBudget.UNLIMITED, rejections);
+          responses, requests, MemoryBudget.UNLIMITED, ClientMemory.UNLIMITED.pool(), rejections);
   private final ClientLimits limits =
       new ClientLimits(
           memory,
           Scheduler.ofThreads(new ManualRuntime(1), "test", 1),
           3 * MIB,
-          new ConnectionLimit(3, memory, new TestMember()),
-          new ConnectionLimit(3, memory, new TestMember()),
-          4,
+          new ConnectionLimit(3, 2, memory.pool().connections(), memory, new TestMember()),
+          new ConnectionLimit(3, 2, memory.pool().connections(), memory, new TestMember()),
+          Account.fixed(3 * MemoryPlan.CALL_BYTES),
           CANCELLATIONS_MAX,
           Duration.ofMillis(50));
   private final ReservedPort socket = bind();
@@ -145,8 +149,8 @@ final class ClientLimitsTest {
             new TestMember(),
             limits.scheduler(),
             MIB);
-    assertThat(few.connections().connectionsMax()).isEqualTo(224);
-    assertThat(few.forMonitoring().connections().connectionsMax()).isEqualTo(32);
+    assertThat(few.connections().connectionsMax()).isEqualTo(256 - 3 * 8);
+    assertThat(few.forMonitoring().connections().connectionsMax()).isEqualTo(8);
   }
 
   @Test
@@ -192,11 +196,39 @@ final class ClientLimitsTest {
         second.next(RawHttp2Client.SETTINGS);
         third.next(RawHttp2Client.SETTINGS);
         try (Socket fourth = connect(socket)) {
-          assertThat(endsWithoutData(fourth)).isTrue();
+          assertThat(answers(fourth, "POST")).isFalse();
         }
       }
       assertThat(rejected(Reason.TOO_MANY_CONNECTIONS)).isEqualTo(1);
     }
+    assertOthersAreServed();
+  }
+
+  @Test
+  void connectionBeyondTheLimitGetsPagesButIsNeverReadyForGrpc() throws IOException {
+    try (Closer clients = Closer.create()) {
+      for (int i = 0; i < 3; i++) {
+        clients.register(connect(socket));
+      }
+      try (RawHttp2Client probe = new RawHttp2Client(socket.address());
+          RawHttp2Client grpc = new RawHttp2Client(socket.address())) {
+        probe.startCall(1, PUT);
+        probe.startRequest(3, "GET", "/", "text/plain");
+        probe.send(RawHttp2Client.DATA, RawHttp2Client.END_STREAM, 3, new byte[0]);
+        probe.flush();
+
+        assertThat(probe.next(RawHttp2Client.RST_STREAM).errorCode()).isEqualTo(REFUSED_STREAM);
+        assertThat(probe.next(RawHttp2Client.HEADERS).stream()).isEqualTo(3);
+        assertThatThrownBy(() -> grpc.next(RawHttp2Client.SETTINGS))
+            .isInstanceOf(EOFException.class);
+      }
+    }
+  }
+
+  @Test
+  void firstCallOfAConnectionIsServedAtTheLimitOfCalls() {
+    assertThat(limits.calls().tryTake(limits.calls().bytesMax())).isTrue();
+
     assertOthersAreServed();
   }
 
@@ -206,11 +238,14 @@ final class ClientLimitsTest {
     return client;
   }
 
-  private static boolean endsWithoutData(Socket client) throws IOException {
+  private static boolean answers(Socket client, String method) throws IOException {
     try {
-      return client.getInputStream().read() < 0;
+      client
+          .getOutputStream()
+          .write((method + " / HTTP/1.0\r\n\r\n").getBytes(StandardCharsets.US_ASCII));
+      return client.getInputStream().read() >= 0;
     } catch (SocketException reset) {
-      return true;
+      return false;
     }
   }
 
@@ -238,11 +273,8 @@ final class ClientLimitsTest {
       }
       try (Socket fourth = connect(httpSocket);
           Socket monitoring = connect(metricsSocket)) {
-        assertThat(endsWithoutData(fourth)).isTrue();
-        monitoring
-            .getOutputStream()
-            .write("GET / HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
-        assertThat(endsWithoutData(monitoring)).isFalse();
+        assertThat(answers(fourth, "POST")).isFalse();
+        assertThat(answers(monitoring, "POST")).isTrue();
       }
     } finally {
       http.close();

@@ -60,7 +60,7 @@ final class ClientPortTest {
       ClientLimits.of(
           MemoryPlan.DEFAULT,
           1000,
-          ClientMemory.of(MemoryPlan.DEFAULT),
+          ClientMemory.of(MemoryPlan.DEFAULT, System::nanoTime),
           new TestMember(),
           Scheduler.ofThreads(new ManualRuntime(1), "test", 1),
           SETTINGS.messageBytesMax());

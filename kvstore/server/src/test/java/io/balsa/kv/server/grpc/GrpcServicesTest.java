@@ -12,7 +12,6 @@ import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.WatchGrpc;
 import io.balsa.kv.proto.WatchResponse;
 import io.balsa.kv.rpc.ClientMemory;
-import io.balsa.kv.rpc.ClientRejections;
 import io.balsa.kv.rpc.MemoryBudget;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -64,7 +63,13 @@ final class GrpcServicesTest {
   @Test
   void unreadStreamInThisProcessEndsOnlyIfMemoryIsShort() {
     MemoryBudget budget = new MemoryBudget(1 << 20);
-    ClientMemory memory = new ClientMemory(budget, budget, budget, budget, new ClientRejections());
+    ClientMemory memory =
+        new ClientMemory(
+            budget,
+            budget,
+            budget,
+            ClientMemory.UNLIMITED.pool(),
+            ClientMemory.UNLIMITED.rejections());
     TestMember member = new TestMember(budget);
     member.handlers.bidi(
         Rpc.WATCH,

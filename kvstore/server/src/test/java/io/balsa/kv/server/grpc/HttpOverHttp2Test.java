@@ -11,9 +11,11 @@ import io.balsa.kv.call.Fitness;
 import io.balsa.kv.call.TestMember;
 import io.balsa.kv.http.HttpExchange;
 import io.balsa.kv.http.HttpReply;
+import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.rpc.ClientRejections;
 import io.balsa.kv.rpc.MemoryBudget;
+import io.balsa.kv.rpc.MemoryPool.Account;
 import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.server.port.ClientLimits;
 import io.balsa.kv.server.port.ConnectionLimit;
@@ -57,18 +59,24 @@ final class HttpOverHttp2Test {
 
   @BeforeEach
   void connect() throws Exception {
-    ClientRejections rejections = new ClientRejections();
+    ClientRejections rejections = new ClientRejections(System::nanoTime);
     MemoryBudget any = MemoryBudget.UNLIMITED;
-    ConnectionLimit connections = new ConnectionLimit(1, ClientMemory.UNLIMITED, new TestMember());
+    ConnectionLimit connections =
+        new ConnectionLimit(
+            1,
+            1,
+            ClientMemory.UNLIMITED.pool().connections(),
+            ClientMemory.UNLIMITED,
+            new TestMember());
     Duration hour = Duration.ofHours(1);
     ClientLimits limits =
         new ClientLimits(
-            new ClientMemory(any, requests, any, any, rejections),
+            new ClientMemory(any, requests, any, ClientMemory.UNLIMITED.pool(), rejections),
             Scheduler.ofThreads(new ManualRuntime(1), "test", 1),
             1 << 20,
             connections,
             connections,
-            2,
+            Account.fixed(MemoryPlan.CALL_BYTES),
             100,
             hour);
     ReservedPort socket =

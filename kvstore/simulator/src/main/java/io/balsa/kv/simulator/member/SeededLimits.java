@@ -176,8 +176,8 @@ final class SeededLimits {
     return new ClientMemory(
         new MemoryBudget(choose("responses", usual.responses().bytesMax(), 256 * KIB, 768 * KIB)),
         usual.requests(),
-        new MemoryBudget(choose("watches", usual.watches().bytesMax(), 12 * KIB)),
         usual.leases(),
+        choose("watches", 0, 1) == 1 ? usual.pool().withWatchBytes(12 * KIB) : usual.pool(),
         usual.rejections());
   }
 

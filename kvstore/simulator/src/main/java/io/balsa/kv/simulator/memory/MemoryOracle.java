@@ -9,6 +9,7 @@ import io.balsa.kv.model.MemoryPlan.Part;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.rpc.CallStatus;
 import io.balsa.kv.rpc.ClientMemory;
+import io.balsa.kv.rpc.MemoryPool.Account;
 import io.balsa.kv.simulator.client.CallOracle;
 import io.balsa.kv.simulator.client.SimCall;
 import io.balsa.kv.simulator.member.MemberProcess;
@@ -63,11 +64,9 @@ public final class MemoryOracle implements Workload, CallOracle {
     within(process, "cached entries", node.cachedBytes(), plan.bytes(Part.LOG_ENTRIES) + arriving);
     within(process, "Raft's inbox", node.queuedBytes(), plan.bytes(Part.RAFT_INBOX));
     within(process, "requests", context.memory().requests().used(), plan.bytes(Part.REQUESTS));
-    within(
-        process,
-        "watches",
-        context.memory().watches().used(),
-        Math.min(context.memory().watches().bytesMax(), plan.bytes(Part.WATCHES)));
+    Account watches = context.memory().pool().watches();
+    long pooled = plan.bytes(Part.WATCHES) + plan.bytes(Part.CONNECTIONS) + plan.bytes(Part.CALLS);
+    within(process, "watches", watches.used(), Math.min(watches.bytesMax(), pooled));
     CacheSizes caches = context.state().cacheSizes();
     KvStateConfig limits = process.config().state();
     within(
@@ -148,7 +147,7 @@ public final class MemoryOracle implements Workload, CallOracle {
         List.of(
             memory.responses().used(),
             memory.requests().used(),
-            memory.watches().used(),
+            memory.pool().watches().used(),
             hasLeases ? 0 : memory.leases().used());
     return reserved.stream().allMatch(bytes -> bytes == 0)
         ? Optional.empty()

@@ -11,6 +11,10 @@ import io.balsa.kv.testkit.process.Startup;
 import io.balsa.kv.testkit.process.Trees;
 import java.io.File;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -82,6 +86,21 @@ public record Machine(ClusterMember member) {
       reader.resume();
       hook.remove();
     };
+  }
+
+  /** Asks on a new connection, as the kubelet does. */
+  boolean passesLivenessProbe() {
+    HttpRequest probe =
+        HttpRequest.newBuilder(URI.create(member.clientUrl() + "/livez"))
+            .timeout(Startup.PATIENCE)
+            .build();
+    return HttpClient.newBuilder()
+        .version(HttpClient.Version.HTTP_1_1)
+        .build()
+        .sendAsync(probe, BodyHandlers.discarding())
+        .thenApply(response -> response.statusCode() == 200)
+        .exceptionally(failure -> false)
+        .join();
   }
 
   /** Returns a size from the status of the process, such as {@code RssAnon}. */

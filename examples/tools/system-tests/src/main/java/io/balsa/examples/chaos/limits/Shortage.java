@@ -65,10 +65,17 @@ enum Shortage {
       case DATA_FROZEN -> mounts.freeze(machine.dataDisk());
       case LOG_FROZEN -> mounts.freeze(machine.logDisk());
       case DESCRIPTORS -> machine.limit("nofile", draw.size("limit", DESCRIPTORS_MAX));
-      case CONNECTIONS ->
-          connect(
-              draw.flag("peer-port") ? member.peerPort() : member.clientPort(),
-              draw.size("connections", CONNECTIONS_MAX));
+      case CONNECTIONS -> {
+        Runnable disconnect =
+            connect(
+                draw.flag("peer-port") ? member.peerPort() : member.clientPort(),
+                draw.size("connections", CONNECTIONS_MAX));
+        yield () -> {
+          Testbed.require(
+              machine.passesLivenessProbe(), "idle connections make %s fail /livez", member);
+          disconnect.run();
+        };
+      }
       case MEMORY ->
           machine.limit(
               "data", machine.statusBytes("VmData") + draw.size("free-bytes", FREE_BYTES_MAX));
