@@ -160,8 +160,9 @@ public final class DiskMonitor {
       LOG.info("accepting all writes again");
     }
     // A burst may take a little of the reserve, so that the shortage begins and is reported.
+    // Equal disks fill together, and a burst could use up their reserves before any report.
     allowedBytes =
-        peers.isMajorityShort(status.membership(), true)
+        (isUnderPressure && !isShort) || peers.isMajorityShort(status.membership(), true)
             ? headroomBytes + plan.reserveBytes() / 4
             : Long.MAX_VALUE;
     if (isShort && status.isLeader() && runtime.nanoTime() - nextTransferNanos >= 0) {

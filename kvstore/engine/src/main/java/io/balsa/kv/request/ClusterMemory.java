@@ -71,7 +71,7 @@ public final class ClusterMemory implements Feature {
   }
 
   public long commandBytesMax() {
-    return smallest(MemoryLimits::getCommand);
+    return smallest(limits -> limits.getCommand() == 0 ? Long.MAX_VALUE : limits.getCommand());
   }
 
   public long decodedCommandBytesMax() {

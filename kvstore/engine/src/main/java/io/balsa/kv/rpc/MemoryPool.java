@@ -11,21 +11,22 @@ import java.util.stream.Stream;
  */
 public record MemoryPool(Account connections, Account calls, Account watches) {
   /**
-   * As the pool fills, it first refuses connections, then watches, and calls last, so connected clients keep working. Connections have
-   * some memory outside the pool, so a leak of watches doesn't lock all clients out. Calls never get more than their part, because each can
-   * hold small messages that no budget counts.
+   * As the pool fills, it first refuses connections, then watches, and calls last, so connected clients keep working. Connections and
+   * watches also have memory outside the pool, so a leak of one can't lock the other out. Calls never get more than their part, because each
+   * can hold small messages that no budget counts.
    */
   public static MemoryPool of(MemoryPlan plan) {
-    long own = plan.keptBytes(Part.CONNECTIONS);
-    long common =
-        Stream.of(Part.CONNECTIONS, Part.CALLS, Part.WATCHES).mapToLong(plan::bytes).sum() - own;
+    long ownConnections = plan.keptBytes(Part.CONNECTIONS);
+    long ownWatches = plan.keptBytes(Part.WATCHES);
+    long total = Stream.of(Part.CONNECTIONS, Part.CALLS, Part.WATCHES).mapToLong(plan::bytes).sum();
+    long common = total - ownConnections - ownWatches;
     long forCalls = plan.keptBytes(Part.CALLS);
-    long forConnected = forCalls + plan.keptBytes(Part.WATCHES);
+    long forConnected = forCalls + ownWatches / 2;
     AtomicLong free = new AtomicLong(common);
     return new MemoryPool(
-        new Account(own, common - forConnected, free, forConnected),
+        new Account(ownConnections, common - forConnected, free, forConnected),
         new Account(0, plan.bytes(Part.CALLS), free, 0),
-        new Account(0, common - forCalls, free, forCalls));
+        new Account(ownWatches, common - forCalls, free, forCalls));
   }
 
   /** Returns this pool with a fixed limit for watches. */

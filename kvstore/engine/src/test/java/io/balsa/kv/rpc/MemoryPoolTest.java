@@ -52,7 +52,15 @@ final class MemoryPoolTest {
       assertThat(pool.watches().tryTake(STEP)).isTrue();
     }
 
-    assertThat(fill(pool.watches())).isGreaterThan(1000 * STEP);
+    assertThat(fill(pool.watches())).isGreaterThan(500 * STEP);
     assertThat(fill(pool.calls())).isGreaterThan(1000 * STEP);
+  }
+
+  @Test
+  void connectionsAndCallsLeaveWatchesAQuarter() {
+    fill(pool.connections());
+    fill(pool.calls());
+
+    assertThat(fill(pool.watches())).isGreaterThan(PLAN.bytes(Part.WATCHES) / 4 - STEP);
   }
 }

@@ -230,7 +230,7 @@ public record ServerConfig(
     if (clientPort.requestBytesMax() < wantedRequestBytes) {
       warnings.add(
           ("--max-request-bytes is %d, but a heap of %d MiB can't hold such requests, so the cluster refuses those above %d bytes."
-                  + " If clients send larger ones, increase the heap (BALSA_HEAP, --balsa-memory) to at least ten times the flag")
+                  + " If clients send larger ones, or the store already holds some, increase the heap (BALSA_HEAP, --balsa-memory) to at least ten times the flag")
               .formatted(
                   wantedRequestBytes, memory.heapBytes() >> 20, clientPort.requestBytesMax()));
     }
