@@ -149,10 +149,11 @@ final class DialedConnection extends ChannelInboundHandlerAdapter {
     end("the connection was closed");
   }
 
+  /** Fails all requests with the first reason given: closing the channel calls this method again. */
   void end(String why) {
     ended.complete(why);
     List.copyOf(admitted == null ? unsent.keySet() : inFlight.values())
-        .forEach(response -> fail(response, why));
+        .forEach(response -> fail(response, ended.join()));
   }
 
   private void fail(CompletableFuture<Bytes> response, String why) {
