@@ -309,9 +309,9 @@ final class CoreState {
 
   void voteFor(NodeId candidate) {
     if (votedFor.isEmpty()) {
-      votePersistId = writes.latestId() + 1;
       votedFor = Optional.of(candidate);
       persistHardState();
+      votePersistId = writes.latestId() + 1;
     }
     Invariant.check(
         votedFor.get().equals(candidate),
