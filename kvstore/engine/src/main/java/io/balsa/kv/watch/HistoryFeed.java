@@ -2,22 +2,34 @@ package io.balsa.kv.watch;
 
 import io.balsa.kv.model.KvFailpoint;
 import io.balsa.kv.proto.Event;
+import io.balsa.kv.state.history.EventFilter;
 import io.balsa.kv.state.history.EventSource;
 import io.balsa.kv.state.history.HistoryBatch;
 import io.balsa.kv.state.history.HistoryCompactedException;
+import io.balsa.kv.state.mvcc.RevisionEvents;
 import io.balsa.kv.state.rows.HistoryPosition;
 import io.balsa.raft.failpoint.Failpoints;
 import java.util.ArrayDeque;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves unsynced watchers from the history. The streams take turns of one bounded read. A stream serves its watchers in
- * turn, too, but stays with a watcher until the end of a revision. Confined to the hub's lane.
+ * Serves unsynced watchers from the history, one bounded read at a time. Confined to the hub's lane.
+ *
+ * <p>A read starts at the position of one watcher, and also serves the other watchers whose positions it passes. It waits for none
+ * of them: a watcher without room or memory stays behind. Two kinds of reads alternate:
+ *
+ * <ul>
+ *   <li>One starts at the oldest position. These reads collect the watchers on their way, so that all share one pass.
+ *   <li>The other serves the streams in turn, so that no watcher waits for older ones. A stream serves its watchers in turn, too,
+ *       but stays with a watcher until the end of a revision.
+ * </ul>
  */
 final class HistoryFeed {
   private static final Logger LOG = LoggerFactory.getLogger(HistoryFeed.class);
@@ -25,12 +37,22 @@ final class HistoryFeed {
   /** As in etcd, a watcher that accepts fragments receives more revisions at once: this number of full fragments. */
   private static final int FRAGMENTS_MAX = 8;
 
+  /** The maximum number of watchers that join a read. Limits its duration and its memory. */
+  private static final int SHARERS_MAX = 1024;
+
+  /** The number of full responses after which a read serves no further watcher, so that live events aren't delayed. */
+  private static final int SHARED_RESPONSES_MAX = 16;
+
+  private static final Comparator<Watcher> OLDEST_FIRST = Comparator.comparing(Watcher::position);
+
   private final WatchDispatcher dispatcher;
   private final EventSource source;
   private final WatchConfig config;
 
   /** The streams that can read, in the order in which they are served. */
   private final Deque<WatchStream> queue = new ArrayDeque<>();
+
+  private boolean isTurnOfOldest;
 
   /** The number of unsynced watchers on all streams. Any thread may read it. */
   final AtomicInteger watcherCount = new AtomicInteger();
@@ -58,6 +80,7 @@ final class HistoryFeed {
     watcherCount.decrementAndGet();
     if (watcher == watcher.stream.firstUnsynced()) {
       watcher.stream.readMemory.release();
+      watcher.stream.preferred = null;
     }
     watcher.stream.unsynced.remove(watcher);
     watcher.nextSub = 0;
@@ -65,19 +88,49 @@ final class HistoryFeed {
     schedule(watcher.stream);
   }
 
-  /** Reads history for the next stream in turn. Returns whether more streams need history. */
-  boolean serveNextStream() {
-    WatchStream stream = queue.poll();
-    if (stream == null) {
+  /** Makes at most one read. Returns whether more streams need history. */
+  boolean serveNext() {
+    if (queue.isEmpty()) {
       return false;
     }
+    isTurnOfOldest = !isTurnOfOldest;
+    Optional<Watcher> oldest =
+        isTurnOfOldest ? readyWatchers().min(OLDEST_FIRST) : Optional.empty();
+    if (oldest.isPresent()) {
+      oldest.get().stream.preferred = oldest.get();
+      serve(oldest.get());
+    } else {
+      serveInTurn();
+    }
+    return !queue.isEmpty();
+  }
+
+  private void serveInTurn() {
+    WatchStream stream = queue.element();
     Watcher first = stream.firstUnsynced();
-    if (first != null) {
+    stream.hasMissedTurn = first != null && !stream.canReadHistory();
+    if (first != null && !stream.hasMissedTurn) {
       serve(first);
     }
+    queue.remove();
     stream.isScheduled = false;
     schedule(stream);
-    return !queue.isEmpty();
+  }
+
+  private Stream<Watcher> readyWatchers() {
+    return queue.stream()
+        .filter(stream -> stream.canReadHistory() && stream.canShareRead())
+        .flatMap(stream -> stream.unsynced.stream());
+  }
+
+  /** Returns the other watchers that a read for this one may reach, nearest first. */
+  private List<Watcher> sharersOf(Watcher first) {
+    return readyWatchers()
+        .filter(other -> other != first && OLDEST_FIRST.compare(first, other) <= 0)
+        .filter(other -> other.nextRevision - first.nextRevision < config.historyRowsMax())
+        .sorted(OLDEST_FIRST)
+        .limit(SHARERS_MAX)
+        .toList();
   }
 
   private void serve(Watcher first) {
@@ -94,41 +147,81 @@ final class HistoryFeed {
     }
   }
 
-  private void serveBatch(Watcher watcher) {
-    WatchStream stream = watcher.stream;
-    ReadMemory reserved = stream.readMemory;
-    HistoryPosition from = new HistoryPosition(watcher.nextRevision, watcher.nextSub);
-    boolean isInside = from.isInsideRevision();
-    long wanted =
-        watcher.fragment && !isInside
-            ? FRAGMENTS_MAX * config.fragmentBytes()
-            : config.responseBytesMax();
-    int copies = stream.memory().copies();
+  private void serveBatch(Watcher first) {
+    List<Watcher> sharers = sharersOf(first);
+    ReadMemory reserved = first.stream.readMemory;
+    HistoryPosition from = first.position();
+    long wanted = responseBytesMax(first);
+    int copies = first.stream.memory().copies();
     if (!reserved.reserveUpTo(copies * wanted)) {
       return;
     }
+    SharedRead shared = new SharedRead();
+    shared.add(first);
+    sharers.forEach(shared::add);
     // etcd's client keeps the header of the first fragment, so no later revision may join it.
-    long last = isInside ? from.revision() : Long.MAX_VALUE;
-    HistoryBatch batch = read(watcher, from, last, Math.min(wanted, reserved.bytes() / copies));
-    if (batch == null) {
-      return;
+    long last = from.isInsideRevision() ? from.revision() : Long.MAX_VALUE;
+    HistoryBatch batch =
+        read(shared::select, from, last, Math.min(wanted, reserved.bytes() / copies));
+    shared.distribute(batch);
+    if (first.mode != Watcher.Mode.ENDED) {
+      sendToFirst(first, shared.eventsOf(first), batch.next());
     }
-    boolean isPartial = batch.next().isInsideRevision();
-    if (isPartial && !watcher.fragment) {
+    sendToSharers(sharers, shared, batch.next());
+  }
+
+  private long responseBytesMax(Watcher watcher) {
+    return watcher.fragment && watcher.nextSub == 0
+        ? FRAGMENTS_MAX * config.fragmentBytes()
+        : config.responseBytesMax();
+  }
+
+  private void sendToFirst(Watcher watcher, List<Event> events, HistoryPosition next) {
+    WatchStream stream = watcher.stream;
+    ReadMemory reserved = stream.readMemory;
+    if (next.isInsideRevision() && !watcher.fragment && !events.isEmpty()) {
       reserved.release();
-      watcher.largeRevision = new LargeRevision(from.revision());
-      watcher.largeRevision.add(batch, stream.memory());
-    } else if (!reserved.reserve(stream.memory().sizeOf(batch.events()))) {
+      watcher.largeRevision = new LargeRevision(watcher.position());
+      watcher.largeRevision.add(new HistoryBatch(events, next), stream.memory());
+    } else if (!reserved.reserve(stream.memory().sizeOf(events))) {
       LOG.trace("a large event waits for memory, and is read again");
-    } else if (isPartial) {
-      dispatcher.deliver(watcher, dispatcher.header(from.revision()), batch.events(), false);
-      watcher.nextSub = batch.next().sub();
+    } else if (next.isInsideRevision()) {
+      dispatcher.deliver(watcher, dispatcher.header(next.revision()), events, false);
+      watcher.nextSub = next.sub();
       reserved.release();
-    } else if (isInside) {
-      finish(watcher, batch.events(), batch.next().revision());
     } else {
-      finishSimilar(watcher, batch.events(), batch.next().revision());
+      finish(watcher, events, next.revision());
     }
+  }
+
+  /** Advances the watchers that can take their events at once, in whole revisions. */
+  private void sendToSharers(List<Watcher> sharers, SharedRead shared, HistoryPosition next) {
+    long bytes = 0;
+    for (Watcher watcher : sharers) {
+      if (watcher.mode == Watcher.Mode.ENDED
+          || watcher.position().compareTo(next) >= 0
+          || !watcher.stream.canShareRead()) {
+        continue;
+      }
+      List<Event> events = shared.eventsOf(watcher);
+      if (next.isInsideRevision()) {
+        watcher.nextSub = events.isEmpty() ? next.sub() : watcher.nextSub;
+      } else if (events.isEmpty() || tryReserve(watcher, events)) {
+        finish(watcher, events, next.revision());
+      }
+      bytes += RevisionEvents.sizeOf(events);
+      if (bytes / SHARED_RESPONSES_MAX >= config.responseBytesMax()) {
+        return;
+      }
+    }
+  }
+
+  /** Applies the limits that a read of the watcher's own would have. */
+  private boolean tryReserve(Watcher watcher, List<Event> events) {
+    WatchStream stream = watcher.stream;
+    return (events.size() == 1 || RevisionEvents.sizeOf(events) <= responseBytesMax(watcher))
+        && stream.readMemory.allows(stream.memory().sizeOf(events))
+        && stream.tryReserve(events);
   }
 
   private void serveLarge(Watcher watcher, LargeRevision large) {
@@ -139,23 +232,23 @@ final class HistoryFeed {
       finishSimilar(watcher, large.events, watcher.nextRevision + 1);
     } else if (reserved.reserve(large.neededBytes())) {
       HistoryBatch batch =
-          read(watcher, large.next(), watcher.nextRevision, config.responseBytesMax());
-      if (batch != null) {
+          read(watcher::select, large.next(), watcher.nextRevision, config.responseBytesMax());
+      if (watcher.mode != Watcher.Mode.ENDED) {
         large.add(batch, watcher.stream.memory());
       }
     }
   }
 
-  /** Returns null if the watcher has lost its permission. */
-  private @Nullable HistoryBatch read(
-      Watcher watcher, HistoryPosition from, long throughRevision, long bytesMax) {
+  /** Reads a batch, and ends the watchers that have lost their permission. */
+  private HistoryBatch read(
+      EventFilter filter, HistoryPosition from, long throughRevision, long bytesMax) {
     HistoryBatch batch =
-        source.read(from, throughRevision, watcher::select, config.historyRowsMax(), bytesMax);
+        source.read(from, throughRevision, filter, config.historyRowsMax(), bytesMax);
     dispatcher.cancelForbidden();
-    return watcher.mode == Watcher.Mode.ENDED ? null : batch;
+    return batch;
   }
 
-  /** Sends whole revisions to a watcher, and to the next ones of its stream that need the same events. */
+  /** Sends a large revision to a watcher, and to the next ones of its stream that need the same events. */
   private void finishSimilar(Watcher first, List<Event> events, long nextRevision) {
     WatchStream stream = first.stream;
     long from = first.nextRevision;
@@ -166,7 +259,7 @@ final class HistoryFeed {
       watcher = stream.firstUnsynced();
     } while (watcher != null
         && watcher.nextRevision == from
-        && watcher.hasSameReads(first)
+        && watcher.interest().equals(first.interest())
         && bytes < config.streamBufferBytesMax()
         && (events.isEmpty() || stream.tryReserve(events)));
   }

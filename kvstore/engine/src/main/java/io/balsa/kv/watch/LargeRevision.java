@@ -29,8 +29,9 @@ final class LargeRevision {
   private long encodedBytes;
   private boolean isMeasured;
 
-  LargeRevision(long revision) {
-    next = HistoryPosition.startOf(revision);
+  /** @param from a position before which the revision has no events for the watcher */
+  LargeRevision(HistoryPosition from) {
+    next = from;
     start = next;
     end = next;
   }

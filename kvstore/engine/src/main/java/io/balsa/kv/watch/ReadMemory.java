@@ -25,9 +25,18 @@ final class ReadMemory {
    * in use. Otherwise, watchers would wait for large reads, and large reads for slow watchers.
    */
   boolean reserveUpTo(long wanted) {
-    long plenty = Math.min(wanted, budget.bytesMax() / 2 - budget.used());
+    long plenty = Math.min(wanted, spareBytes());
     return (plenty > MemoryBudget.SMALL_BYTES && tryExtend(plenty))
         || reserve(Math.min(wanted, MemoryBudget.SMALL_BYTES));
+  }
+
+  /** Returns whether {@link #reserveUpTo} would try to take this much. */
+  boolean allows(long wanted) {
+    return wanted <= MemoryBudget.SMALL_BYTES || wanted <= spareBytes();
+  }
+
+  private long spareBytes() {
+    return budget.bytesMax() / 2 - budget.used();
   }
 
   /** Reserves at least this size. Returns false if it must wait, and holds no memory meanwhile. */

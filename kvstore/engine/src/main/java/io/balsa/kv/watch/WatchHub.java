@@ -179,12 +179,12 @@ public final class WatchHub implements ApplyListener, AutoCloseable {
 
   private boolean serveHistory() {
     long startNanos = nanoClock.getAsLong();
-    boolean busy = core.history.serveNextStream();
+    boolean busy = core.history.serveNext();
     for (int reads = 1; busy && reads < HISTORY_READS_MAX; reads++) {
       if (nanoClock.getAsLong() - startNanos >= HISTORY_NANOS_MAX) {
         return true;
       }
-      busy = core.history.serveNextStream();
+      busy = core.history.serveNext();
     }
     return busy;
   }

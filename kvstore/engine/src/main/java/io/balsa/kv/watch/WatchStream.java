@@ -65,6 +65,12 @@ public final class WatchStream {
   /** Whether the stream is in the hub's history queue. */
   boolean isScheduled;
 
+  /** Whether the stream had no room at its last turn. It then shares no reads, which could fill it before each of its turns. */
+  boolean hasMissedTurn;
+
+  /** An unsynced watcher that is served ahead of its turn. */
+  @Nullable Watcher preferred;
+
   /** The revision at the latest progress request or response. No later progress response may be older. */
   long progressRevision;
 
@@ -156,7 +162,18 @@ public final class WatchStream {
 
   /** Returns the next watcher to serve from the history without removing it from the queue. */
   @Nullable Watcher firstUnsynced() {
-    return unsynced.isEmpty() ? null : unsynced.iterator().next();
+    return preferred != null || unsynced.isEmpty() ? preferred : unsynced.iterator().next();
+  }
+
+  /** Returns whether any unsynced watcher may be served now: there is room, and the first one has no unfinished response. */
+  boolean canShareRead() {
+    Watcher first = firstUnsynced();
+    return first != null
+        && first.largeRevision == null
+        && readMemory.bytes() == 0
+        && !isBetweenFragments()
+        && !hasMissedTurn
+        && hasRoom();
   }
 
   /** Sends a response without events, or buffers it until the sink is ready. */

@@ -7,6 +7,7 @@ import io.balsa.kv.proto.WatchCreateRequest;
 import io.balsa.kv.proto.WatchCreateRequest.FilterType;
 import io.balsa.kv.proto.WatchResponse;
 import io.balsa.kv.state.history.EventFilter.Selection;
+import io.balsa.kv.state.rows.HistoryPosition;
 import io.balsa.raft.model.Bytes;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -48,7 +49,7 @@ final class Watcher {
    */
   long nextRevision;
 
-  /** The position in {@link #nextRevision} up to which fragments were sent. */
+  /** The position in {@link #nextRevision} before which the watcher's events, if it has any, were sent as fragments. */
   int nextSub;
 
   /** The state of {@link #nextRevision} while it is assembled from several reads. */
@@ -98,13 +99,16 @@ final class Watcher {
     return accepts(type) && range.contains(key) ? Selection.event(prevKv) : Selection.NONE;
   }
 
-  /** Returns whether both watchers can share history reads: their ranges and options are equal. */
-  boolean hasSameReads(Watcher other) {
-    return prevKv == other.prevKv
-        && fragment == other.fragment
-        && puts == other.puts
-        && deletes == other.deletes
-        && range.equals(other.range);
+  /** What decides the events of a watcher. */
+  record Interest(KeyRange range, boolean puts, boolean deletes, boolean prevKv) {}
+
+  Interest interest() {
+    return new Interest(range, puts, deletes, prevKv);
+  }
+
+  /** Returns where an unsynced watcher continues. */
+  HistoryPosition position() {
+    return new HistoryPosition(nextRevision, nextSub);
   }
 
   WatchResponse.Builder response() {

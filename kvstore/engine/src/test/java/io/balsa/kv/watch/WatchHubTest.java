@@ -3,6 +3,7 @@ package io.balsa.kv.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.proto.Event;
@@ -588,25 +589,21 @@ class WatchHubTest {
 
   @Test
   void slowHistoryReadsDoNotBlockLiveFeed() throws Exception {
-    history.put("a", "1");
+    String fullResponse = "x".repeat(1 << 20);
     for (int i = 0; i < 50; i++) {
-      stream.onRequest(
-          WatchRequest.newBuilder()
-              .setCreateRequest(
-                  WatchCreateRequest.newBuilder()
-                      .setKey(ByteString.copyFromUtf8("a"))
-                      // Different ranges can't share a read.
-                      .setRangeEnd(ByteString.copyFromUtf8("b" + i))
-                      .setStartRevision(2))
-              .build());
+      history.put("a", fullResponse);
     }
+    stream.onRequest(
+        WatchRequest.newBuilder()
+            .setCreateRequest(KeySpan.of("a").watch().setStartRevision(2))
+            .build());
     nanosPerRead = Duration.ofMillis(2).toNanos();
     boolean options = hub.runOnce();
     assertThat(options).isTrue();
     assertThat(history.reads()).isEqualTo(3);
     runHub();
     assertThat(history.reads()).isEqualTo(50);
-    assertThat(sink.responses).hasSize(100);
+    assertThat(sink.responses).hasSize(51);
   }
 
   @Test
