@@ -41,7 +41,7 @@ final class Upgrades {
   CompletableFuture<FinalizeUpgradeResponse> finalizeUpgrade(@Nullable Caller caller) {
     return context
         .router()
-        .readBarrier()
+        .commandBarrier()
         .thenCompose(passed -> collector.collect())
         .thenCompose(status -> finalizeIfUniform(status, caller));
   }

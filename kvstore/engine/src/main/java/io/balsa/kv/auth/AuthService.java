@@ -150,7 +150,7 @@ final class AuthService {
   /** Requires no token, because clients call this method to find out whether they must authenticate. */
   private CompletableFuture<AuthStatusResponse> authStatus(AuthStatusRequest request, Call call) {
     return router
-        .commandBarrier()
+        .queryBarrier()
         .thenApply(
             index ->
                 AuthStatusResponse.newBuilder()
@@ -261,7 +261,7 @@ final class AuthService {
       Call call, BiFunction<AuthState, Permissions, T> reader) {
     Caller caller = call.caller();
     return router
-        .commandBarrier()
+        .queryBarrier()
         .thenApply(
             index -> {
               AuthState auth = state.auth();

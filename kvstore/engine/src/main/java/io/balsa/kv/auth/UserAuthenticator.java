@@ -6,12 +6,12 @@ import io.balsa.kv.call.Authenticator;
 import io.balsa.kv.call.Credentials;
 import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.request.RequestRouter;
+import io.balsa.kv.rpc.SharedRounds;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.auth.Permissions;
 import io.balsa.kv.watch.WatchAuthorizer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -21,9 +21,12 @@ import org.jspecify.annotations.Nullable;
  * @param certificateUsers whether the common name in a client's certificate is a user name
  */
 public record UserAuthenticator(
-    Supplier<AuthState> auth, Tokens tokens, RequestRouter router, boolean certificateUsers)
+    Supplier<AuthState> auth,
+    Tokens tokens,
+    RequestRouter router,
+    SharedRounds<Void> barriers,
+    boolean certificateUsers)
     implements Authenticator, WatchAuthorizer {
-  private static final Owner ANONYMOUS = state -> Permissions.of(state, null);
 
   @Override
   public AuthState state() {
@@ -31,8 +34,22 @@ public record UserAuthenticator(
   }
 
   @Override
-  public CompletableFuture<Void> readBarrier(@Nullable Executor loop) {
-    return router.readBarrier(loop);
+  public CompletableFuture<Void> readBarrier() {
+    return barriers.next();
+  }
+
+  @Override
+  public boolean hasLeader() {
+    return router.replica().leader().isPresent();
+  }
+
+  /** Unlike a token, a certificate doesn't depend on a password, so it is valid at every auth revision. */
+  @Override
+  public @Nullable Caller certificateUser(Credentials credentials) {
+    String commonName = credentials.certificateUser();
+    return certificateUsers && commonName != null && credentials.token() == null
+        ? Caller.newBuilder().setUser(commonName).setAuthRevision(Long.MAX_VALUE).build()
+        : null;
   }
 
   @Override
@@ -49,11 +66,8 @@ public record UserAuthenticator(
     if (token != null) {
       return tokens.resolve(token, now);
     }
-    String commonName = certificateUsers ? credentials.certificateUser() : null;
-    if (commonName == null) {
-      throw KvError.USER_EMPTY.exception();
-    }
-    return Caller.newBuilder().setUser(commonName).setAuthRevision(now.revision()).build();
+    return Optional.ofNullable(certificateUser(credentials))
+        .orElseThrow(KvError.USER_EMPTY::exception);
   }
 
   @Override
@@ -74,13 +88,13 @@ public record UserAuthenticator(
   public CompletableFuture<Owner> identify(Credentials credentials) {
     return state().enabled()
         ? router.readBarrier().thenApply(passed -> owner(credentials))
-        : CompletableFuture.completedFuture(ANONYMOUS);
+        : CompletableFuture.completedFuture(owner(credentials));
   }
 
   private Owner owner(Credentials credentials) {
     AuthState now = state();
     try {
-      Caller caller = now.enabled() ? resolve(credentials, now) : null;
+      Caller caller = now.enabled() ? resolve(credentials, now) : certificateUser(credentials);
       return later -> Permissions.of(later, caller);
     } catch (KvException refusal) {
       return later -> {

@@ -2,9 +2,12 @@ package io.balsa.kv.call;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import io.balsa.kv.model.KeyRange;
 import io.balsa.kv.proto.AlarmRequest;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.TxnRequest;
+import io.balsa.kv.proto.admin.KeyHistoryRequest;
+import io.balsa.kv.proto.admin.ListKeysRequest;
 import io.balsa.kv.proto.election.CampaignRequest;
 import io.balsa.kv.proto.election.LeaderRequest;
 import io.balsa.kv.proto.election.ProclaimRequest;
@@ -12,6 +15,8 @@ import io.balsa.kv.proto.election.ResignRequest;
 import io.balsa.kv.proto.lock.LockRequest;
 import io.balsa.kv.proto.lock.UnlockRequest;
 import io.balsa.kv.state.auth.Permissions;
+import io.balsa.kv.state.rows.SeekableKeys;
+import io.balsa.raft.model.Bytes;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 
@@ -19,8 +24,10 @@ import java.util.function.Function;
  * The permission that an RPC requires while authentication is enabled (decision 35). Immutable.
  *
  * @param check throws if the user lacks the permission for a request
+ * @param forecast throws if the check or the handler would deny the request by this member's state
  */
-record Access(Kind kind, BiConsumer<Permissions, Message> check) {
+record Access(
+    Kind kind, BiConsumer<Permissions, Message> check, BiConsumer<Permissions, Message> forecast) {
   private static final ByteString QUEUE_START = ByteString.copyFromUtf8("/");
   private static final ByteString QUEUE_END =
       ByteString.copyFromUtf8("0"); // The character after "/".
@@ -35,7 +42,21 @@ record Access(Kind kind, BiConsumer<Permissions, Message> check) {
    */
   static final Access DEFERRED = of(Kind.CHANGE);
 
-  static final Access DEFERRED_TXN = of(Kind.TXN);
+  static final Access DEFERRED_RANGE =
+      DEFERRED.withForecast(RangeRequest.class, Permissions::range);
+  static final Access DEFERRED_TXN =
+      of(Kind.TXN)
+          .withForecast(
+              TxnRequest.class, (user, request) -> user.txn(request, lease -> SeekableKeys.NONE));
+  static final Access DEFERRED_LIST =
+      DEFERRED.withForecast(
+          ListKeysRequest.class,
+          (user, request) ->
+              user.read(KeyRange.prefix(Bytes.wrap(request.getPrefix().toByteArray()))));
+  static final Access DEFERRED_HISTORY =
+      DEFERRED.withForecast(
+          KeyHistoryRequest.class,
+          (user, request) -> user.read(request.getKey(), ByteString.EMPTY));
   static final Access USER_READ = of(Kind.READ);
   static final Access ROOT_READ = new Access(Kind.READ, (user, request) -> user.requireRoot());
   static final Access ROOT = new Access(Kind.CHANGE, ROOT_READ.check);
@@ -67,6 +88,15 @@ record Access(Kind kind, BiConsumer<Permissions, Message> check) {
     TXN,
     /** By the watch hub, for each watch: one stream can contain permitted and rejected watches. */
     PER_WATCH
+  }
+
+  Access(Kind kind, BiConsumer<Permissions, Message> check) {
+    this(kind, check, check);
+  }
+
+  /** For a handler that may check a permission without a read barrier of its own. */
+  private <Q> Access withForecast(Class<Q> type, BiConsumer<Permissions, Q> ofHandler) {
+    return new Access(kind, check, (user, request) -> ofHandler.accept(user, type.cast(request)));
   }
 
   boolean needsUser(Message request, Credentials credentials) {

@@ -4,7 +4,6 @@ import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.state.auth.AuthState;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** Identifies the users of calls. Thread-safe; no method blocks. */
@@ -12,8 +11,17 @@ public interface Authenticator {
   /** Returns this member's current users and roles. */
   AuthState state();
 
-  /** Completes, usually on the event loop, when {@link #state} has all changes that any member has acknowledged. */
-  CompletableFuture<Void> readBarrier(@Nullable Executor loop);
+  /**
+   * Completes when {@link #state} has all changes that any member has acknowledged. Cancelling the future leaves nothing behind, so
+   * clients without a user can't pile up work.
+   */
+  CompletableFuture<Void> readBarrier();
+
+  /** Returns whether this member knows a leader, without which no barrier passes. */
+  boolean hasLeader();
+
+  /** Returns the user of a client that has a certificate and no token, whether or not authentication is enabled. */
+  @Nullable Caller certificateUser(Credentials credentials);
 
   /** Returns a read barrier to wait for, if this member may not have applied the entry that issued the token. */
   Optional<CompletableFuture<Void>> catchUp(Credentials credentials);

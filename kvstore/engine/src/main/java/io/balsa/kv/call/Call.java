@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A client's call, as its handler sees it. Thread-safe; no method blocks. */
 public interface Call {
-  /** Returns the user who sent the latest request; null if the request needed no user. */
+  /** Returns the user who sent the latest request; null if the request needed no user, and no certificate names one. */
   @Nullable Caller caller();
 
   /** Returns an empty command on behalf of the {@link #caller}, or else one that names the client's certificate. */

@@ -6,7 +6,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 
 /**
@@ -18,7 +17,6 @@ import java.util.function.Supplier;
 public final class CancelledCalls {
   private final long oneRpcMax;
   private final long allRpcsMax;
-  private final Semaphore anonymousBarriers;
   private final Supplier<CompletableFuture<Void>> readBarrier;
 
   // Guarded by this.
@@ -35,18 +33,7 @@ public final class CancelledCalls {
   public CancelledCalls(int openCallsMax, Supplier<CompletableFuture<Void>> readBarrier) {
     this.oneRpcMax = Math.max(1, openCallsMax / 2);
     this.allRpcsMax = 2L * openCallsMax;
-    this.anonymousBarriers = new Semaphore(Math.max(1, openCallsMax / 16));
     this.readBarrier = readBarrier;
-  }
-
-  /**
-   * Returns a read barrier for a call without a user, or a completed future if too many are pending. They have a limit of their own,
-   * so that cancelling such calls doesn't delay users.
-   */
-  CompletableFuture<Void> anonymousBarrier() {
-    return anonymousBarriers.tryAcquire()
-        ? readBarrier.get().whenComplete((passed, failure) -> anonymousBarriers.release())
-        : CompletableFuture.completedFuture(null);
   }
 
   /** Starts a new call as soon as there is room for its cancellation. */

@@ -117,6 +117,12 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
             });
   }
 
+  /** Cancels the future if this call ends first. Otherwise, the result completes on the call's event loop. */
+  CompletableFuture<Void> whileOpen(CompletableFuture<Void> future) {
+    onEnd(() -> future.cancel(false));
+    return future.thenRunAsync(NOTHING, Objects.requireNonNullElse(loop(), Runnable::run));
+  }
+
   /** Like {@link #after}, for work that keeps this call in memory even if it ends. */
   void afterWork(CompletableFuture<?> future, Runnable step) {
     work = future;
@@ -309,7 +315,7 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
   @Override
   public void send(Object response) {
     if (access.kind() == Access.Kind.READ) {
-      run(() -> dispatcher.checkResponse(this, Objects.requireNonNull(request)));
+      run(() -> dispatcher.authorize(this, Objects.requireNonNull(request)));
     }
     synchronized (this) {
       if (!isClosed) {

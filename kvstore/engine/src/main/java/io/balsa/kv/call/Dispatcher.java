@@ -2,12 +2,11 @@ package io.balsa.kv.call;
 
 import com.google.protobuf.Message;
 import io.balsa.kv.api.KvError.Code;
-import io.balsa.kv.api.KvException;
-import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.rpc.CallException;
 import io.balsa.kv.rpc.ClientId;
 import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.rpc.ClientRejections.Reason;
+import io.balsa.kv.rpc.ReadBarrier;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.auth.Permissions;
 import io.balsa.raft.spi.RaftRuntime;
@@ -28,7 +27,7 @@ import java.util.function.Consumer;
  * </pre>
  *
  * <p>No permission is decided at the headers, because a client can keep a call open for any time (decision 35). A read
- * barrier precedes a denial, except for calls with {@link Rpc.Trait#LOCAL}.
+ * barrier precedes a denial.
  *
  * @param rateLimit counts a call of a client, and throws if the client exceeds its limit
  */
@@ -89,30 +88,28 @@ public record Dispatcher(
         needsUser ? auth.catchUp(call.credentials()) : Optional.empty();
     if (barrier.isPresent()) {
       call.afterWork(barrier.get(), call::open);
-    } else if (needsUser && isDeniedWithoutToken(call)) {
-      // Another member may have disabled authentication, or added the certificate's user.
+    } else if (needsUser) {
       call.checkLargeInput();
-      call.after(cancelled.anonymousBarrier(), call::open);
+      beforeDenial(call, () -> auth.requireUser(call.credentials()), call::open);
     } else {
       call.open();
     }
   }
 
-  private boolean isDeniedWithoutToken(DispatchedCall call) {
-    try {
-      if (call.credentials().token() == null && !call.rpc().has(Rpc.Trait.LOCAL)) {
-        auth.requireUser(call.credentials());
-      }
-      return false;
-    } catch (KvException denial) {
-      return true;
-    }
+  /** Runs a step that may deny the call. If the check predicts a denial, this member catches up first. */
+  private void beforeDenial(DispatchedCall call, Runnable check, Runnable step) {
+    // After the loss of the quorum, a timeout would hide that other credentials would work.
+    ReadBarrier barrier =
+        () ->
+            call.rpc().has(Rpc.Trait.LOCAL) && !auth.hasLeader()
+                ? CompletableFuture.completedFuture(null)
+                : call.whileOpen(auth.readBarrier());
+    call.after(barrier.passIfRefused(check), step);
   }
 
   void checkRequest(DispatchedCall call, Message request) {
-    Optional<Permissions> user = identify(call, request);
-    if (call.rpc().has(Rpc.Trait.BIDI)) {
-      authorize(call, user, request);
+    if (identify(call, request) && call.rpc().has(Rpc.Trait.BIDI)) {
+      authorize(call, request);
     }
     if (call.rpc().has(Rpc.Trait.LIMITED)) {
       rateLimit.accept(call.client());
@@ -122,42 +119,41 @@ public record Dispatcher(
   /** Passes a call's single request to its handler, if the user may send it. */
   void handle(DispatchedCall call, Message request) {
     // Again, because the client can delay the half-close at will.
-    Optional<Permissions> user = identify(call, request);
-    try {
-      authorize(call, user, request);
-    } catch (KvException denial) {
-      if (call.rpc().has(Rpc.Trait.LOCAL)) {
-        throw denial;
-      }
-      call.afterWork(
-          auth.readBarrier(call.loop()),
-          () -> {
-            authorize(call, Optional.of(Permissions.of(auth.state(), call.caller())), request);
-            handlers.run(request, call);
-          });
+    if (!identify(call, request)) {
+      handlers.run(request, call);
       return;
     }
-    handlers.run(request, call);
+    beforeDenial(
+        call,
+        () -> call.access().forecast().accept(permissions(call), request),
+        () -> {
+          authorize(call, request);
+          handlers.run(request, call);
+        });
   }
 
-  /** Identifies the caller by the current users and roles. Returns empty if the request needs no user. */
-  private Optional<Permissions> identify(DispatchedCall call, Message request) {
+  /** Identifies the caller by the current users and roles. Returns whether the request needs a user, and throws if it then has none. */
+  private boolean identify(DispatchedCall call, Message request) {
     AuthState now = auth.state();
-    boolean needsUser = now.enabled() && call.access().needsUser(request, call.credentials());
-    Caller caller = needsUser ? auth.resolve(call.credentials(), now) : null;
-    call.setCaller(caller);
-    return needsUser ? Optional.of(Permissions.of(now, caller)) : Optional.empty();
-  }
-
-  private static void authorize(DispatchedCall call, Optional<Permissions> user, Message request) {
-    user.ifPresent(permissions -> call.access().check().accept(permissions, request));
+    if (!now.enabled() || !call.access().needsUser(request, call.credentials())) {
+      // Another member may have enabled authentication already.
+      call.setCaller(auth.certificateUser(call.credentials()));
+      return false;
+    }
+    call.setCaller(auth.resolve(call.credentials(), now));
+    var unused = Permissions.of(now, call.caller());
+    return true;
   }
 
   /**
-   * Checks a response after it was read, and therefore against a state that is at least as new as its data. Uses the
-   * caller of the request, so that a response doesn't depend on the lifetime of a token.
+   * Checks a request, or its response. A response is checked after it was read, and therefore against a state that is at least as
+   * new as its data. Uses the caller of the request, so that a response doesn't depend on the lifetime of a token.
    */
-  void checkResponse(DispatchedCall call, Message request) {
-    call.access().check().accept(Permissions.of(auth.state(), call.caller()), request);
+  void authorize(DispatchedCall call, Message request) {
+    call.access().check().accept(permissions(call), request);
+  }
+
+  private Permissions permissions(DispatchedCall call) {
+    return Permissions.of(auth.state(), call.caller());
   }
 }

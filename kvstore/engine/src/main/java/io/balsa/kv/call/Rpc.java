@@ -29,7 +29,8 @@ import java.util.Set;
  */
 @SuppressWarnings("ImmutableEnumChecker") // The permission and the set of traits never change.
 public enum Rpc {
-  RANGE("etcdserverpb.KV/Range", DEFERRED, "kv/range", LIMITED, READ, DIAGNOSTIC),
+  RANGE(
+      "etcdserverpb.KV/Range", Access.DEFERRED_RANGE, "kv/range", LIMITED, READ, DIAGNOSTIC),
   RANGE_STREAM("etcdserverpb.KV/RangeStream", Access.RANGE_READ, "", STREAM, LIMITED, READ),
   PUT("etcdserverpb.KV/Put", DEFERRED, "kv/put", LIMITED, WRITE),
   DELETE_RANGE("etcdserverpb.KV/DeleteRange", DEFERRED, "kv/deleterange", LIMITED, WRITE),
@@ -95,8 +96,9 @@ public enum Rpc {
 
   CLUSTER_STATUS("balsa.kv.Admin/ClusterStatus", USER_READ, "balsa/status", MAINTENANCE, LOCAL),
   ADMIN_MOVE_LEADER("balsa.kv.Admin/MoveLeader", ROOT, "balsa/move-leader"),
-  LIST_KEYS("balsa.kv.Admin/ListKeys", DEFERRED, "balsa/keys", LIMITED, LOCAL),
-  KEY_HISTORY("balsa.kv.Admin/KeyHistory", DEFERRED, "balsa/history", LIMITED, LOCAL),
+  LIST_KEYS("balsa.kv.Admin/ListKeys", Access.DEFERRED_LIST, "balsa/keys", LIMITED, LOCAL),
+  KEY_HISTORY(
+      "balsa.kv.Admin/KeyHistory", Access.DEFERRED_HISTORY, "balsa/history", LIMITED, LOCAL),
   REVISION_AT("balsa.kv.Admin/RevisionAt", USER_READ, "balsa/revision", LIMITED),
   CLAIM_BACKUP("balsa.kv.Admin/ClaimBackup", ROOT, "balsa/claim-backup"),
   FINALIZE_UPGRADE("balsa.kv.Admin/FinalizeUpgrade", ROOT, "balsa/finalize-upgrade"),

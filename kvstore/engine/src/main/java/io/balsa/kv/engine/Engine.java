@@ -92,8 +92,7 @@ public final class Engine {
     RequestRouter router =
         new RequestRouter(
             runtime, parts.replica(), parts.clusterId(), parts.self(), config.requestLimits());
-    this.prefixQuotas =
-        new PrefixQuotas(runtime, config.quotas(), state, router, reads, parts.memory());
+    this.prefixQuotas = new PrefixQuotas(runtime, config.quotas(), state, reads, parts.memory());
     resources.add("the quotas of prefixes", prefixQuotas::close);
     resources.add("the request router", router::close);
     parts.node().addListener(router::onStatus);
@@ -102,9 +101,11 @@ public final class Engine {
     this.disk =
         new DiskMonitor(
             runtime, parts.node(), parts.self(), peers, parts.volumes(), quota.quotaBytes());
-    // The store's quota comes last, because it counts each command that it admits.
+    AdmissionControl byState =
+        AdmissionControl.ofState(router::commandBarrier, List.of(quota::checkAlarms, prefixQuotas));
+    // The disk and the store's quota come last, because they count each command that they admit.
     RequestRouter admitting =
-        router.withAdmission(quota.after(prefixQuotas.and(AdmissionControl.of(disk::refusal))));
+        router.withAdmission(quota.after(byState.and(AdmissionControl.of(disk::refusal))));
     ClusterMembers members = new ClusterMembers(parts.self(), known, parts.replica());
     this.context = newContext(parts, members, admitting, reads);
     resources.add("the timers", context.timers()::shutdown);

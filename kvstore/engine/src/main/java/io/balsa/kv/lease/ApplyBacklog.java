@@ -47,11 +47,16 @@ final class ApplyBacklog {
     return lastIndex + 1;
   }
 
-  /** Adds the entries from {@link #nextIndex}, and reports the checkpoints that will take effect. */
-  void add(LogBatch batch, Consumer<LeaseDeadlines> checkpoints) {
+  /**
+   * Adds the entries from {@link #nextIndex}, and reports the checkpoints that will take effect.
+   *
+   * @param needsPermissions whether authentication is enabled in the applied state
+   */
+  void add(LogBatch batch, boolean needsPermissions, Consumer<LeaseDeadlines> checkpoints) {
     for (Entry entry : batch.commands()) {
       KvCommand command = CommandCodec.decode(entry.payload());
-      add(entry.index(), command);
+      // A command that affects all may enable authentication.
+      add(entry.index(), command, needsPermissions || affectsAll > appliedIndex);
       if (command.hasLeaseCheckpoint()
           && command.getLeaseCheckpoint().getTerm() == entry.id().term()) {
         checkpoints.accept(command.getLeaseCheckpoint());
@@ -60,12 +65,12 @@ final class ApplyBacklog {
     lastIndex = batch.nextIndex() - 1;
   }
 
-  private void add(long index, KvCommand command) {
+  private void add(long index, KvCommand command, boolean mayNeedPermissions) {
     switch (command.getBodyCase()) {
       case PUT, TXN -> {
         // A renewal needs write access to all keys of the lease. A user has it for the keys that
         // the same user attaches.
-        if (command.hasCaller()) {
+        if (mayNeedPermissions && command.hasCaller()) {
           Change attachment = new Change(index, command.getCaller().getUser());
           add(command.getPut().getLease(), attachment);
           addPuts(command.getTxn(), attachment);

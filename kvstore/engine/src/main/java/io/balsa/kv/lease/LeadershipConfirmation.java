@@ -2,17 +2,12 @@ package io.balsa.kv.lease;
 
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.request.Replica;
+import io.balsa.kv.rpc.SharedRounds;
 import io.balsa.raft.NodeStatus;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 
 /**
- * Confirms that this member still leads (ReadIndex, thesis §6.4). Only one heartbeat round runs at a time, and all
- * waiting requests share it. A request that arrives during a round waits for the next round, because a round only
- * proves that this member led when the round started. Thread-safe; never blocks.
+ * Confirms that this member still leads (ReadIndex, thesis §6.4). All waiting requests share a heartbeat round. Thread-safe; never blocks.
  */
 final class LeadershipConfirmation {
   /*
@@ -23,11 +18,7 @@ final class LeadershipConfirmation {
    */
   private final Replica replica;
 
-  /** The requests in the order of their arrival, each with the number of its round. Guarded by `this`, like the next two fields. */
-  private final Map<CompletableFuture<Long>, Long> waiting = new LinkedHashMap<>();
-
-  private long nextRound;
-  private boolean isRunning;
+  private final SharedRounds<Long> rounds = new SharedRounds<>(this::runRound);
 
   LeadershipConfirmation(Replica replica) {
     this.replica = replica;
@@ -40,70 +31,25 @@ final class LeadershipConfirmation {
    * whereas a round lasts for seconds during a long command.
    */
   CompletableFuture<Long> confirm() {
-    if (!replica.status().isLeader()) {
-      // A follower's rounds end at once, so one thread would recurse for as long as others add
-      // requests.
-      return CompletableFuture.failedFuture(KvError.NOT_LEADER.exception());
-    }
-    CompletableFuture<Long> confirmation = new CompletableFuture<>();
-    var unused = confirmation.whenComplete((term, failure) -> forget(confirmation));
-    synchronized (this) {
-      waiting.put(confirmation, nextRound);
-      if (isRunning) {
-        return confirmation;
-      }
-      isRunning = true;
-    }
-    startRound();
-    return confirmation;
+    return replica.status().isLeader()
+        ? rounds.next()
+        : CompletableFuture.failedFuture(KvError.NOT_LEADER.exception());
   }
 
-  private synchronized void forget(CompletableFuture<Long> confirmation) {
-    waiting.remove(confirmation);
-  }
-
-  private void startRound() {
-    long round;
-    synchronized (this) {
-      isRunning = !waiting.isEmpty();
-      if (!isRunning) {
-        return;
-      }
-      round = nextRound++;
-    }
+  private CompletableFuture<Long> runRound() {
     NodeStatus before = replica.status();
     if (!before.isLeader()) {
-      failRound(round, KvError.NOT_LEADER.exception());
-      return;
+      return CompletableFuture.failedFuture(KvError.NOT_LEADER.exception());
     }
-    var unused =
-        replica
-            .readBarrier()
-            .whenComplete(
-                (index, failure) -> {
-                  NodeStatus after = replica.status();
-                  if (failure == null && after.isLeader() && after.term() == before.term()) {
-                    endRound(round, request -> request.complete(before.term()));
-                  } else {
-                    failRound(round, KvError.LEADER_CHANGED.exception());
-                  }
-                });
-  }
-
-  private void failRound(long round, RuntimeException failure) {
-    endRound(round, request -> request.completeExceptionally(failure));
-  }
-
-  private void endRound(long round, Consumer<CompletableFuture<Long>> answer) {
-    List<CompletableFuture<Long>> requests;
-    synchronized (this) {
-      requests =
-          waiting.entrySet().stream()
-              .takeWhile(request -> request.getValue() <= round)
-              .map(Map.Entry::getKey)
-              .toList();
-    }
-    requests.forEach(answer);
-    startRound();
+    return replica
+        .readBarrier()
+        .handle(
+            (index, failure) -> {
+              NodeStatus after = replica.status();
+              if (failure == null && after.isLeader() && after.term() == before.term()) {
+                return before.term();
+              }
+              throw KvError.LEADER_CHANGED.exception();
+            });
   }
 }

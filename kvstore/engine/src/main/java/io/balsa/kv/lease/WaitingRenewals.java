@@ -180,7 +180,7 @@ final class WaitingRenewals {
         .readCommittedLog(backlog.nextIndex())
         .thenComposeAsync(
             batch -> {
-              backlog.add(batch, lessor::onCommitted);
+              backlog.add(batch, leases.needsPermissions(), lessor::onCommitted);
               return readBacklog(readIndex);
             },
             lane);

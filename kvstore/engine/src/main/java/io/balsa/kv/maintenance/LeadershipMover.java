@@ -34,7 +34,7 @@ public final class LeadershipMover {
     // the one that enables authentication.
     return member
         .router()
-        .readBarrier()
+        .commandBarrier()
         .thenRun(() -> member.requireRoot(caller))
         .thenCompose(permitted -> transfer(target, member.replica()));
   }

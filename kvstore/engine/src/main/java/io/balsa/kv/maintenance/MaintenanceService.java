@@ -103,7 +103,7 @@ final class MaintenanceService implements AutoCloseable {
 
   private CompletableFuture<AlarmResponse> alarm(AlarmRequest request, Call call) {
     return switch (request.getAction()) {
-      case GET -> router.commandBarrier().thenApply(passed -> activeAlarms(request.getAlarm()));
+      case GET -> router.queryBarrier().thenApply(passed -> activeAlarms(request.getAlarm()));
       case ACTIVATE, DEACTIVATE -> changeAlarm(request, call);
       case UNRECOGNIZED -> CompletableFuture.failedFuture(KvError.UNKNOWN_METHOD.exception());
     };

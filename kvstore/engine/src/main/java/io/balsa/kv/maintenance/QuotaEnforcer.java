@@ -85,11 +85,11 @@ public final class QuotaEnforcer {
   }
 
   /**
-   * Returns a control that checks the alarms and the quota after other checks. With manual disarming, a refusal waits for its alarm, because
+   * Returns a control that checks the quota after other checks. With manual disarming, a refusal waits for its alarm, because
    * clients then expect to see the alarm at once, as with etcd.
    */
   public AdmissionControl after(AdmissionControl others) {
-    AdmissionControl all = others.and(this::checkAlarms).and(AdmissionControl.of(this::refusal));
+    AdmissionControl all = others.and(AdmissionControl.of(this::refusal));
     return config.manualDisarm()
         ? command -> all.check(command).thenCompose(this::awaitAlarm)
         : all;
@@ -101,11 +101,12 @@ public final class QuotaEnforcer {
         : latestUpdate().thenApply(done -> refusal);
   }
 
-  /** Refuses only after a read barrier, because another member may have acknowledged a disarming or a promotion. */
-  private CompletableFuture<Optional<KvError>> checkAlarms(KvCommandOrBuilder command) {
-    return state.alarms().refusal(command).isEmpty()
-        ? AdmissionControl.admitted()
-        : router.commandBarrier().thenApply(passed -> state.alarms().refusal(command));
+  /** Throws if an alarm or the standby mode forbids the command. An {@link AdmissionControl.StateRule}. */
+  public void checkAlarms(KvCommandOrBuilder command) {
+    Optional<KvError> refusal = state.alarms().refusal(command);
+    if (refusal.isPresent()) {
+      throw refusal.get().exception();
+    }
   }
 
   private Optional<KvError> refusal(KvCommandOrBuilder command) {

@@ -8,7 +8,6 @@ import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.proto.command.KvCommandOrBuilder;
 import io.balsa.kv.request.AdmissionControl;
-import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.rpc.ClientRejections;
 import io.balsa.kv.rpc.MemoryBudget;
@@ -31,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * Rejects the commands that would enlarge a key prefix beyond its quota. A full prefix still accepts deletions, and puts
  * that don't enlarge their keys. Commands in flight aren't counted. Thread-safe.
  */
-public final class PrefixQuotas implements AdmissionControl, AutoCloseable {
+public final class PrefixQuotas implements AdmissionControl.StateRule, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PrefixQuotas.class);
 
   /** The heap of a call that waits for an exact check, without its command. */
@@ -40,7 +39,6 @@ public final class PrefixQuotas implements AdmissionControl, AutoCloseable {
   private final MemoryBudget waitingChecks;
   private final Map<ByteString, Long> quotas;
   private final KvStateMachine state;
-  private final RequestRouter router;
   private final Executor reads;
   private final PrefixSizes sizes;
   private final ClientRejections rejections;
@@ -54,12 +52,10 @@ public final class PrefixQuotas implements AdmissionControl, AutoCloseable {
       RaftRuntime runtime,
       QuotaSettings settings,
       KvStateMachine state,
-      RequestRouter router,
       Executor reads,
       ClientMemory memory) {
     this.quotas = settings.prefixBytes();
     this.state = state;
-    this.router = router;
     this.reads = reads;
     this.rejections = memory.rejections();
     this.waitingChecks = new MemoryBudget(memory.requests().bytesMax());
@@ -79,14 +75,22 @@ public final class PrefixQuotas implements AdmissionControl, AutoCloseable {
     return sizes.bytes(prefix);
   }
 
-  /**
-   * Reads the current values only if the command wouldn't fit in addition to them. A read barrier comes first, because another
-   * member may have acknowledged a deletion.
-   */
   @Override
-  public CompletableFuture<Optional<KvError>> check(KvCommand.Builder command) {
-    if (quotas.isEmpty() || excess(command, key -> 0).isEmpty()) {
-      return AdmissionControl.admitted();
+  public void screen(KvCommand.Builder command) {
+    if (!fitsBesideCurrentValues(command)) {
+      throw KvError.PREFIX_QUOTA_EXCEEDED.exception();
+    }
+  }
+
+  private boolean fitsBesideCurrentValues(KvCommand.Builder command) {
+    return quotas.isEmpty() || excess(command, key -> 0).isEmpty();
+  }
+
+  /** Reads the current values only if the command wouldn't fit in addition to them. */
+  @Override
+  public CompletableFuture<Void> decide(KvCommand.Builder command) {
+    if (fitsBesideCurrentValues(command)) {
+      return CompletableFuture.completedFuture(null);
     }
     KvCommand built = command.build();
     // The command stays in the queue of reads even if its call is cancelled.
@@ -95,13 +99,13 @@ public final class PrefixQuotas implements AdmissionControl, AutoCloseable {
       memory.close();
       return CompletableFuture.failedFuture(KvError.TOO_MANY_REQUESTS.exception());
     }
-    return router
-        .commandBarrier()
-        .thenApplyAsync(passed -> checkExactly(built), reads)
-        .whenComplete((refusal, failure) -> memory.close());
+    // Unlike runAsync, this reports a full queue through the future.
+    return CompletableFuture.completedFuture(built)
+        .thenAcceptAsync(this::checkExactly, reads)
+        .whenComplete((admitted, failure) -> memory.close());
   }
 
-  private Optional<KvError> checkExactly(KvCommand command) {
+  private void checkExactly(KvCommand command) {
     PublishedState now = state.retain();
     try {
       if (now.auth().enabled()) {
@@ -109,8 +113,10 @@ public final class PrefixQuotas implements AdmissionControl, AutoCloseable {
         CommandAuthorizer.check(command, now.auth(), lease -> SeekableKeys.NONE);
       }
       Optional<Excess> excess = excess(command, key -> currentSize(now.reader(), key));
-      excess.ifPresent(this::report);
-      return excess.map(found -> KvError.PREFIX_QUOTA_EXCEEDED);
+      if (excess.isPresent()) {
+        report(excess.get());
+        throw KvError.PREFIX_QUOTA_EXCEEDED.exception();
+      }
     } finally {
       now.snapshot().close();
     }

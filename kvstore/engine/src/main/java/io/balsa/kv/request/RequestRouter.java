@@ -193,8 +193,21 @@ public final class RequestRouter implements AutoCloseable {
     return readBarrier(KvError.TIMEOUT, loop);
   }
 
-  /** Returns a barrier for checks of commands, and for reads that are commands in etcd. Without a leader, it fails with the error of a command. */
+  /** Returns a barrier that precedes a change. Its timeout is NOT_PROPOSED, because nothing has happened yet. */
   public CompletableFuture<Void> commandBarrier() {
+    return readBarrier()
+        .exceptionallyCompose(
+            failure ->
+                CompletableFuture.failedFuture(
+                    is(failure, KvError.TIMEOUT) ? KvError.NOT_PROPOSED.exception() : failure));
+  }
+
+  private static boolean is(Throwable failure, KvError error) {
+    return KvException.unwrap(failure) instanceof KvException kv && kv.error() == error;
+  }
+
+  /** Returns a barrier for reads that are commands in etcd. Without a leader, it fails with the error of a command. */
+  public CompletableFuture<Void> queryBarrier() {
     return readBarrier(KvError.NOT_PROPOSED, null);
   }
 
@@ -237,7 +250,7 @@ public final class RequestRouter implements AutoCloseable {
     return pending.sum();
   }
 
-  /** Returns the number of proposals that failed after all retries, or have an unknown outcome. */
+  /** Returns the number of proposals that failed after all retries, or have an unknown outcome. A client's cancellation is no failure. */
   public long failedProposals() {
     return failed.sum();
   }
@@ -373,11 +386,8 @@ public final class RequestRouter implements AutoCloseable {
       }
     }
 
-    /** Reports the timeout of a check as NOT_PROPOSED, because the command has no effect. */
     @Nullable Void onCheckFailed(Throwable failure) {
-      Throwable cause = KvException.unwrap(failure);
-      boolean isTimeout = cause instanceof KvException kv && kv.error() == KvError.TIMEOUT;
-      completeExceptionally(isTimeout ? KvError.NOT_PROPOSED.exception() : cause);
+      completeExceptionally(KvException.unwrap(failure));
       return null;
     }
 
@@ -417,7 +427,9 @@ public final class RequestRouter implements AutoCloseable {
     @Override
     void fail(Throwable cause) {
       pending.decrement();
-      failed.increment();
+      if (!is(cause, KvError.REQUEST_CANCELED)) {
+        failed.increment();
+      }
       super.fail(cause);
     }
   }

@@ -29,6 +29,11 @@ public final class LeaseView {
     return !isStandby.getAsBoolean();
   }
 
+  /** Whether a renewal needs a permission, because authentication is enabled. */
+  public boolean needsPermissions() {
+    return publisher.auth().enabled();
+  }
+
   /** The {@linkplain LeaseTable#clockMillis lease clock}. */
   public long clockMillis() {
     return publisher.read(now -> LeaseTable.clockMillis(now.snapshot()));

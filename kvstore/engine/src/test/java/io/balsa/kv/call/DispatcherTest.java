@@ -255,18 +255,28 @@ final class DispatcherTest {
   }
 
   @Test
-  void fewCallsWaitWithoutAUserAndTheirCancellationDelaysNobody() {
+  void callsWithoutAUserWaitAndTheirCancellationDelaysNobody() {
     enableAuthentication();
     member.readBarrier = new CompletableFuture<>();
     for (int i = 0; i < TestMember.CALLS_MAX; i++) {
       start(Rpc.HASH).events.onEnd();
     }
-    assertThat(start(Rpc.HASH).pulled).hasPositiveValue();
 
-    member.readBarrier.completeExceptionally(KvError.TIMEOUT.exception());
+    assertThat(start(Rpc.HASH).pulled).hasValue(0);
+    assertThat(new ScriptedClient(member.dispatcher, Rpc.HASH, Map.of("token", "root")).pulled)
+        .hasPositiveValue();
+  }
+
+  @Test
+  void statusIsDeniedAtOnceOnlyWithoutALeader() {
+    enableAuthentication();
     member.readBarrier = new CompletableFuture<>();
+    assertThat(start(Rpc.STATUS).pulled).hasValue(0);
 
-    assertThat(start(Rpc.HASH).pulled).as("the next call waits again").hasValue(0);
+    member.setLeader(false);
+    ScriptedClient client = start(Rpc.STATUS);
+    client.sendOnly(EMPTY);
+    assertThat(client.end).isCompletedWithValue(NO_USER);
   }
 
   @Test

@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -88,8 +87,18 @@ public final class TestMember implements Authenticator {
   }
 
   @Override
-  public CompletableFuture<Void> readBarrier(@Nullable Executor loop) {
-    return readBarrier;
+  public CompletableFuture<Void> readBarrier() {
+    return readBarrier.copy();
+  }
+
+  @Override
+  public boolean hasLeader() {
+    return hasLeader;
+  }
+
+  @Override
+  public @Nullable Caller certificateUser(Credentials credentials) {
+    return null;
   }
 
   @Override

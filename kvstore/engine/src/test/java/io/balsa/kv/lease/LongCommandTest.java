@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.model.CommandCodec;
+import io.balsa.kv.proto.AuthEnableRequest;
+import io.balsa.kv.proto.AuthUserAddRequest;
 import io.balsa.kv.proto.AuthUserDeleteRequest;
+import io.balsa.kv.proto.AuthUserGrantRoleRequest;
 import io.balsa.kv.proto.DeleteRangeRequest;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseRevokeRequest;
@@ -67,7 +70,23 @@ class LongCommandTest {
   }
 
   @Test
+  void keyOfAnotherCertificateDelaysNoRenewalWithoutAuthentication() {
+    beginLongCommand();
+    commit(
+        KvCommand.newBuilder()
+            .setCaller(Caller.newBuilder().setUser("owner"))
+            .setPut(PutRequest.newBuilder().setLease(7)));
+    assertThat(renew(7, "other")).isCompletedWithValue(10L);
+  }
+
+  @Test
   void renewalWaitsForCommandsThatMayTakeItsPermission() {
+    commit(KvCommand.newBuilder().setUserAdd(AuthUserAddRequest.newBuilder().setName("root")));
+    commit(
+        KvCommand.newBuilder()
+            .setUserGrantRole(
+                AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root")));
+    commit(KvCommand.newBuilder().setAuthEnable(AuthEnableRequest.getDefaultInstance()));
     beginLongCommand();
     RequestOp.Builder attach =
         RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setLease(7));

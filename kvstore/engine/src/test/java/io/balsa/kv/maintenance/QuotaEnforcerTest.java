@@ -60,7 +60,12 @@ class QuotaEnforcerTest {
   }
 
   private RequestRouter admittedBy(QuotaEnforcer quota) {
-    return router.withAdmission(quota.after(command -> AdmissionControl.admitted()));
+    return router.withAdmission(admission(quota));
+  }
+
+  private AdmissionControl admission(QuotaEnforcer quota) {
+    return quota.after(
+        AdmissionControl.ofState(router::commandBarrier, List.of(quota::checkAlarms)));
   }
 
   @Test
@@ -303,8 +308,11 @@ class QuotaEnforcerTest {
         new PrefixTraffic(List.of()));
   }
 
-  private static Optional<KvError> refusal(QuotaEnforcer quota, KvCommand.Builder command) {
-    return quota.after(any -> AdmissionControl.admitted()).check(command).join();
+  private Optional<KvError> refusal(QuotaEnforcer quota, KvCommand.Builder command) {
+    return admission(quota)
+        .check(command)
+        .exceptionally(failure -> Optional.of(((KvException) KvException.unwrap(failure)).error()))
+        .join();
   }
 
   private boolean noSpaceRaised() {

@@ -25,12 +25,14 @@ import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.runtime.ThreadRuntime;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
@@ -143,6 +145,7 @@ final class RequestRouterTest {
     assertThat(replica.proposals.get()).isGreaterThan(1);
     failsWith(KvError.TIMEOUT, router.readBarrier());
     failsWith(KvError.NOT_PROPOSED, router.commandBarrier());
+    failsWith(KvError.NOT_PROPOSED, router.queryBarrier());
   }
 
   @Test
@@ -203,14 +206,39 @@ final class RequestRouterTest {
 
     assertThat(replica.proposals).hasValue(1);
     assertThat(router.pendingProposals()).isZero();
+    assertThat(router.failedProposals()).isZero();
   }
 
   @Test
-  void timeoutOfTheAdmissionSaysThatNothingWasProposed() {
+  void timeoutOfABarrierBeforeAChangeSaysThatNothingWasProposed() {
+    router.close();
+    router = routerWith(Duration.ZERO);
+    replica.barriers.add(
+        CompletableFuture.failedFuture(new ReadFailedException(RejectReason.TIMED_OUT)));
+    failsWith(KvError.NOT_PROPOSED, router.commandBarrier());
+  }
+
+  @Test
+  void rulesOfTheStateShareOneBarrierAndDecideAfterIt() {
+    AtomicBoolean isFull = new AtomicBoolean(true);
+    AdmissionControl.StateRule rule =
+        command -> {
+          if (isFull.get()) {
+            throw KvError.NO_SPACE.exception();
+          }
+        };
     router =
-        router.withAdmission(
-            command -> CompletableFuture.failedFuture(KvError.TIMEOUT.exception()));
-    failsWith(KvError.NOT_PROPOSED, propose());
+        router.withAdmission(AdmissionControl.ofState(router::commandBarrier, List.of(rule, rule)));
+    replica.barriers.add(CompletableFuture.completedFuture(1L));
+    failsWith(KvError.NO_SPACE, propose());
+
+    CompletableFuture<Long> barrier = new CompletableFuture<>();
+    replica.barriers.add(barrier);
+    replica.answers.add(committed());
+    CompletableFuture<KvResult> result = propose();
+    isFull.set(false);
+    barrier.complete(2L);
+    assertThat(result).isCompletedWithValue(DONE);
   }
 
   @Test

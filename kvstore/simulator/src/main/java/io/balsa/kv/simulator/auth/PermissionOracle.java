@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.call.Rpc;
+import io.balsa.kv.engine.Engine;
 import io.balsa.kv.proto.AuthenticateRequest;
 import io.balsa.kv.proto.AuthenticateResponse;
 import io.balsa.kv.proto.Event;
@@ -21,6 +22,7 @@ import io.balsa.kv.simulator.client.CallOracle;
 import io.balsa.kv.simulator.client.SimCall;
 import io.balsa.kv.simulator.client.Statuses;
 import io.balsa.kv.simulator.history.MessageText;
+import io.balsa.kv.simulator.member.MemberListener;
 import io.balsa.kv.simulator.member.MemberProcess;
 import io.balsa.kv.simulator.run.StoreRun;
 import java.util.HashMap;
@@ -37,7 +39,10 @@ import org.jspecify.annotations.Nullable;
  * A caller without permission gets no data and changes nothing, and a caller with permission isn't denied. A put must be
  * permitted at its own log index. A response must be permitted by a policy that is recent enough for its request.
  */
-final class PermissionOracle implements CallOracle {
+final class PermissionOracle implements CallOracle, MemberListener {
+  private static final List<Rpc> DIAGNOSES =
+      List.of(Rpc.STATUS, Rpc.CLUSTER_STATUS, Rpc.SNAPSHOT, Rpc.LIST_KEYS, Rpc.KEY_HISTORY);
+
   private final StoreRun run;
   private final PolicyHistory policies;
   private final Map<SimCall, Visit> visits = new HashMap<>();
@@ -45,6 +50,9 @@ final class PermissionOracle implements CallOracle {
   private final Map<SimCall, Long> loginIndexes = new HashMap<>();
   private final Map<String, Token> tokens = new HashMap<>();
   private final Map<List<ByteString>, Boolean> verifiedPasswords = new HashMap<>();
+
+  /** The time since which each process has known a leader; absent while it knows none. */
+  private final Map<MemberProcess, Long> ledSinceNanos = new HashMap<>();
 
   /** The log indexes of the revisions that visitors have put. */
   private final NavigableMap<Long, Long> indexByRevision = new TreeMap<>(Map.of(0L, 0L));
@@ -54,6 +62,22 @@ final class PermissionOracle implements CallOracle {
     this.policies = policies;
     run.cluster().clients().observe(this);
     run.cluster().history().addListener(this::onRevision);
+    run.cluster().addListener(this);
+  }
+
+  @Override
+  public void onOpened(MemberProcess process, Engine engine) {
+    engine
+        .context()
+        .node()
+        .addListener(
+            status -> {
+              if (status.leader().isPresent()) {
+                ledSinceNanos.putIfAbsent(process, run.now());
+              } else {
+                ledSinceNanos.remove(process);
+              }
+            });
   }
 
   /** Checks a call that has just been opened, and only sends the attempt's request. */
@@ -212,7 +236,14 @@ final class PermissionOracle implements CallOracle {
     private final MemberProcess process;
     private final @Nullable Token token;
 
+    // How far the member and the cluster had come when the client opened the call.
+    private final long memberStartIndex;
+    private final long clusterStartIndex;
+    private final long startNanos = run.now();
+
     Visit(SimCall call, Attempt attempt, MemberProcess process) {
+      this.memberStartIndex = policies.indexOf(process);
+      this.clusterStartIndex = policies.log().lastIndex();
       this.call = call;
       this.attempt = attempt;
       this.process = process;
@@ -272,18 +303,34 @@ final class PermissionOracle implements CallOracle {
       }
     }
 
-    /** A call may also be refused because the policy has changed meanwhile. The client then repeats it. */
+    /**
+     * A denial needs a reason in the cluster's policies during the call, or in a change that the member has applied during the
+     * call. The older state of a lagging member is no reason.
+     */
     private void checkRefusal(String reason) {
       if (isDenial(reason)) {
         run.reach(arrival().isTokenExpired.getAsBoolean() ? "token expired" : "permission denied");
-        Policy policy = policies.at(arrival().memberIndex);
+        Stream<Policy> duringCall =
+            Stream.concat(
+                policies.since(clusterStartIndex).stream(),
+                policies.changes(memberStartIndex, policies.indexOf(process)).stream());
         boolean mustBeServed =
-            policy.equals(policies.latest())
-                && isPermittedBy(policy)
-                && (token == null
-                    || token.mustBeAccepted(policy, process, policies.indexOf(process)));
+            policies.since(arrival().memberIndex).stream().allMatch(this::mustBeServedBy)
+                || (duringCall.allMatch(this::mustBeServedBy) && !isDiagnosisWithoutLeader());
         run.check(!mustBeServed, "PermittedCallsSucceed", "%s was refused: %s", this, reason);
       }
+    }
+
+    private boolean mustBeServedBy(Policy policy) {
+      return isPermittedBy(policy)
+          && (token == null || token.mustBeAccepted(policy, process, policies.indexOf(process)));
+    }
+
+    /** These calls must get an answer without a quorum, where only the member's own state is known. */
+    private boolean isDiagnosisWithoutLeader() {
+      return DIAGNOSES.contains(call.rpc())
+          && (ledSinceNanos.getOrDefault(process, Long.MAX_VALUE) >= startNanos
+              || process.engine().filter(engine -> engine.context().hasLeader()).isEmpty());
     }
 
     boolean isPermittedBy(Policy policy) {

@@ -125,6 +125,11 @@ final class PolicyHistory implements MemberListener {
     return since(index).iterator().next();
   }
 
+  /** Returns the policies that begin after one index, and at or before another. */
+  Collection<Policy> changes(long afterIndex, long throughIndex) {
+    return policies.subMap(afterIndex, false, Math.max(afterIndex, throughIndex), true).values();
+  }
+
   /** Returns the policy at this index, and all later ones. */
   Collection<Policy> since(long index) {
     return policies.tailMap(policies.floorKey(index), true).values();
