@@ -42,8 +42,11 @@ final class WaitingRenewals {
   /** The number of ticks that have returned true. Guarded by {@link #waiting}. */
   private long period;
 
-  /** Whether a tick of this period has found the state machine not to be behind. */
-  private boolean hasCaughtUp;
+  /** Whether a tick of this period has found that nothing holds the state machine up. */
+  private boolean hasProgress;
+
+  /** The applied index at the previous tick. */
+  private long appliedIndex;
 
   /** The last entry of the log at the latest tick at which the state machine wasn't behind. */
   private long timedIndex;
@@ -100,7 +103,8 @@ final class WaitingRenewals {
   }
 
   /**
-   * Returns whether all renewals can succeed: all work from before the last such tick is done. Starts a round if necessary.
+   * Returns whether all renewals can succeed: the state machine makes progress, and those from before the last such tick are
+   * admitted. Starts a round if necessary.
    *
    * @param awaitsCheckpoint whether a renewal waits for the commit of a checkpoint
    */
@@ -120,11 +124,16 @@ final class WaitingRenewals {
 
     if (!isBehind) {
       timedIndex = status.lastIndex();
-      hasCaughtUp = true;
+
     } else if (awaitsCheckpoint || !snapshot().isEmpty()) {
       startRound();
     }
-    return hasCaughtUp && tryEndPeriod();
+    // Slow commits and long queues delay only the renewals that need a checkpoint.
+    boolean isApplying =
+        status.appliedIndex() > appliedIndex || status.appliedIndex() >= status.commitIndex();
+    appliedIndex = status.appliedIndex();
+    hasProgress |= !isBehind || (isApplying && !awaitsCheckpoint);
+    return hasProgress && tryEndPeriod();
   }
 
   /** Starts the next period, unless a renewal from an earlier one still waits. */
@@ -135,7 +144,7 @@ final class WaitingRenewals {
       }
       period++;
     }
-    hasCaughtUp = false;
+    hasProgress = false;
     return true;
   }
 
