@@ -27,6 +27,7 @@ import io.balsa.kv.simulator.oracle.LivenessOracle;
 import io.balsa.kv.simulator.oracle.MemberListOracle;
 import io.balsa.kv.simulator.oracle.RevisionOracle;
 import io.balsa.kv.simulator.oracle.StateOracle;
+import io.balsa.kv.simulator.progress.ProgressWorkload;
 import io.balsa.kv.simulator.quota.PrefixWorkload;
 import io.balsa.kv.simulator.quota.RateWorkload;
 import io.balsa.kv.simulator.quota.SpaceWorkload;
@@ -70,7 +71,7 @@ final class Workloads {
           sometimes("standby", 12, StandbyWorkload::new).excluding("prefixes", "fitness"),
           sometimes("prefixes", 20, PrefixWorkload::new),
           sometimes("rates", 8, RateWorkload::new)
-              .excluding("long-stall", "short-terms", "fitness"),
+              .excluding("slow-disks", "late-followers", "overload", "long-stall", "short-terms", "fitness"),
 
           // The operator's tools.
           sometimes("maintenance", 30, MaintenanceWorkload::new),
@@ -80,6 +81,9 @@ final class Workloads {
           // The environment.
           always("caretaker", Caretaker::new),
           sometimes("operator", 50, Operator::new),
+          sometimes("slow-disks", 15, ProgressWorkload::withSlowDisks),
+          sometimes("late-followers", 8, ProgressWorkload::withLateFollowers),
+          sometimes("overload", 8, ProgressWorkload::withOverload),
           // Before the faults, because their oracle can exclude drifting clocks.
           sometimes("long-stall", 15, LongStall::new),
           sometimes("short-terms", 15, ShortTerms::new),
@@ -107,6 +111,9 @@ final class Workloads {
           "keys",
           "watches",
           "leases",
+          "slow-disks",
+          "late-followers",
+          "overload",
           "long-stall",
           "short-terms",
           "fitness",

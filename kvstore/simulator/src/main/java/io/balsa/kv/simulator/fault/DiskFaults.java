@@ -17,6 +17,7 @@ final class DiskFaults {
   List<Fault> kinds() {
     return List.of(
         new Fault("slow-disk", 20, this::slowDown),
+        new Fault("throttled-disks", 10, victim -> throttleAll()),
         new Fault("stalled-disk", 25, victim -> victim.disk().stall(dice.nanos())),
         new Fault("full-disk", 25, victim -> victim.disk().fill(dice.nanos())),
         new Fault(
@@ -27,6 +28,15 @@ final class DiskFaults {
     normalFlushNanos.putIfAbsent(victim, victim.disk().flushNanos());
     victim.disk().setFlushNanos(dice.nanos() / 16);
     dice.after(dice.nanos(), () -> heal(victim));
+  }
+
+  private void throttleAll() {
+    long election = dice.run().electionNanos();
+    long nanos = 4 * dice.nanos();
+    for (SimMember member : dice.run().cluster().members()) {
+      member.disk().slowDown(election / 2, 3 * election / 2);
+      dice.after(nanos, () -> heal(member));
+    }
   }
 
   void heal(SimMember member) {

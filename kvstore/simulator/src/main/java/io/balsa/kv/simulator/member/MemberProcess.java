@@ -39,6 +39,7 @@ public final class MemberProcess {
   private final CompletableFuture<Exit> exited = new CompletableFuture<>();
   private @Nullable LocalMember running;
   private @Nullable Engine engine;
+  private long commandNanos;
   private @Nullable Dispatcher dispatcher;
   private boolean isPortOpen;
   private boolean isReady;
@@ -182,6 +183,11 @@ public final class MemberProcess {
     return member.name();
   }
 
+  /** Makes each further command block the apply thread for this long. */
+  public void setCommandNanos(long nanos) {
+    commandNanos = nanos;
+  }
+
   /** The client port, which hands the dispatcher to simulated clients. It has no metrics. */
   private final class Port implements Frontend {
     private final ResourceStack resources;
@@ -205,6 +211,10 @@ public final class MemberProcess {
       return new ApplyHooks.ApplyTimer() {
         @Override
         public void onApplying(List<Entry> commands) {
+          if (commandNanos > 0) {
+            runtime.world().sleep(commands.size() * commandNanos);
+            runtime.checkAlive();
+          }
           tell(listener -> listener.onApplying(MemberProcess.this, commands));
         }
 

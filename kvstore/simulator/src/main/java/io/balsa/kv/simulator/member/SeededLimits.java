@@ -32,8 +32,19 @@ import java.util.function.Function;
 final class SeededLimits {
   private static final long KIB = 1 << 10;
 
+  /** The limits whose tiny values make calls wait for further flushes or commits. */
+  private static final List<String> PACING =
+      List.of(
+          "snapshot count",
+          "kept entries",
+          "append entries",
+          "appends in flight",
+          "early flushes",
+          "checkpoints");
+
   private final long seed;
   private final boolean isEnabled;
+  private boolean hasUsualPace;
 
   SeededLimits(World world) {
     this.seed = world.random("limits").nextLong();
@@ -43,7 +54,17 @@ final class SeededLimits {
   /** Returns one of the values, and the same one for each call with this name. */
   long choose(String name, long usual, long... small) {
     int choice = new SplittableRandom(seed + name.hashCode()).nextInt(small.length + 1);
-    return isEnabled && choice < small.length ? small[choice] : usual;
+    boolean mayBeSmall = isEnabled && !(hasUsualPace && PACING.contains(name));
+    return mayBeSmall && choice < small.length ? small[choice] : usual;
+  }
+
+  void keepUsualPace() {
+    hasUsualPace = true;
+  }
+
+  /** A new segment takes several flushes. At the usual pace, one segment holds the log of a run. */
+  long segmentBytes() {
+    return KIB * (hasUsualPace ? 1024 : choose("log segment", 64, 4, 16));
   }
 
   Duration electionTimeout() {
@@ -130,10 +151,12 @@ final class SeededLimits {
       // A few small entries, so that the archive gets gaps under load.
       config.keepBytes(Math.min(usual.keepBytes(), 256));
     }
+    // As in production, an overload must be a queue of many batches, not one long batch.
+    long applyEntries = hasUsualPace ? 3 : choose("apply entries", usual.applyEntriesMax(), 3);
     return config
         .appendEntriesMax((int) choose("append entries", usual.appendEntriesMax(), 4))
         .inflightAppendsMax((int) choose("appends in flight", usual.inflightAppendsMax(), 4))
-        .applyEntriesMax((int) choose("apply entries", usual.applyEntriesMax(), 3))
+        .applyEntriesMax((int) applyEntries)
         .snapshotChunkBytes((int) choose("chunk", 32 * KIB, 4 * KIB));
   }
 

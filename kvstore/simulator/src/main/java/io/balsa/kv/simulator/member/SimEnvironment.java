@@ -90,7 +90,7 @@ final class SimEnvironment implements MemberEnvironment, HeapStore.Faults {
 
   @Override
   public LogStore log(Path dir) {
-    log = FileLogStore.on(disk, dir, limits.choose("log segment", 64, 4, 16) << 10);
+    log = FileLogStore.on(disk, dir, limits.segmentBytes());
     return log;
   }
 

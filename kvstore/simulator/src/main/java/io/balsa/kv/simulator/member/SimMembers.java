@@ -110,4 +110,9 @@ public final class SimMembers {
   void tell(Consumer<MemberListener> event) {
     world.check(() -> listeners.forEach(event));
   }
+
+  /** Avoids the tiny limits with which calls need more flushes or commits than in production. Must precede the first start. */
+  public void keepUsualPace() {
+    limits.keepUsualPace();
+  }
 }

@@ -213,6 +213,13 @@ public final class StoreRun {
     return hasRecovered && cluster.healthy().contains(member);
   }
 
+  /** Runs a blocking script that slows the healed cluster down, and brings its own bounds. No member is stable meanwhile. */
+  public void whileUnstable(Runnable script) {
+    hasRecovered = false;
+    script.run();
+    hasRecovered = true;
+  }
+
   // Observations.
 
   /** Reports a change of members, users or alarms. Faults often follow such a change at once. */
