@@ -177,15 +177,13 @@ final class GroupApplier<R> {
   void apply(ApplyRange range) {
     submittedIndex = range.throughIndex();
     committedLogReader.onAdvanced();
-    queue.add(new Work.Apply(range));
-    applyQueue.execute(this::runQueuedWork);
+    submit(new Work.Apply(range));
   }
 
   /** Restores the snapshot after all submitted work. Call this on the event loop, before the log is reset. */
   void install(SnapshotMeta meta, Runnable onRestored) {
     pendingInstalls.incrementAndGet();
-    queue.add(new Work.Install(meta, onRestored));
-    applyQueue.execute(this::runQueuedWork);
+    submit(new Work.Install(meta, onRestored));
   }
 
   /** Runs the reads as soon as the entry at {@code readIndex} is applied. Thread-safe. */
@@ -263,8 +261,17 @@ final class GroupApplier<R> {
     committedLogReader.stop(reason);
   }
 
-  private void runQueuedWork() {
-    while (!isWaitingForSpace && !queue.isEmpty()) {
+  private void submit(Work work) {
+    queue.add(work);
+    applyQueue.execute(() -> run(work));
+  }
+
+  /**
+   * Runs the work, unless an earlier task has merged it into its own. Leaves later work to later tasks: under overload, the queue
+   * is never empty, and reads and snapshots would never get their turn.
+   */
+  private void run(Work work) {
+    if (!isWaitingForSpace && work.equals(queue.peek())) {
       Work next = queue.remove();
       if (next instanceof Work.Apply apply) {
         throughIndex = apply.range().throughIndex();
@@ -331,7 +338,6 @@ final class GroupApplier<R> {
             isWaitingForSpace = false;
             step.run();
             applyRange();
-            runQueuedWork();
           }
         });
   }
