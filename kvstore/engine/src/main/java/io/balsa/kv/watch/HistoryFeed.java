@@ -117,10 +117,12 @@ final class HistoryFeed {
     schedule(stream);
   }
 
+  /** Returns the watchers that can share a read. Of a larger crowd, returns those whose turns come next. */
   private Stream<Watcher> readyWatchers() {
     return queue.stream()
         .filter(stream -> stream.canReadHistory() && stream.canShareRead())
-        .flatMap(stream -> stream.unsynced.stream());
+        .flatMap(stream -> stream.unsynced.stream())
+        .limit(SHARERS_MAX);
   }
 
   /** Returns the other watchers that a read for this one may reach, nearest first. */
@@ -129,7 +131,6 @@ final class HistoryFeed {
         .filter(other -> other != first && OLDEST_FIRST.compare(first, other) <= 0)
         .filter(other -> other.nextRevision - first.nextRevision < config.historyRowsMax())
         .sorted(OLDEST_FIRST)
-        .limit(SHARERS_MAX)
         .toList();
   }
 
