@@ -6,7 +6,6 @@ import io.balsa.kv.proto.command.TokenIssue;
 import io.balsa.kv.request.ClusterMemory;
 import io.balsa.kv.request.Feature;
 import io.balsa.kv.request.MemberContext;
-import io.balsa.kv.rpc.SharedRounds;
 import io.balsa.kv.state.ApplyListener;
 import io.balsa.kv.state.KvStateMachine;
 import java.time.Instant;
@@ -29,12 +28,8 @@ public final class AuthFeature implements Feature {
         new Passwords(context.runtime(), processors, config.bcryptCost(), plan.callsMax());
     this.tokens = tokens(context, config, plan);
     this.authenticator =
-        new UserAuthenticator(
-            state::auth,
-            tokens,
-            context.router(),
-            new SharedRounds<>(context.router()::readBarrier),
-            config.certificateUsers());
+        new UserAuthenticator(state::auth, tokens, context.router(), config.certificateUsers());
+
     this.service =
         new AuthService(
             context.router(),

@@ -10,6 +10,7 @@ import io.balsa.kv.rpc.SharedRounds;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.auth.Permissions;
 import io.balsa.kv.watch.WatchAuthorizer;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -25,8 +26,22 @@ public record UserAuthenticator(
     Tokens tokens,
     RequestRouter router,
     SharedRounds<Void> barriers,
+    SharedRounds<Void> briefBarriers,
     boolean certificateUsers)
     implements Authenticator, WatchAuthorizer {
+  private static final Duration BRIEF_ROUND = Duration.ofMillis(500);
+
+  UserAuthenticator(
+      Supplier<AuthState> auth, Tokens tokens, RequestRouter router, boolean certificateUsers) {
+    this(
+        auth,
+        tokens,
+        router,
+        new SharedRounds<>(router::readBarrier),
+        new SharedRounds<>(
+            () -> router.readBarrier().acceptEither(router.pause(BRIEF_ROUND), first -> {})),
+        certificateUsers);
+  }
 
   @Override
   public AuthState state() {
@@ -39,8 +54,8 @@ public record UserAuthenticator(
   }
 
   @Override
-  public boolean hasLeader() {
-    return router.replica().leader().isPresent();
+  public CompletableFuture<Void> briefBarrier() {
+    return briefBarriers.next();
   }
 
   /** Unlike a token, a certificate doesn't depend on a password, so it is valid at every auth revision. */

@@ -17,8 +17,8 @@ public interface Authenticator {
    */
   CompletableFuture<Void> readBarrier();
 
-  /** Returns whether this member knows a leader, without which no barrier passes. */
-  boolean hasLeader();
+  /** Like {@link #readBarrier}, but also completes after half a second to a second if this member can't catch up. */
+  CompletableFuture<Void> briefBarrier();
 
   /** Returns the user of a client that has a certificate and no token, whether or not authentication is enabled. */
   @Nullable Caller certificateUser(Credentials credentials);

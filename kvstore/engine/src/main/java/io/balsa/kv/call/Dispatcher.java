@@ -98,12 +98,9 @@ public record Dispatcher(
 
   /** Runs a step that may deny the call. If the check predicts a denial, this member catches up first. */
   private void beforeDenial(DispatchedCall call, Runnable check, Runnable step) {
-    // After the loss of the quorum, a timeout would hide that other credentials would work.
-    ReadBarrier barrier =
-        () ->
-            call.rpc().has(Rpc.Trait.LOCAL) && !auth.hasLeader()
-                ? CompletableFuture.completedFuture(null)
-                : call.whileOpen(auth.readBarrier());
+    // These calls work without a quorum, so a timeout would hide that only the user is wrong.
+    boolean isLocal = call.rpc().has(Rpc.Trait.LOCAL);
+    ReadBarrier barrier = () -> call.whileOpen(isLocal ? auth.briefBarrier() : auth.readBarrier());
     call.after(barrier.passIfRefused(check), step);
   }
 

@@ -134,7 +134,7 @@ public enum Rpc {
     READ,
     /** Is timed as a write in the member's status. */
     WRITE,
-    /** Needs no leader, so that no read barrier precedes a denial. */
+    /** Needs no leader, so a denial waits only briefly for a read barrier. */
     LOCAL,
     /** Examines or repairs this member, and is therefore also served while the member is unfit. */
     MAINTENANCE,

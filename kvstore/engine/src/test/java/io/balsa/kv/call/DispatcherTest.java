@@ -268,12 +268,10 @@ final class DispatcherTest {
   }
 
   @Test
-  void statusIsDeniedAtOnceOnlyWithoutALeader() {
+  void statusIsDeniedAlthoughNoBarrierPasses() {
     enableAuthentication();
     member.readBarrier = new CompletableFuture<>();
-    assertThat(start(Rpc.STATUS).pulled).hasValue(0);
 
-    member.setLeader(false);
     ScriptedClient client = start(Rpc.STATUS);
     client.sendOnly(EMPTY);
     assertThat(client.end).isCompletedWithValue(NO_USER);

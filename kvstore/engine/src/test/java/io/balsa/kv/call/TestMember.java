@@ -92,8 +92,8 @@ public final class TestMember implements Authenticator {
   }
 
   @Override
-  public boolean hasLeader() {
-    return hasLeader;
+  public CompletableFuture<Void> briefBarrier() {
+    return CompletableFuture.completedFuture(null);
   }
 
   @Override

@@ -5,7 +5,6 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.call.Rpc;
-import io.balsa.kv.engine.Engine;
 import io.balsa.kv.proto.AuthenticateRequest;
 import io.balsa.kv.proto.AuthenticateResponse;
 import io.balsa.kv.proto.Event;
@@ -22,9 +21,9 @@ import io.balsa.kv.simulator.client.CallOracle;
 import io.balsa.kv.simulator.client.SimCall;
 import io.balsa.kv.simulator.client.Statuses;
 import io.balsa.kv.simulator.history.MessageText;
-import io.balsa.kv.simulator.member.MemberListener;
 import io.balsa.kv.simulator.member.MemberProcess;
 import io.balsa.kv.simulator.run.StoreRun;
+import io.balsa.raft.testkit.world.World;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * A caller without permission gets no data and changes nothing, and a caller with permission isn't denied. A put must be
  * permitted at its own log index. A response must be permitted by a policy that is recent enough for its request.
  */
-final class PermissionOracle implements CallOracle, MemberListener {
+final class PermissionOracle implements CallOracle {
   private static final List<Rpc> DIAGNOSES =
       List.of(Rpc.STATUS, Rpc.CLUSTER_STATUS, Rpc.SNAPSHOT, Rpc.LIST_KEYS, Rpc.KEY_HISTORY);
 
@@ -51,9 +50,6 @@ final class PermissionOracle implements CallOracle, MemberListener {
   private final Map<String, Token> tokens = new HashMap<>();
   private final Map<List<ByteString>, Boolean> verifiedPasswords = new HashMap<>();
 
-  /** The time since which each process has known a leader; absent while it knows none. */
-  private final Map<MemberProcess, Long> ledSinceNanos = new HashMap<>();
-
   /** The log indexes of the revisions that visitors have put. */
   private final NavigableMap<Long, Long> indexByRevision = new TreeMap<>(Map.of(0L, 0L));
 
@@ -62,22 +58,6 @@ final class PermissionOracle implements CallOracle, MemberListener {
     this.policies = policies;
     run.cluster().clients().observe(this);
     run.cluster().history().addListener(this::onRevision);
-    run.cluster().addListener(this);
-  }
-
-  @Override
-  public void onOpened(MemberProcess process, Engine engine) {
-    engine
-        .context()
-        .node()
-        .addListener(
-            status -> {
-              if (status.leader().isPresent()) {
-                ledSinceNanos.putIfAbsent(process, run.now());
-              } else {
-                ledSinceNanos.remove(process);
-              }
-            });
   }
 
   /** Checks a call that has just been opened, and only sends the attempt's request. */
@@ -239,9 +219,10 @@ final class PermissionOracle implements CallOracle, MemberListener {
     // How far the member and the cluster had come when the client opened the call.
     private final long memberStartIndex;
     private final long clusterStartIndex;
-    private final long startNanos = run.now();
+    private final long startNanos;
 
     Visit(SimCall call, Attempt attempt, MemberProcess process) {
+      this.startNanos = process.runtime().nanoTime();
       this.memberStartIndex = policies.indexOf(process);
       this.clusterStartIndex = policies.log().lastIndex();
       this.call = call;
@@ -316,7 +297,7 @@ final class PermissionOracle implements CallOracle, MemberListener {
                 policies.changes(memberStartIndex, policies.indexOf(process)).stream());
         boolean mustBeServed =
             policies.since(arrival().memberIndex).stream().allMatch(this::mustBeServedBy)
-                || (duringCall.allMatch(this::mustBeServedBy) && !isDiagnosisWithoutLeader());
+                || (duringCall.allMatch(this::mustBeServedBy) && !isOverdueDiagnosis());
         run.check(!mustBeServed, "PermittedCallsSucceed", "%s was refused: %s", this, reason);
       }
     }
@@ -327,10 +308,9 @@ final class PermissionOracle implements CallOracle, MemberListener {
     }
 
     /** These calls must get an answer without a quorum, where only the member's own state is known. */
-    private boolean isDiagnosisWithoutLeader() {
+    private boolean isOverdueDiagnosis() {
       return DIAGNOSES.contains(call.rpc())
-          && (ledSinceNanos.getOrDefault(process, Long.MAX_VALUE) >= startNanos
-              || process.engine().filter(engine -> engine.context().hasLeader()).isEmpty());
+          && process.runtime().nanoTime() - startNanos >= World.SECOND / 2;
     }
 
     boolean isPermittedBy(Policy policy) {

@@ -3,14 +3,11 @@ package io.balsa.kv.simulator.progress;
 import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.call.Rpc;
 import io.balsa.kv.simulator.client.SimClient;
-import io.balsa.kv.simulator.member.MemberListener;
 import io.balsa.kv.simulator.member.MemberProcess;
 import io.balsa.kv.simulator.member.SimMember;
 import io.balsa.kv.simulator.run.StoreRun;
-import io.balsa.raft.model.Entry;
 import io.balsa.raft.testkit.world.Link;
 import io.balsa.raft.testkit.world.SimProcess;
-import java.util.List;
 import java.util.SplittableRandom;
 
 /** A condition that slows the cluster down, but is no reason to fail its clients. */
@@ -52,7 +49,8 @@ interface Hardship {
   /** Commands are expensive on all members, and a crowd keeps 0.5 to 1.5 election timeouts of them waiting. */
   static void overload(StoreRun run, SplittableRandom random, long nanos) {
     int crowd = 16;
-    long commandNanos = random.nextLong(run.electionNanos() / 2, 3 * run.electionNanos() / 2) / crowd;
+    long commandNanos =
+        random.nextLong(run.electionNanos() / 2, 3 * run.electionNanos() / 2) / crowd;
     long endNanos = run.now() + nanos;
     for (SimMember member : run.cluster().running()) {
       MemberProcess process = member.process().orElseThrow();
