@@ -8,9 +8,11 @@ import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.raft.testkit.simulator.RunScope;
 import io.balsa.raft.testkit.world.World;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("slow")
 final class ProgressTest {
   @ParameterizedTest(name = "seed {0}")
   @ValueSource(longs = {1, 4, 19})
