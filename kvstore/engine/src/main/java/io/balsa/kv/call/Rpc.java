@@ -29,8 +29,7 @@ import java.util.Set;
  */
 @SuppressWarnings("ImmutableEnumChecker") // The permission and the set of traits never change.
 public enum Rpc {
-  RANGE(
-      "etcdserverpb.KV/Range", Access.DEFERRED_RANGE, "kv/range", LIMITED, READ, DIAGNOSTIC),
+  RANGE("etcdserverpb.KV/Range", Access.DEFERRED_RANGE, "kv/range", LIMITED, READ, DIAGNOSTIC),
   RANGE_STREAM("etcdserverpb.KV/RangeStream", Access.RANGE_READ, "", STREAM, LIMITED, READ),
   PUT("etcdserverpb.KV/Put", DEFERRED, "kv/put", LIMITED, WRITE),
   DELETE_RANGE("etcdserverpb.KV/DeleteRange", DEFERRED, "kv/deleterange", LIMITED, WRITE),

@@ -71,7 +71,13 @@ final class Workloads {
           sometimes("standby", 12, StandbyWorkload::new).excluding("prefixes", "fitness"),
           sometimes("prefixes", 20, PrefixWorkload::new),
           sometimes("rates", 8, RateWorkload::new)
-              .excluding("slow-disks", "late-followers", "overload", "long-stall", "short-terms", "fitness"),
+              .excluding(
+                  "slow-disks",
+                  "late-followers",
+                  "overload",
+                  "long-stall",
+                  "short-terms",
+                  "fitness"),
 
           // The operator's tools.
           sometimes("maintenance", 30, MaintenanceWorkload::new),
