@@ -15,12 +15,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Scanner;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** More watchers connect than a small member can hold. */
+@Tag("slow")
 @Timeout(120)
 final class CrowdTest {
   private static final Logger LOG = (Logger) LoggerFactory.getLogger(ClientRejections.class);
