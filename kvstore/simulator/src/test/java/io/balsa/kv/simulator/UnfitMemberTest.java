@@ -27,11 +27,13 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** What clients get from a follower in trouble. */
+@Tag("slow")
 final class UnfitMemberTest {
   private static final Duration PATIENT = Duration.ofMinutes(1);
 
