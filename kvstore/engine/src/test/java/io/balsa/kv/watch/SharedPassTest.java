@@ -41,8 +41,8 @@ final class SharedPassTest {
           new ClientMemory(
               memory,
               MemoryBudget.UNLIMITED,
-              ClientMemory.UNLIMITED.watches(),
               ClientMemory.UNLIMITED.leases(),
+              ClientMemory.UNLIMITED.pool(),
               ClientMemory.UNLIMITED.rejections()));
 
   SharedPassTest() {
