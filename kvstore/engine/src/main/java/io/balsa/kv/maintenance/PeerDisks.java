@@ -21,8 +21,7 @@ final class PeerDisks {
 
   private enum Condition {
     HAS_ROOM,
-    SHORT,
-    UNREACHABLE
+    SHORT
   }
 
   private final MemberId self;
@@ -65,8 +64,12 @@ final class PeerDisks {
                 .call(peer, PeerMethod.DISK_SPACE, ownReport(), null, TIMEOUT)
                 .whenComplete(
                     (report, failure) -> {
-                      conditions.put(
-                          peer, failure == null ? conditionOf(report) : Condition.UNREACHABLE);
+                      if (failure == null) {
+                        conditions.put(peer, conditionOf(report));
+                      } else {
+                        // Silence neither begins nor ends a shortage.
+                        conditions.remove(peer, Condition.HAS_ROOM);
+                      }
                       called.remove(peer);
                     });
       }
@@ -78,7 +81,7 @@ final class PeerDisks {
     return conditions.get(peer) == Condition.HAS_ROOM;
   }
 
-  /** Returns whether no majority can commit an entry without using a disk's reserve. */
+  /** Returns whether no majority can commit an entry without using a disk's reserve, even if all stopped members return. */
   boolean isMajorityShort(Membership membership, boolean assumeSelfShort) {
     boolean countsSelf = assumeSelfShort && membership.isVoter(self.toNodeId());
     if (!countsSelf && !conditions.containsValue(Condition.SHORT)) {
@@ -86,8 +89,7 @@ final class PeerDisks {
     }
     long lacking =
         membership.voters().stream()
-            .filter(
-                voter -> conditions.getOrDefault(voter, Condition.HAS_ROOM) != Condition.HAS_ROOM)
+            .filter(voter -> conditions.get(voter) == Condition.SHORT)
             .count();
     return 2 * (lacking + (countsSelf ? 1 : 0)) >= membership.voters().size();
   }

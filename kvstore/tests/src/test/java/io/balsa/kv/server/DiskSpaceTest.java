@@ -58,6 +58,7 @@ final class DiskSpaceTest {
     final ClusterMember member;
     final MemberClient client;
     final AtomicLong peakBytes = new AtomicLong();
+    final AtomicLong measurements = new AtomicLong();
     volatile boolean isFilled;
     volatile long otherFilesBytes;
     KvServer server;
@@ -80,6 +81,7 @@ final class DiskSpaceTest {
 
     @Override
     public long usableBytes() {
+      measurements.incrementAndGet();
       long used = bytesIn(member.dataDir());
       peakBytes.accumulateAndGet(used, Math::max);
       return isFilled ? MIB : volumeBytes - otherFilesBytes - used;
@@ -160,6 +162,20 @@ final class DiskSpaceTest {
     leader.isFilled = false;
     cluster.await(() -> machines.stream().allMatch(Machine::acceptsPut));
     assertThat(machines).extracting(machine -> machine.statusOf("/health")).containsOnly(200);
+  }
+
+  @Test
+  void stoppedMemberDoesNotCountAsFull() {
+    startOnDocumentedVolumes();
+    Machine full = machines.get(0);
+    Machine healthy = machines.get(1);
+    machines.get(2).server.close();
+
+    full.isFilled = true;
+    long before = full.measurements.get();
+    cluster.await(() -> full.measurements.get() > before + 20);
+
+    assertThat(List.of(full, healthy)).allMatch(Machine::acceptsPut);
   }
 
   @Test
