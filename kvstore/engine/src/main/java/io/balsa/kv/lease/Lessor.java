@@ -448,17 +448,19 @@ public final class Lessor implements ApplyListener {
       }
       queue.isExpiring = true;
     }
+    // Confirms the leadership without waiting for the state machine, which checks the batch itself.
     var unused =
-        leadership
-            .confirm()
-            .thenCompose(term -> proposeExpiry(queue, term, batch))
+        replica
+            .readIndex(background)
+            .thenCompose(index -> proposeExpiry(queue, batch))
             .whenCompleteAsync(
                 (outcome, failure) -> onExpiryOutcome(queue, outcome, failure), background);
   }
 
   private CompletableFuture<Outcome<KvResult>> proposeExpiry(
-      LeaseExpiryQueue queue, long confirmedTerm, List<SeenLease> batch) {
-    if (confirmedTerm != queue.term) {
+      LeaseExpiryQueue queue, List<SeenLease> batch) {
+    NodeStatus status = replica.status();
+    if (!status.isLeader() || status.term() != queue.term) {
       return CompletableFuture.failedFuture(KvError.LEADER_CHANGED.exception());
     }
     Failpoints.at(KvFailpoint.LEASE_BEFORE_EXPIRY);
