@@ -131,10 +131,16 @@ public final class LongStall implements Workload {
         oracle.ledger().find(lease).isPresent(), "StallsDoNotCount", "lease %x has ended", lease);
   }
 
+  /** A stalled member sends its clients away. The fitness workload limits how soon it must serve again. */
+  private static boolean isFit(SimMember member) {
+    return member.isReady()
+        && member.engine().orElseThrow().context().fitness().problem().isEmpty();
+  }
+
   private void awaitHealth() {
     run.awaitNone(
         () ->
-            cluster.leader().isPresent() && cluster.healthy().stream().allMatch(SimMember::isReady)
+            cluster.leader().isPresent() && cluster.healthy().stream().allMatch(LongStall::isFit)
                 ? Optional.empty()
                 : Optional.of("a leader and ready members"));
   }

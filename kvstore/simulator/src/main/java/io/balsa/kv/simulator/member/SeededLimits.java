@@ -40,6 +40,8 @@ final class SeededLimits {
           "append entries",
           "appends in flight",
           "early flushes",
+          "archived snapshots",
+          "archived log",
           "checkpoints");
 
   private final long seed;
