@@ -46,9 +46,3 @@ for call in 'etcd --version' 'etcdctl version' 'etcdutl version'; do
   "$package/etcd-bin/$program" "${call#* }" >"$work/output" 2>"$work/errors" || fail "fails"
   grep -q "^$program [Vv]ersion: 3" "$work/output" || fail "doesn't print a version of etcd"
 done
-
-# The warm-up precedes the first access to the data directory, at which this member fails.
-program=balsa
-[ -s "$package/lib/balsa.classes" ] || fail "has no classes for the warm-up"
-"$package/bin/balsa" --data-dir="$work/version" >"$work/output" 2>"$work/errors" || true
-! grep -q "can't warm up" "$work/errors" || fail "can't warm up"

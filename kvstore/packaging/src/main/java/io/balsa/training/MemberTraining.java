@@ -45,15 +45,14 @@ final class MemberTraining {
   }
 
   /**
-   * @param args an empty directory for the members, a directory for the native libraries, the launcher of balsactl,
-   *     and the file for the classes of the warm-up
+   * @param args an empty directory for the members, a directory for the native libraries, and the launcher of balsactl
    */
   public static void main(String[] args) throws Exception {
     haltAfterFailure();
     BalsaMain.main(new String[] {"--version"});
     LogSetup.use(LogFlags.parse(Flags.parse(List.of(), new TreeMap<>())));
     MemberTraining training = new MemberTraining(Path.of(args[0]));
-    Files.write(Path.of(args[3]), training.serveApplications(args[2]));
+    training.serveApplications(args[2]);
     training.serveOperators(args[2]);
     copyNativeLibraries(Path.of(args[1]));
     System.exit(0);
@@ -69,14 +68,11 @@ final class MemberTraining {
             });
   }
 
-  /** Returns the classes that the members have initialized. A follower needs those of a leader after an election. */
-  private List<String> serveApplications(String balsactl) throws Exception {
+  private void serveApplications(String balsactl) throws Exception {
     List<String> cluster =
         List.of(
             "--initial-cluster=x=%s,y=%s,z=%s"
                 .formatted(url("http", 10), url("http", 11), url("http", 12)));
-    InitializedClasses classes = new InitializedClasses(dir.resolve("classes.log"));
-    classes.start();
     try (KvServer x = start("x", url("http", 7), url("http", 10), cluster);
         KvServer y = start("y", url("http", 8), url("http", 11), cluster);
         KvServer z = start("z", url("http", 9), url("http", 12), cluster)) {
@@ -89,7 +85,6 @@ final class MemberTraining {
         transferLeadership(List.of(x, y, z));
       }
       awaitSuccess(calls);
-      return classes.stop();
     }
   }
 

@@ -16,11 +16,9 @@ import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.RemovedException;
 import io.balsa.raft.failpoint.Failpoints;
-import java.nio.file.Path;
 import java.security.Security;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -164,12 +162,6 @@ public final class BalsaMain {
     Thread hook = new Thread(() -> stop(close.getNow(abort), exitCode.get()), "balsa-stop");
     Runtime.getRuntime().addShutdownHook(hook);
     try {
-      // A move from etcd stops all members at once, so a warm-up would prolong the outage.
-      if (!config.hasOnlyEtcdData()) {
-        Optional.ofNullable(System.getProperty(WarmUp.PROPERTY))
-            .map(Path::of)
-            .ifPresent(WarmUp::run);
-      }
       KvServer server = KvServer.open(config, MemberEnvironment.SYSTEM);
       close.complete(server::close);
       return server;

@@ -23,9 +23,9 @@ final class LauncherOptionsTest {
     Path home = dir.resolve("my programs");
     install(home);
     Path cache = Files.createFile(home.resolve("lib/balsa.aot"));
-    Files.createFile(home.resolve("lib/balsa.classes"));
+
     assertThat(jvmArguments(home.resolve("bin/balsa"), "--name=n1"))
-        .contains("-XX:AOTCache=" + cache, "-Dbalsa.warmUp=" + home.resolve("lib"))
+        .contains("-XX:AOTCache=" + cache)
         .endsWith("io.balsa.kv.daemon.BalsaMain", "--name=n1");
   }
 
@@ -39,33 +39,11 @@ final class LauncherOptionsTest {
   }
 
   @Test
-  void memberWithoutTheOptimizingCompilerDoesNotWarmUp() throws IOException {
+  void chosenCompilerReplacesTheDefault() throws IOException {
     install(dir);
-    Files.createFile(dir.resolve("lib/balsa.aot"));
-    Files.createFile(dir.resolve("lib/balsa.classes"));
-
     assertThat(jvmArguments(Map.of("JAVA_OPTS", NO_OPTIMIZING_COMPILER), dir.resolve("bin/balsa")))
         .contains(NO_OPTIMIZING_COMPILER)
-        .noneMatch(option -> option.contains("warmUp") || option.contains("AOTCompileEagerly"));
-  }
-
-  /** All members convert at once, and the compiler would prolong the outage. */
-  @Test
-  void memberThatConvertsEtcdDataDoesNotCompileEagerly() throws IOException {
-    install(dir);
-    Files.createFile(dir.resolve("lib/balsa.aot"));
-    Files.createFile(dir.resolve("lib/balsa.classes"));
-    Files.createDirectories(dir.resolve("data/member/snap"));
-    Path server = dir.resolve("bin/balsa");
-    String data = dir.resolve("data").toString();
-    String eager = "-XX:+AOTCompileEagerly";
-
-    assertThat(jvmArguments(server, "--data-dir=" + data)).doesNotContain(eager);
-    assertThat(jvmArguments(server, "--data-dir", data)).doesNotContain(eager).endsWith(data);
-    assertThat(jvmArguments(Map.of("ETCD_DATA_DIR", data), server)).doesNotContain(eager);
-
-    Files.createDirectory(dir.resolve("data/member/balsa"));
-    assertThat(jvmArguments(server, "--data-dir=" + data)).contains(eager);
+        .noneMatch(option -> option.contains("ProfileDelayFactor"));
   }
 
   @Test

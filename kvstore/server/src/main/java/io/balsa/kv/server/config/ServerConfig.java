@@ -349,12 +349,6 @@ public record ServerConfig(
     return cluster;
   }
 
-  /** Returns whether the data directory is etcd's, and Balsa hasn't converted it yet. Reads the file system. */
-  public boolean hasOnlyEtcdData() {
-    return !DataDirectory.hasIdentity(dataDir())
-        && new EtcdFiles(Disk.ofSystem(), dataDir(), storage().walDir()).hasLog();
-  }
-
   private static boolean hasStarted(Flags flags, Disk disk, Path dataDir) {
     return DataDirectory.hasIdentity(disk, dataDir)
         || new EtcdFiles(disk, dataDir, StorageSettings.of(flags, dataDir).walDir()).hasLog();
