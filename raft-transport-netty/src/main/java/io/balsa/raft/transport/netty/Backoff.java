@@ -12,10 +12,15 @@ final class Backoff {
 
   private long nextNanos = NANOS_MIN;
 
-  long nextDelayNanos() {
+  /**
+   * Returns the rest of the delay, which counts from the start of the failed attempt. A pause after an attempt that has
+   * timed out would only prolong the outage once a partition heals.
+   */
+  long nextDelayNanos(long attemptNanos) {
     long full = nextNanos;
     nextNanos = Math.min(NANOS_MAX, full * 2);
-    return full / 2 + ThreadLocalRandom.current().nextLong(full / 2 + 1);
+    long delay = full / 2 + ThreadLocalRandom.current().nextLong(full / 2 + 1);
+    return Math.max(0, delay - attemptNanos);
   }
 
   void reset() {

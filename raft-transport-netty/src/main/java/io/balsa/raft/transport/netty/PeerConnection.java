@@ -73,6 +73,8 @@ final class PeerConnection {
   private final AtomicBoolean drainScheduled = new AtomicBoolean();
 
   // Used by the event loop only.
+  private long attemptSinceNanos;
+
   /** The address of the latest attempt. */
   private Address address;
 
@@ -283,6 +285,7 @@ final class PeerConnection {
   }
 
   private void connect() {
+    attemptSinceNanos = System.nanoTime();
     state = State.CONNECTING;
     address = addresses.current();
     settings
@@ -419,7 +422,11 @@ final class PeerConnection {
     channel = null;
     dropAll(because);
     cancelRetry();
-    retry = loop.schedule(this::onBackoffElapsed, backoff.nextDelayNanos(), TimeUnit.NANOSECONDS);
+    retry =
+        loop.schedule(
+            this::onBackoffElapsed,
+            backoff.nextDelayNanos(System.nanoTime() - attemptSinceNanos),
+            TimeUnit.NANOSECONDS);
   }
 
   private void onBackoffElapsed() {
