@@ -1,6 +1,9 @@
 package io.balsa.kv.differential;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.api.KvException;
+import io.balsa.kv.keys.RequestValidator;
 import io.balsa.kv.proto.Compare;
 import io.balsa.kv.proto.DeleteRangeRequest;
 import io.balsa.kv.proto.PutRequest;
@@ -99,8 +102,15 @@ final class RandomTxns {
     return random.oneIn(3) ? range.setLimit(5 + random.below(15)).build() : range.build();
   }
 
+  /** Stays within Balsa's documented limit for overlapping ranges: if only etcd applied a transaction, the stores would diverge. */
   TxnRequest txn() {
-    return txn(1);
+    TxnRequest txn = txn(1);
+    try {
+      new RequestValidator(OPS_MAX, () -> Long.MAX_VALUE).txn(txn);
+      return txn;
+    } catch (KvException refusal) {
+      return refusal.error() == KvError.TOO_MANY_SCANS ? txn() : txn;
+    }
   }
 
   private TxnRequest txn(int depth) {
