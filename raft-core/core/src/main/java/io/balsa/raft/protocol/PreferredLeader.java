@@ -53,9 +53,11 @@ final class PreferredLeader {
       reason = current;
       reasonSince = state.now;
     }
+    // Only a write shows that the disk is still slow.
+    long confirmedAt = faster.isPresent() ? state.writes.times().lastCompletedAt() : state.now;
     boolean isDue =
         preferred.isPresent()
-            && state.now - reasonSince >= stableNanos()
+            && confirmedAt - reasonSince >= stableNanos()
             && state.now - pausedUntil >= 0
             && leader.transfer.isEmpty();
     if (!isDue) {
