@@ -109,7 +109,7 @@ public final class FitnessOracle implements Workload {
       case HUNG_DISK -> {
         victim.disk().stall(TROUBLE_NANOS);
         // A stalled disk lets each lane finish one task, which suffices to store a small snapshot.
-        victim.process().orElseThrow().runtime().stall("balsa-transfer", TROUBLE_NANOS);
+        victim.process().orElseThrow().runtime().stall("balsa-read", TROUBLE_NANOS);
       }
       case HUNG_STATE_MACHINE -> stallApply(victim, TROUBLE_NANOS);
       case CUT_FROM_LEADER -> cut(victim, List.of(leader));
