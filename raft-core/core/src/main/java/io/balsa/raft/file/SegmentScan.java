@@ -2,11 +2,13 @@ package io.balsa.raft.file;
 
 import io.balsa.raft.model.DataCorruptionException;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /** Reads a segment's frames in order, up to the first that is invalid or breaks the checksum chain. Not thread-safe. */
 final class SegmentScan {
   private static final int WINDOW_BYTES = 1 << 20;
+  private static final byte[] BLANK_PAGE = new byte[Segment.PAGE_BYTES];
 
   private final Segment segment;
   private final long sizeBytes;
@@ -95,20 +97,25 @@ final class SegmentScan {
         durableThrough = Math.max(durableThrough, RecordFrame.durableThrough(window, in));
         at += RecordFrame.sizeOf(RecordFrame.bodyBytes(window, in));
       } else {
-        at += 8;
+        at = nextCandidate(at + 8);
       }
     }
     return new Tail(hasData, durableThrough);
   }
 
+  /** Skips a blank page, except for the headers that would extend beyond it. Most of a new segment is blank. */
+  private long nextCandidate(long at) {
+    long end = at + BLANK_PAGE.length;
+    boolean isBlankPage = at % BLANK_PAGE.length == 0 && end <= sizeBytes && isBlank(at, end);
+    return isBlankPage ? end - RecordFrame.HEADER_BYTES : at;
+  }
+
+  /** Returns whether a range within one page contains only zeros. */
   private boolean isBlank(long from, long end) {
-    ensure(from, (int) (end - from));
-    for (long at = from; at < end; at++) {
-      if (window.get((int) (at - windowAt)) != 0) {
-        return false;
-      }
-    }
-    return true;
+    int bytes = (int) (end - from);
+    ensure(from, bytes);
+    int in = (int) (from - windowAt);
+    return Arrays.equals(window.array(), in, in + bytes, BLANK_PAGE, 0, bytes);
   }
 
   /** Returns whether a valid frame starts at this offset. If so, the window contains the whole frame. */

@@ -149,6 +149,23 @@ class FileLogStoreTest extends LogStoreContract {
         .hasMessageContaining("damaged at offset");
   }
 
+  /** Row D: the search for a later record skips blank pages, but not the record that follows them. */
+  @Test
+  void blankPagesBeforeLaterRecordAreRejectedWithoutTailMark() throws Exception {
+    Path log = root.resolve("blank");
+    try (FileLogStore store = FileLogStore.at(log, 16 * TINY_SEGMENT)) {
+      store.open(GROUP);
+      for (long index = 1; index <= 100; index++) {
+        appendOne(store, index);
+      }
+    }
+    long lastRecords = tailOffset(log) - 512;
+    Files.delete(log.resolve("tail"));
+    overwrite(lastSegment(log), 1024, new byte[(int) lastRecords - 1024]);
+    assertThatThrownBy(() -> FileLogStore.at(log, 16 * TINY_SEGMENT).close())
+        .hasMessageContaining("damaged at offset");
+  }
+
   /** Row F. */
   @Test
   void corruptionInEarlierSegmentIsRejected() throws Exception {
