@@ -5,6 +5,7 @@ import io.balsa.raft.message.Message.ProposeRejected;
 import io.balsa.raft.message.Message.ProposeRequest;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HostIdentity;
+import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.NodeStoppedException;
@@ -60,6 +61,10 @@ public final class HostDriver implements AutoCloseable {
   private static final Duration STOP_PATIENCE = Duration.ofSeconds(30);
   private static final int MESSAGES_PER_ITEM = 16;
   private static final Logger log = LoggerFactory.getLogger(HostDriver.class);
+
+  /** The room in a message for the headers of its entries, or for the description of a snapshot. */
+  private static final int ENVELOPE_BYTES = 2 << 20;
+
   private static final int GROUPS_LOGGED_MAX = 10;
 
   private final HostContext context;
@@ -175,6 +180,7 @@ public final class HostDriver implements AutoCloseable {
         new HostDriver(self, config, transport, logStore, snapshotStore, runtime, observer, onEnd);
     host.startStallDetector();
     try {
+      transport.messageBytesMax().ifPresent(limit -> requireMessagesFit(config, limit));
       host.admission.recover();
       host.storedGroups.recover();
       transport.start(host.new InboundHandler());
@@ -184,6 +190,18 @@ public final class HostDriver implements AutoCloseable {
       throw e;
     }
     return host;
+  }
+
+  private static void requireMessagesFit(RaftConfig config, int messageBytesMax) {
+    int payloadBytesMax = Math.max(0, messageBytesMax - ENVELOPE_BYTES);
+    if (config.commandBytesMax() > payloadBytesMax
+        || config.appendBytesMax() > payloadBytesMax
+        || config.snapshotChunkBytes() > payloadBytesMax) {
+      throw new InvalidConfigException(
+          ("commandBytesMax, appendBytesMax and snapshotChunkBytes must be at most %d, because the transport limits a message"
+                  + " to %d bytes: reduce them, or raise that limit on all hosts (with Netty, frameBytesMax)")
+              .formatted(payloadBytesMax, messageBytesMax));
+    }
   }
 
   /**

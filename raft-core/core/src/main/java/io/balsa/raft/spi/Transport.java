@@ -10,6 +10,7 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.ServiceLoader;
 import java.util.concurrent.CompletableFuture;
 
@@ -64,6 +65,14 @@ public interface Transport extends AutoCloseable {
    */
   default void serveClients(ClientHandler handler) {
     throw new InvalidConfigException(getClass().getName() + " can't serve clients");
+  }
+
+  /**
+   * Returns the size of the largest message that this transport can send, if it has a limit. A host doesn't start with settings that
+   * permit larger ones, because one entry that can't be sent would stop all commits of its group.
+   */
+  default OptionalInt messageBytesMax() {
+    return OptionalInt.empty();
   }
 
   /** Sends the messages in order, with one flush. Called on any thread. */

@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -240,6 +241,11 @@ public final class NettyTransport implements Transport {
   @Override
   public void checkEndpoint(String endpoint) {
     var unused = Endpoint.addresses(endpoint);
+  }
+
+  @Override
+  public OptionalInt messageBytesMax() {
+    return OptionalInt.of(settings.config().frameBytesMax());
   }
 
   /**

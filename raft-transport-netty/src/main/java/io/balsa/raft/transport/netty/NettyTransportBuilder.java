@@ -98,8 +98,8 @@ public final class NettyTransportBuilder {
   }
 
   /**
-   * Limits the size of a frame. Larger messages are dropped; the transfer of a large snapshot needs a little more than 1 MiB.
-   * Must be the same on all hosts. Default 64 MiB.
+   * Limits the size of a frame. Larger messages are dropped, so a host starts only if this is at least 2 MiB more than its
+   * largest command, append and snapshot chunk. Must be the same on all hosts. Default 64 MiB.
    */
   public NettyTransportBuilder frameBytesMax(int bytes) {
     frameBytesMax = bytes;

@@ -3,6 +3,9 @@ package io.balsa.raft.transport.netty;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.balsa.raft.RaftHost;
+import io.balsa.raft.memory.MemoryLogStore;
+import io.balsa.raft.memory.MemorySnapshotStore;
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.message.Message;
 import io.balsa.raft.model.Bytes;
@@ -10,6 +13,7 @@ import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.spi.Transport;
 import io.balsa.raft.testkit.contract.RecordingInbound;
@@ -303,6 +307,20 @@ final class NettyTransportTest {
           .hasMessageContaining("can't listen on 127.0.0.1:" + taken.getLocalPort())
           .hasMessageContaining("in use");
     }
+  }
+
+  @Test
+  void hostRefusesCommandsThatDoNotFitIntoAFrame() {
+    RaftHost.Builder host =
+        RaftHost.builder(A)
+            .config(RaftConfig.builder().commandBytesMax(64 << 20).build())
+            .transport(builder(A).build())
+            .logStore(new MemoryLogStore())
+            .snapshotStore(new MemorySnapshotStore());
+
+    assertThatThrownBy(() -> host.start().close())
+        .isInstanceOf(InvalidConfigException.class)
+        .hasMessageContainingAll("commandBytesMax", "frameBytesMax");
   }
 
   @Test
