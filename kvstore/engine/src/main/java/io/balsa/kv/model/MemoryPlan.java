@@ -88,7 +88,7 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
     if (missing > 0) {
       throw new UsageException(
           ("a heap of %s is at least %s too small for requests of %s: increase the heap (BALSA_HEAP,"
-                  + " --balsa-memory), or reduce --max-request-bytes")
+                  + " --balsa-memory), or reduce --max-request-bytes if the store holds no such values")
               .formatted(mib(heapBytes), mib(missing), mib(commandBytes)));
     }
   }
@@ -98,28 +98,9 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
     this(heapBytes, heapBytes, commandBytes, false);
   }
 
-  /**
-   * Returns the plan for commands of the wanted size, or for smaller ones if those don't fit. Operators raise that size as a precaution,
-   * so it is no reason to refuse the start.
-   *
-   * @throws UsageException if the heap is too small even for commands of the default size
-   */
-  public static MemoryPlan fitting(
-      long heapBytes, long baseBytes, int wantedCommandBytes, boolean hasArchive) {
-    boolean fits = sharedBytes(heapBytes, wantedCommandBytes, hasArchive) >= SHARED_BYTES_MIN;
-    long commandBytes =
-        fits ? wantedCommandBytes : Math.min(wantedCommandBytes, fallbackCommandBytes(heapBytes));
-    return new MemoryPlan(heapBytes, baseBytes, (int) commandBytes, hasArchive);
-  }
-
-  /** The copies of such a command leave two thirds of the heap to everything else. */
-  private static long fallbackCommandBytes(long heapBytes) {
-    return Math.max(DEFAULT.commandBytes, heapBytes / 24);
-  }
-
-  /** The size of the largest command that other members may propose. */
+  /** The size of the largest command that other members may propose. Copies beyond the plan leave two thirds of the heap alone. */
   public long commandBytesMax() {
-    return Math.max(commandBytes, fallbackCommandBytes(heapBytes));
+    return Math.max(Math.max(commandBytes, DEFAULT.commandBytes), heapBytes / 24);
   }
 
   private static long sharedBytes(long heapBytes, int commandBytes, boolean hasArchive) {

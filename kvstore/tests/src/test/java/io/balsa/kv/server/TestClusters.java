@@ -91,10 +91,14 @@ public final class TestClusters {
 
   /** Like {@link #balsaProcess}. Each process sees two processors. */
   static Cluster balsaProcesses(Path dir, int size, List<String> flags) {
+    return balsaProcesses(dir, size, "512m", flags);
+  }
+
+  static Cluster balsaProcesses(Path dir, int size, String heap, List<String> flags) {
     List<String> java =
         List.of(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-            "-Xmx512m",
+            "-Xmx" + heap,
             "-XX:ActiveProcessorCount=2",
             "-XX:+UseSerialGC",
             "-XX:TieredStopAtLevel=1",

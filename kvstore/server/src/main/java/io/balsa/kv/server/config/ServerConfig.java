@@ -43,7 +43,6 @@ import java.util.stream.Stream;
  * The validated settings of a member. Immutable.
  *
  * @param joinsExisting whether the member joins a running cluster; only relevant at the first start, as in etcd
- * @param wantedRequestBytes the value of {@code --max-request-bytes}, which may be more than the heap allows
  * @param selfRepair whether a member with damaged data replaces itself
  * @param discovery finds the initial members at the first start; {@code initialCluster} then contains only this member
  * @param reusePort whether other processes may listen on the same ports (SO_REUSEPORT)
@@ -58,7 +57,6 @@ public record ServerConfig(
     boolean joinsExisting,
     boolean forceNewCluster,
     MemoryPlan memory,
-    int wantedRequestBytes,
     DescriptorPlan descriptors,
     RaftConfig raft,
     ClientPort.Settings clientPort,
@@ -109,6 +107,9 @@ public record ServerConfig(
   private static final int REQUEST_BYTES_MAX = 512 << 20;
   private static final String MEMORY = "balsa-memory";
 
+  /** Has room for the largest request under any flags, because other members and earlier starts may have had other flags. */
+  public static final int PEER_FRAME_BYTES_MAX = REQUEST_BYTES_MAX + (4 << 20);
+
   /** The chunks in memory while a member receives a snapshot, or sends two. */
   private static final int SNAPSHOT_CHUNKS = 8;
 
@@ -139,9 +140,8 @@ public record ServerConfig(
     TlsFlags peerTls = TlsFlags.peerPort(flags);
     requireCertificate("", urls.listenWithClientTls(), clientTls);
     requireCertificate("peer-", urls.listenPeer(), peerTls);
-    int wantedRequestBytes = (int) flags.number("max-request-bytes", 1, REQUEST_BYTES_MAX);
-    MemoryPlan memory = memory(flags, wantedRequestBytes);
-    int requestBytesMax = memory.commandBytes() - COMMAND_ENVELOPE_BYTES;
+    int requestBytesMax = (int) flags.number("max-request-bytes", 1, REQUEST_BYTES_MAX);
+    MemoryPlan memory = memory(flags, requestBytesMax);
     ClientPort.Settings clientPort = clientPort(flags, requestBytesMax);
     return new ServerConfig(
         name,
@@ -153,7 +153,6 @@ public record ServerConfig(
         flags.oneOf("initial-cluster-state", "new", "existing").equals("existing"),
         flags.isOn("force-new-cluster"),
         memory,
-        wantedRequestBytes,
         DescriptorPlan.ofProcess(),
         raft(flags, memory, tuning),
         clientPort,
@@ -227,13 +226,6 @@ public record ServerConfig(
     warnings.addAll(plaintextWarnings("client", urls.listenHttp(), clientTls));
     warnings.addAll(plaintextWarnings("peer", urls.listenPeer(), peerTls));
     warnings.addAll(unreachableUrlWarnings());
-    if (clientPort.requestBytesMax() < wantedRequestBytes) {
-      warnings.add(
-          ("--max-request-bytes is %d, but a heap of %d MiB can't hold such requests, so the cluster refuses those above %d bytes."
-                  + " If clients send larger ones, or the store already holds some, increase the heap (BALSA_HEAP, --balsa-memory) to at least ten times the flag")
-              .formatted(
-                  wantedRequestBytes, memory.heapBytes() >> 20, clientPort.requestBytesMax()));
-    }
     if (autoCompaction.revisions() >= Duration.ofSeconds(1).toNanos()) {
       warnings.add(
           "--auto-compaction-retention keeps "
@@ -356,7 +348,7 @@ public record ServerConfig(
 
   private static MemoryPlan memory(Flags flags, int requestBytesMax) {
     long heap = heapBytes(flags);
-    return MemoryPlan.fitting(
+    return new MemoryPlan(
         heap,
         flags.given(MEMORY).isPresent() ? heap : JvmHeap.baseBytes(),
         requestBytesMax + COMMAND_ENVELOPE_BYTES,

@@ -51,16 +51,11 @@ final class ResourcePlansTest {
   }
 
   @Test
-  void requestSizeThatExceedsTheHeapIsLoweredWithAWarning() {
-    ServerConfig lowered = config("--balsa-memory=96MiB", "--max-request-bytes=" + (32 << 20));
+  void requestSizeIsHonouredOrRefused() {
     ServerConfig fitting = config("--balsa-memory=96MiB", "--max-request-bytes=" + (10 << 20));
 
-    assertThat(lowered.clientPort().requestBytesMax()).isBetween(3 << 20, 4 << 20);
-    assertThat(lowered.warnings())
-        .singleElement()
-        .asString()
-        .contains("--max-request-bytes", "BALSA_HEAP");
     assertThat(fitting.clientPort().requestBytesMax()).isEqualTo(10 << 20);
-    assertThat(fitting.warnings()).isEmpty();
+    assertThatThrownBy(() -> config("--balsa-memory=96MiB", "--max-request-bytes=" + (32 << 20)))
+        .hasMessageContainingAll("--max-request-bytes", "BALSA_HEAP");
   }
 }
