@@ -5,10 +5,12 @@ import io.balsa.kv.model.DiskPlan;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.SpaceCost;
 import io.balsa.kv.proto.command.KvCommandOrBuilder;
+import io.balsa.kv.proto.peer.DiskReport.Space;
 import io.balsa.kv.request.PeerCalls;
 import io.balsa.kv.state.StateSpace;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.RaftNode;
+import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
@@ -146,12 +148,13 @@ public final class DiskMonitor {
 
     NodeStatus status = node.status();
     node.limitLog(plan.logBytes(!keepsLogForFollower(status) && isUnderPressure));
-    peers.update(status.membership(), isShort);
+    Space shortage = usable <= plan.reserveBytes() / 2 ? Space.CRITICAL : Space.SHORT;
+    peers.update(status.membership(), isShort ? shortage : Space.HAS_ROOM);
     admittedBytes.set(0);
-    if (peers.isMajorityShort(status.membership(), isShort)) {
+    if (peers.isExhausted(status.membership())) {
       if (allowedBytes > 0) {
         LOG.warn(
-            "refusing writes that need space, because no majority of the members has free disk space; enlarge the volumes, or delete keys and compact the history");
+            "refusing writes that need space, because no majority of the members has free disk space; start any stopped members, enlarge the volumes, or delete keys and compact the history");
       }
       allowedBytes = 0;
       return;
@@ -159,15 +162,21 @@ public final class DiskMonitor {
     if (allowedBytes == 0) {
       LOG.info("accepting all writes again");
     }
-    // A burst may take a little of the reserve, so that the shortage begins and is reported.
-    // Equal disks fill together, and a burst could use up their reserves before any report.
-    allowedBytes =
-        (isUnderPressure && !isShort) || peers.isMajorityShort(status.membership(), true)
-            ? headroomBytes + plan.reserveBytes() / 4
-            : Long.MAX_VALUE;
+    allowedBytes = burstBytes(status.membership());
     if (isShort && status.isLeader() && runtime.nanoTime() - nextTransferNanos >= 0) {
       transferLeadership(status);
     }
+  }
+
+  /** Limits the writes until the next measurement, because a burst could use up the reserves before any member reports a shortage. */
+  private long burstBytes(Membership membership) {
+    if (peers.needsReserve(membership)) {
+      return plan.reserveBytes() / 8;
+    }
+    // A burst may take a little of the reserve, so that the shortage begins and is reported.
+    return (isUnderPressure && !isShort) || peers.needsOwnRoom(membership)
+        ? headroomBytes + plan.reserveBytes() / 4
+        : Long.MAX_VALUE;
   }
 
   /** With a short log, a follower's snapshots could repeat without end. A leader that is short of space hands over instead. */

@@ -1,7 +1,8 @@
 package io.balsa.kv.maintenance;
 
 import io.balsa.kv.model.MemberId;
-import io.balsa.kv.proto.command.SpaceReport;
+import io.balsa.kv.proto.peer.DiskReport;
+import io.balsa.kv.proto.peer.DiskReport.Space;
 import io.balsa.kv.request.PeerCalls;
 import io.balsa.kv.request.PeerMethod;
 import io.balsa.raft.model.Membership;
@@ -11,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 
 /**
  * Knows which other members are short of disk space. The members exchange reports only while one of them is, and outside the log, which
@@ -19,16 +21,17 @@ import java.util.concurrent.ConcurrentHashMap;
 final class PeerDisks {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-  private enum Condition {
-    HAS_ROOM,
-    SHORT
-  }
-
   private final MemberId self;
   private final PeerCalls peers;
-  private final Map<NodeId, Condition> conditions = new ConcurrentHashMap<>();
+
+  /** The latest reports. A shortage stays here while its member is silent. */
+  private final Map<NodeId, Space> reports = new ConcurrentHashMap<>();
+
+  /** The peers that haven't answered the latest call. */
+  private final Set<NodeId> silent = ConcurrentHashMap.newKeySet();
+
   private final Set<NodeId> called = ConcurrentHashMap.newKeySet();
-  private volatile boolean isSelfShort;
+  private volatile Space ownSpace = Space.HAS_ROOM;
 
   PeerDisks(MemberId self, PeerCalls peers) {
     this.self = self;
@@ -36,39 +39,40 @@ final class PeerDisks {
     peers.serve(
         PeerMethod.DISK_SPACE,
         (report, caller) -> {
-          conditions.put(new MemberId(report.getMemberId()).toNodeId(), conditionOf(report));
+          remember(new MemberId(report.getMemberId()).toNodeId(), report);
           return CompletableFuture.completedFuture(ownReport());
         });
   }
 
-  private static Condition conditionOf(SpaceReport report) {
-    return report.getFull() ? Condition.SHORT : Condition.HAS_ROOM;
+  private void remember(NodeId peer, DiskReport report) {
+    reports.put(peer, report.getSpace());
+    silent.remove(peer);
   }
 
-  private SpaceReport ownReport() {
-    return SpaceReport.newBuilder().setMemberId(self.value()).setFull(isSelfShort).build();
+  private DiskReport ownReport() {
+    return DiskReport.newBuilder().setMemberId(self.value()).setSpace(ownSpace).build();
   }
 
   /** Exchanges reports if necessary. Must be called periodically. */
-  void update(Membership membership, boolean isShort) {
-    isSelfShort = isShort;
-    conditions.keySet().removeIf(peer -> !membership.isVoter(peer));
-    if (!isShort && !conditions.containsValue(Condition.SHORT)) {
-      conditions.values().removeIf(condition -> condition != Condition.SHORT);
+  void update(Membership membership, Space space) {
+    ownSpace = space;
+    reports.keySet().removeIf(peer -> !membership.isVoter(peer));
+    if (space == Space.HAS_ROOM && reports.keySet().stream().noneMatch(this::isShort)) {
+      reports.values().removeIf(Space.HAS_ROOM::equals);
+      silent.clear();
       return;
     }
     for (NodeId peer : membership.members()) {
-      if (!peer.equals(self.toNodeId()) && called.add(peer)) {
+      if (!isSelf(peer) && called.add(peer)) {
         var unused =
             peers
                 .call(peer, PeerMethod.DISK_SPACE, ownReport(), null, TIMEOUT)
                 .whenComplete(
                     (report, failure) -> {
                       if (failure == null) {
-                        conditions.put(peer, conditionOf(report));
+                        remember(peer, report);
                       } else {
-                        // Silence neither begins nor ends a shortage.
-                        conditions.remove(peer, Condition.HAS_ROOM);
+                        silent.add(peer);
                       }
                       called.remove(peer);
                     });
@@ -76,21 +80,46 @@ final class PeerDisks {
     }
   }
 
-  /** Whether the peer has reported free space during the current shortage. */
+  /** Whether the peer has reported free space during the current shortage, and still answers. */
   boolean hasRoom(NodeId peer) {
-    return conditions.get(peer) == Condition.HAS_ROOM;
+    return reports.get(peer) == Space.HAS_ROOM && !silent.contains(peer);
   }
 
-  /** Returns whether no majority can commit an entry without using a disk's reserve, even if all stopped members return. */
-  boolean isMajorityShort(Membership membership, boolean assumeSelfShort) {
-    boolean countsSelf = assumeSelfShort && membership.isVoter(self.toNodeId());
-    if (!countsSelf && !conditions.containsValue(Condition.SHORT)) {
-      return false;
-    }
-    long lacking =
-        membership.voters().stream()
-            .filter(voter -> conditions.get(voter) == Condition.SHORT)
-            .count();
-    return 2 * (lacking + (countsSelf ? 1 : 0)) >= membership.voters().size();
+  /**
+   * Whether the remaining space must be kept for cleaning up. A silent voter may only be rebooting, so writes go on without it until
+   * a disk has used half of its reserve.
+   */
+  boolean isExhausted(Membership membership) {
+    return isInEveryQuorum(membership, this::isShort)
+        || (needsReserve(membership)
+            && membership.voters().stream().anyMatch(voter -> spaceOf(voter) == Space.CRITICAL));
+  }
+
+  /** Whether the voters that answer can commit an entry only with a disk's reserve. */
+  boolean needsReserve(Membership membership) {
+    return !isInEveryQuorum(membership, silent::contains)
+        && isInEveryQuorum(membership, voter -> isShort(voter) || silent.contains(voter));
+  }
+
+  /** Whether a shortage of this member would leave no majority with room. */
+  boolean needsOwnRoom(Membership membership) {
+    return isInEveryQuorum(membership, voter -> isSelf(voter) || isShort(voter));
+  }
+
+  private static boolean isInEveryQuorum(Membership membership, Predicate<NodeId> kind) {
+    long count = membership.voters().stream().filter(kind).count();
+    return count > 0 && 2 * count >= membership.voters().size();
+  }
+
+  private boolean isShort(NodeId member) {
+    return spaceOf(member) != Space.HAS_ROOM;
+  }
+
+  private Space spaceOf(NodeId member) {
+    return isSelf(member) ? ownSpace : reports.getOrDefault(member, Space.HAS_ROOM);
+  }
+
+  private boolean isSelf(NodeId member) {
+    return member.equals(self.toNodeId());
   }
 }

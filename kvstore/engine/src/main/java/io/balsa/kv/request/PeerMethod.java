@@ -13,7 +13,7 @@ import io.balsa.kv.proto.LeaseTimeToLiveResponse;
 import io.balsa.kv.proto.MoveLeaderRequest;
 import io.balsa.kv.proto.MoveLeaderResponse;
 import io.balsa.kv.proto.admin.MemberDetails;
-import io.balsa.kv.proto.command.SpaceReport;
+import io.balsa.kv.proto.peer.DiskReport;
 import io.balsa.kv.proto.peer.MemoryLimits;
 import io.balsa.kv.proto.peer.StateHashes;
 
@@ -44,8 +44,8 @@ public record PeerMethod<Q extends Message, R extends Message>(
       new PeerMethod<>("DataHash", HashKVRequest.parser(), HashKVResponse.parser());
 
   /** Tells a member whether the caller's disk is nearly full, and returns the same about the member's disk. */
-  public static final PeerMethod<SpaceReport, SpaceReport> DISK_SPACE =
-      new PeerMethod<>("DiskSpace", SpaceReport.parser(), SpaceReport.parser());
+  public static final PeerMethod<DiskReport, DiskReport> DISK_SPACE =
+      new PeerMethod<>("DiskSpace", DiskReport.parser(), DiskReport.parser());
 
   public static final PeerMethod<Empty, MemberDetails> DETAILS =
       new PeerMethod<>("Details", Empty.parser(), MemberDetails.parser());

@@ -165,17 +165,23 @@ final class DiskSpaceTest {
   }
 
   @Test
-  void stoppedMemberDoesNotCountAsFull() {
+  void stoppedMemberLetsWritesUseHalfOfAReserve() {
     startOnDocumentedVolumes();
     Machine full = machines.get(0);
     Machine healthy = machines.get(1);
-    machines.get(2).server.close();
+    Machine stopped = machines.get(2);
+    stopped.server.close();
 
-    full.isFilled = true;
+    full.otherFilesBytes = full.usableBytes() - 56 * MIB;
     long before = full.measurements.get();
     cluster.await(() -> full.measurements.get() > before + 20);
-
     assertThat(List.of(full, healthy)).allMatch(Machine::acceptsPut);
+
+    full.otherFilesBytes += 32 * MIB;
+    cluster.await(() -> !full.acceptsPut() && !healthy.acceptsPut());
+
+    stopped.server = KvServer.start(stopped.member.config(), stopped);
+    cluster.await(() -> full.acceptsPut() && healthy.acceptsPut());
   }
 
   @Test
