@@ -24,6 +24,7 @@ public final class ClientSession {
 
   private final ClientMemory memory;
   private final boolean isSpare;
+  private volatile boolean isHeld;
 
   /** Null once the connection has had a user. */
   private volatile @Nullable Authenticator auth;
@@ -56,6 +57,15 @@ public final class ClientSession {
   /** Whether the connection exceeds the limit of connections. It is only meant for pages, such as probes and metrics. */
   public boolean isSpare() {
     return isSpare;
+  }
+
+  /** Whether the client waits for the server's HTTP/2 settings, which a gRPC client does, but no HTTP probe. */
+  public boolean isHeld() {
+    return isHeld;
+  }
+
+  public void setHeld(boolean held) {
+    isHeld = held;
   }
 
   public boolean hasUser() {

@@ -61,11 +61,12 @@ public final class ConnectionGate {
 
   /**
    * Returns whether a client passes the closed gate, so that it can learn what is wrong. Probes, browsers and other HTTP
-   * clients do, because they send a request without waiting for the settings. Balsa's own client does, too.
+   * clients do, because they send a request without waiting for the settings. Balsa's own client does too, except on a
+   * spare connection, where it couldn't tell that its refused write had no effect.
    *
    * @param frames the bytes that have followed the client's preface so far; consumed by this method
    */
-  static boolean isExempt(ByteBuf frames) {
+  static boolean isExempt(ByteBuf frames, boolean isSpare) {
     if (frames.readableBytes() > HELD_BYTES_MAX) {
       return true;
     }
@@ -75,7 +76,7 @@ public final class ConnectionGate {
           frames.readSlice(Math.min(header.readUnsignedMedium(), frames.readableBytes()));
       byte type = header.readByte();
       if (type == Http2FrameTypes.HEADERS
-          || (type == Http2FrameTypes.SETTINGS && announcesFailover(payload))) {
+          || (type == Http2FrameTypes.SETTINGS && !isSpare && announcesFailover(payload))) {
         return true;
       }
     }

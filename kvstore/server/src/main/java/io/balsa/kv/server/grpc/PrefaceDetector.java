@@ -1,5 +1,6 @@
 package io.balsa.kv.server.grpc;
 
+import io.balsa.kv.http.ClientSession;
 import io.grpc.Attributes;
 import io.grpc.netty.InternalProtocolNegotiationEvent;
 import io.netty.buffer.ByteBuf;
@@ -104,9 +105,12 @@ public final class PrefaceDetector extends ByteToMessageDecoder {
       gate.add(ctx.channel(), () -> onGateChange(ctx));
       closeAfter(ctx, gate.holdTime(ctx.channel()));
     }
+    ClientSession session = ClientSession.of(ctx.channel());
     if (gate.isOpen(ctx.channel())
-        || ConnectionGate.isExempt(in.slice().skipBytes(PREFACE.length))) {
+        || ConnectionGate.isExempt(in.slice().skipBytes(PREFACE.length), session.isSpare())) {
       switchToGrpc(ctx);
+    } else {
+      session.setHeld(true);
     }
   }
 
@@ -120,6 +124,7 @@ public final class PrefaceDetector extends ByteToMessageDecoder {
   }
 
   private void switchToGrpc(ChannelHandlerContext ctx) {
+    ClientSession.of(ctx.channel()).setHeld(false);
     ChannelPipeline pipeline = ctx.pipeline();
     pipeline.addAfter(ctx.name(), null, grpc);
     pipeline.addLast(new MessagePieces());

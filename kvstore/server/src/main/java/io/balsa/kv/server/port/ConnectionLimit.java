@@ -123,10 +123,14 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     return false;
   }
 
-  /** The oldest spare connection gives way, so that silent ones can't keep a probe out. */
+  /** The oldest gRPC client gives way, or else the oldest connection. So neither a crowd nor silent clients keep a probe out. */
   private void addSpare(Channel listener, Channel connection) {
     if (spares.size() >= sparesMax) {
-      Channel oldest = spares.iterator().next();
+      Channel oldest =
+          spares.stream()
+              .filter(spare -> ClientSession.of(spare).isHeld())
+              .findFirst()
+              .orElse(spares.iterator().next());
       spares.remove(oldest);
       evict(listener, oldest);
     }
@@ -141,13 +145,8 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     expiry.cancel(false);
   }
 
-  /** The listener accepts no further connections until the closed one has released its file descriptor. */
   private static void evict(Channel listener, Channel connection) {
-    listener.config().setAutoRead(false);
-    connection
-        .closeFuture()
-        .addListener(
-            closed -> listener.eventLoop().execute(() -> listener.config().setAutoRead(true)));
+    listener.pipeline().get(AcceptBackpressure.class).pauseUntilClosed(connection);
     abort(connection);
   }
 

@@ -16,6 +16,7 @@ import io.netty.channel.socket.nio.NioServerDomainSocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.channel.unix.Socket;
+import io.netty.util.NetUtil;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -34,7 +35,8 @@ import org.jspecify.annotations.Nullable;
  * written to the disk. Until the server is ready, connections wait in the kernel's queue.
  */
 public final class ReservedPort implements AutoCloseable {
-  private static final int BACKLOG = 1024;
+  /** The system's maximum, because a crowd that reconnects waits here. */
+  private static final int BACKLOG = Math.max(1024, NetUtil.SOMAXCONN);
 
   private final SocketAddress address;
   private final Closeable socket;
@@ -174,7 +176,9 @@ public final class ReservedPort implements AutoCloseable {
     if (tls != null) {
       tls.setOn(nettyChannel);
     }
-    nettyChannel.pipeline().addLast(new AlreadyBound(), connections);
+    nettyChannel
+        .pipeline()
+        .addLast(new AlreadyBound(), new AcceptBackpressure(nettyChannel), connections);
     nettyChannel.closeFuture().addListener(closed -> deleteFile());
     return nettyChannel;
   }

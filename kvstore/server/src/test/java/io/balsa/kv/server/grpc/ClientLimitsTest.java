@@ -7,6 +7,8 @@ import com.google.common.io.Closer;
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.call.TestMember;
+import io.balsa.kv.client.StoreClient;
+import io.balsa.kv.client.StoreErrors;
 import io.balsa.kv.http.HttpRoutes;
 import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.proto.KVGrpc;
@@ -156,11 +158,7 @@ final class ClientLimitsTest {
   @Test
   void idleClientMayPing() throws Exception {
     try (RawHttp2Client client = new RawHttp2Client(socket.address())) {
-      for (int i = 0; i < 20; i++) {
-        client.send(RawHttp2Client.PING, 0, 0, new byte[8]);
-        client.flush();
-        assertThat(client.next(RawHttp2Client.PING).flags()).isEqualTo(1);
-      }
+      ping(client, 20);
     }
   }
 
@@ -206,10 +204,7 @@ final class ClientLimitsTest {
 
   @Test
   void connectionBeyondTheLimitGetsPagesButIsNeverReadyForGrpc() throws IOException {
-    try (Closer clients = Closer.create()) {
-      for (int i = 0; i < 3; i++) {
-        clients.register(connect(socket));
-      }
+    try (Closer clients = occupyConnections()) {
       try (RawHttp2Client probe = new RawHttp2Client(socket.address());
           RawHttp2Client grpc = new RawHttp2Client(socket.address())) {
         probe.startCall(1, PUT);
@@ -223,6 +218,55 @@ final class ClientLimitsTest {
             .isInstanceOf(EOFException.class);
       }
     }
+  }
+
+  @Test
+  void writeBeyondTheLimitOfConnectionsIsNotSent() throws IOException {
+    String endpoint = "127.0.0.1:" + socket.address().getPort();
+    try (Closer clients = occupyConnections();
+        StoreClient late = StoreClient.builder(List.of(endpoint)).build()) {
+      assertThatThrownBy(() -> late.put("k", "v").join())
+          .matches(failure -> !StoreErrors.isOutcomeUnknown(failure));
+    }
+  }
+
+  @Test
+  void crowdBeyondTheLimitDoesNotEvictASlowProbe() throws IOException {
+    ReservedPort other = bind();
+    Duration hour = Duration.ofHours(1);
+    ClientPort.Settings settings =
+        new ClientPort.Settings(MIB, 100, Duration.ofNanos(1), hour, hour);
+    try (ClientPort oneLoop =
+            ClientPort.serveHttp(List.of(other), settings, new HttpRoutes(), limits);
+        RawHttp2Client admitted = new RawHttp2Client(other.address());
+        Socket second = connect(other);
+        Socket third = connect(other);
+        Socket probe = connect(other);
+        Closer crowd = Closer.create()) {
+      for (int i = 0; i < 5; i++) {
+        crowd.register(new RawHttp2Client(other.address())::close);
+        // Each ping takes an iteration of the loop, which meanwhile reads the new client's preface.
+        ping(admitted, 10);
+      }
+
+      assertThat(answers(probe, "GET")).isTrue();
+    }
+  }
+
+  private static void ping(RawHttp2Client client, int times) throws IOException {
+    for (int i = 0; i < times; i++) {
+      client.send(RawHttp2Client.PING, 0, 0, new byte[8]);
+      client.flush();
+      assertThat(client.next(RawHttp2Client.PING).flags()).isEqualTo(1);
+    }
+  }
+
+  private Closer occupyConnections() throws IOException {
+    Closer clients = Closer.create();
+    for (int i = 0; i < 3; i++) {
+      clients.register(connect(socket));
+    }
+    return clients;
   }
 
   @Test
