@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 
 /** A channel that sends all calls to one member until this member is unavailable, and then to the next. Thread-safe. */
@@ -38,7 +39,12 @@ final class ClusterChannel extends Channel {
         options.getDeadline() == null && !UNLIMITED.contains(method.getBareMethodName());
     CallOptions limited =
         needsDeadline ? timeout.map(options::withDeadlineAfter).orElse(options) : options;
-    return new RetryingCall<>(this, method, limited, retries ? members.size() - 1 : 0);
+    return new RetryingCall<>(this, method, limited, otherMembers());
+  }
+
+  /** Returns how many members a call may try after the first one. */
+  private int otherMembers() {
+    return retries ? members.size() - 1 : 0;
   }
 
   @Override
@@ -64,6 +70,22 @@ final class ClusterChannel extends Channel {
     MemberConnection next = members.get((members.indexOf(failed) + 1) % members.size());
     current.compareAndSet(failed, next);
     return next;
+  }
+
+  /** Logs in at the first member that can serve it. A login may be repeated. */
+  CompletableFuture<Void> logIn() {
+    return logIn(current(), otherMembers());
+  }
+
+  private CompletableFuture<Void> logIn(MemberConnection member, int otherMembers) {
+    return member
+        .token()
+        .thenAccept(token -> {})
+        .exceptionallyCompose(
+            failure ->
+                otherMembers > 0 && StoreErrors.concernsMember(failure)
+                    ? logIn(leave(member), otherMembers - 1)
+                    : CompletableFuture.failedFuture(failure));
   }
 
   /** See {@link StoreClient#connect}. */

@@ -102,7 +102,7 @@ public final class StoreClient implements AutoCloseable {
 
   /** Logs in now if the client has a user, so that the first call needn't. */
   public CompletableFuture<Void> logIn() {
-    return channel.current().token().thenAccept(token -> {});
+    return channel.logIn();
   }
 
   /** Returns the channel for generated stubs. Its calls have the client's token, timeout and retries. */

@@ -91,6 +91,15 @@ final class StoreClientTest {
     }
   }
 
+  @Test
+  void loginContinuesOnNextMember() {
+    try (StoreClient retrying = client(DOWN, up).user("root", "secret").build();
+        StoreClient lost = client(DOWN, DOWN).user("root", "secret").build()) {
+      assertThat(retrying.logIn()).succeedsWithin(PATIENCE);
+      assertThatThrownBy(() -> lost.logIn().join()).matches(StoreErrors::isUnavailable);
+    }
+  }
+
   /** In gRPC-Java 1.85.1, such calls can throw "Resolution is pending" (findings/grpc-java-enter-idle.sh). */
   @Test
   void callsStartWhileTheirChannelEntersIdleMode() {
