@@ -27,6 +27,9 @@ public final class ReadinessGate {
   /** The Go client repeats a write only after this text, which means "no effect". It repeats reads after any text. */
   private static final String GO_CLIENT_RETRY = "there is no connection available";
 
+  /** A gRPC client backs off for at most 120 s, plus a fifth of jitter. */
+  private static final Duration RECONNECT_MAX = Duration.ofSeconds(150);
+
   private final Fitness fitness;
   private final Lane timer;
   private final Set<CompletableFuture<Void>> held =
@@ -34,6 +37,9 @@ public final class ReadinessGate {
 
   /** The open calls whose clients could use another member. */
   private final Set<DispatchedCall> movable = Collections.synchronizedSet(new LinkedHashSet<>());
+
+  /** Cancels the timer of {@link #endRenewalsLater}. Guarded by {@link #fitness}. */
+  private Runnable keepRenewals = () -> {};
 
   public ReadinessGate(Fitness fitness, Lane timer) {
     this.fitness = fitness;
@@ -104,7 +110,9 @@ public final class ReadinessGate {
   }
 
   private void onChange(State state) {
+    keepRenewals.run();
     if (state == State.FIT) {
+      endRenewalsLater();
       List.copyOf(held).forEach(call -> call.complete(null));
     } else if (state.isUnfit()) {
       CallException ended =
@@ -116,6 +124,21 @@ public final class ReadinessGate {
           call.fail(ended);
         }
       }
+    }
+  }
+
+  /**
+   * Ends the streams of renewals that have outlasted an unfit state, once their clients have reconnected. Each keeps a connection that
+   * has received GOAWAY, so its client would count twice towards the limit of connections.
+   */
+  private void endRenewalsLater() {
+    List<DispatchedCall> renewals =
+        List.copyOf(movable).stream().filter(call -> call.rpc().has(Rpc.Trait.RENEWAL)).toList();
+    if (!renewals.isEmpty()) {
+      var ended =
+          new CallException(KvError.CALL_ABANDONED, "its connection is closing; open a new stream");
+      keepRenewals =
+          timer.schedule(RECONNECT_MAX, () -> renewals.forEach(call -> call.fail(ended)))::cancel;
     }
   }
 

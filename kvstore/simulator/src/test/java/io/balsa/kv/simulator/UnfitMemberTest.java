@@ -15,6 +15,7 @@ import io.balsa.kv.proto.lock.LockRequest;
 import io.balsa.kv.proto.lock.LockResponse;
 import io.balsa.kv.proto.lock.UnlockRequest;
 import io.balsa.kv.simulator.client.Reply;
+import io.balsa.kv.simulator.client.SimCall;
 import io.balsa.kv.simulator.client.SimClient;
 import io.balsa.kv.simulator.lease.KeepAlive;
 import io.balsa.kv.simulator.member.SimMember;
@@ -99,6 +100,21 @@ final class UnfitMemberTest {
         .singleElement()
         .asString()
         .contains("its disk is full");
+  }
+
+  @Test
+  void renewalsLeaveTheirOldConnectionLongAfterARecovery() {
+    SimCall old = atFollower.open(Rpc.LEASE_KEEP_ALIVE, new KeepAlive(run, atFollower));
+    fillDisk();
+    follower.disk().heal();
+    world.sleep(120 * SECOND);
+    SimCall recent = atFollower.open(Rpc.LEASE_KEEP_ALIVE, new KeepAlive(run, atFollower));
+    assertThat(old.isOpen()).as("while the client may still back off").isTrue();
+
+    world.sleep(60 * SECOND);
+
+    assertThat(old.isOpen()).isFalse();
+    assertThat(recent.isOpen()).isTrue();
   }
 
   @Test
