@@ -13,6 +13,7 @@ import io.balsa.kv.proto.MoveLeaderRequest;
 import io.balsa.kv.simulator.client.Reply;
 import io.balsa.kv.simulator.client.SimClient;
 import io.balsa.kv.simulator.member.SimMember;
+import io.balsa.kv.simulator.run.Phase;
 import io.balsa.kv.simulator.run.SimCluster;
 import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.raft.model.NodeId;
@@ -72,8 +73,11 @@ final class MemberCalls {
         call(pinned, Rpc.MOVE_LEADER, MoveLeaderRequest.newBuilder().setTargetID(target.getID()));
   }
 
+  /** The client also moves on after a failure. With both steps, it could call only the absent half of the members. */
   private Reply<?> call(Rpc rpc, Message.Builder request) {
-    client.moveOn();
+    if (run.phase() != Phase.MAJORITY) {
+      client.moveOn();
+    }
     return call(client, rpc, request);
   }
 
