@@ -29,7 +29,7 @@ func compareWorlds(ctx context.Context, o options, systems []system) (passed boo
 		return false, err
 	}
 	defer lock.Close()
-	programs, err := fingerprint(systems)
+	programs, err := fingerprint(systems, o.settings)
 	if err != nil {
 		return false, err
 	}
@@ -95,8 +95,8 @@ func (r *result) decide(dir string, roundsMax int, run func(logs string) ([]outc
 	}
 }
 
-// fingerprint identifies this tool, the servers, and Balsa's libraries and JVM options.
-func fingerprint(systems []system) (string, error) {
+// fingerprint identifies this tool and its settings, the servers, and Balsa's libraries and JVM options.
+func fingerprint(systems []system, settings map[string]string) (string, error) {
 	files := []string{"/proc/self/exe"}
 	for _, s := range systems {
 		program, err := filepath.EvalSymlinks(s.Program)
@@ -107,7 +107,7 @@ func fingerprint(systems []system) (string, error) {
 		files = append(append(files, program), jars...)
 	}
 	hash := sha256.New()
-	fmt.Fprintln(hash, os.Getenv("JAVA_HOME"), os.Getenv("JAVA_OPTS"), os.Getenv("BALSA_HEAP"))
+	fmt.Fprintln(hash, settings, os.Getenv("JAVA_HOME"), os.Getenv("JAVA_OPTS"), os.Getenv("BALSA_HEAP"))
 	for _, file := range files {
 		data, err := os.ReadFile(file)
 		if err != nil {

@@ -20,6 +20,7 @@ Balsa loses a world if its clients fare worse than etcd's in every round. Needs 
   --list            prints the chosen worlds and all scenarios, and runs nothing
   --out DIR         keeps results, timelines and logs (default: target/worlds); the same command resumes from there
   --json            prints JSON instead of a table
+  --warm SECONDS    puts the members under load first, so that they aren't new (default for drawn worlds: 0)
 
 Drawn worlds:
   --seeds N         the number of worlds (default: 40, which has every kind of fault at one, most and all members)
@@ -38,7 +39,6 @@ Scenarios, which have their own defaults:
   --mb N, --puts N, --writers N
                     the stored megabytes, the puts per second, and the puts in flight
   --compressible F  the share of each value that is zeros, from 0 to 1
-  --warm SECONDS    the warm-up
   --flags 'FLAG...' further flags for the members
   --run COMMAND     what the scenario "shell" runs instead of bash
 
@@ -47,7 +47,7 @@ Exits with 0 if Balsa has passed, with 1 if it has lost a world or missed a scen
 `
 
 var (
-	commonOptions  = []string{"list", "out", "json"}
+	commonOptions  = []string{"list", "out", "json", "warm"}
 	worldOptions   = []string{"seeds", "first", "seed", "rounds", "fresh"}
 	numberSettings = []string{"members", "rtt", "mbit", "loss", "mb", "puts", "writers", "compressible", "warm"}
 	textSettings   = []string{"tcp", "disk", "flags", "run"}
@@ -118,10 +118,9 @@ func parseOptions(arguments []string) (o options, err error) {
 func (o *options) accept(name, value string) error {
 	isNumber, isForWorlds := slices.Contains(numberSettings, name), slices.Contains(worldOptions, name)
 	switch {
-	case slices.Contains(commonOptions, name):
 	case isForWorlds && o.scenario != nil:
 		return fmt.Errorf("--%s doesn't apply to a scenario", name)
-	case !isForWorlds && o.scenario == nil:
+	case !isForWorlds && o.scenario == nil && !slices.Contains(commonOptions, name):
 		return fmt.Errorf("--%s applies only to scenarios", name)
 	case choices[name] != nil && !slices.Contains(choices[name], value):
 		return fmt.Errorf("--%s must be one of %s", name, strings.Join(choices[name], ", "))

@@ -27,6 +27,9 @@ type stage struct {
 func play(w world, c *cluster, awaitStart func()) outcome {
 	timeline.Println("world:", w)
 	w.build(c)
+	if seconds := setting("warm", 0); seconds > 0 {
+		c.warmUp(seconds)
+	}
 	s := &stage{cluster: c, recorder: newRecorder()}
 	users := s.connectUsers()
 	for i := range c.m {

@@ -50,6 +50,7 @@ func init() { runtime.LockOSThread() } // No site may move the main thread into 
 // sandboxMain never returns. It stops early when its standard input ends, which also happens if the command is killed.
 func sandboxMain(ctx context.Context, o options) {
 	runtime.GOMAXPROCS(16) // Links and volumes sleep in system calls.
+	settings = o.settings
 	var j job
 	check(json.Unmarshal([]byte(os.Getenv(jobVariable)), &j))
 	timeline = log.New(must(os.Create(filepath.Join(j.Logs, "timeline.txt"))), "", log.Ltime|log.Lmicroseconds)

@@ -47,7 +47,7 @@ type row struct {
 	Value string `json:"value"`
 }
 
-// The state of the sandbox's scenario.
+// The settings of the sandbox, and the results of its scenario.
 var (
 	settings     map[string]string
 	usedSettings sync.Map
@@ -56,7 +56,6 @@ var (
 )
 
 func playScenario(j job, o options) {
-	settings = o.settings
 	o.scenario.play(newCluster(j))
 	for name := range settings {
 		if _, isUsed := usedSettings.Load(name); !isUsed {
