@@ -154,7 +154,8 @@ public final class DiskMonitor {
     if (peers.isExhausted(status.membership())) {
       if (allowedBytes > 0) {
         LOG.warn(
-            "refusing writes that need space, because no majority of the members has free disk space; start any stopped members, enlarge the volumes, or delete keys and compact the history");
+            "refusing writes that need space, because no majority of the members has free disk space; start any stopped members, enlarge the volumes of {}, or delete keys and compact the history",
+            peers.shortVoters(status.membership()));
       }
       allowedBytes = 0;
       return;
@@ -174,7 +175,7 @@ public final class DiskMonitor {
       return plan.reserveBytes() / 8;
     }
     // A burst may take a little of the reserve, so that the shortage begins and is reported.
-    return (isUnderPressure && !isShort) || peers.needsOwnRoom(membership)
+    return !isShort || peers.needsOwnRoom(membership)
         ? headroomBytes + plan.reserveBytes() / 4
         : Long.MAX_VALUE;
   }

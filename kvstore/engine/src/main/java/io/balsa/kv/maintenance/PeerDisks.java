@@ -8,6 +8,7 @@ import io.balsa.kv.request.PeerMethod;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -92,7 +93,8 @@ final class PeerDisks {
   boolean isExhausted(Membership membership) {
     return isInEveryQuorum(membership, this::isShort)
         || (needsReserve(membership)
-            && membership.voters().stream().anyMatch(voter -> spaceOf(voter) == Space.CRITICAL));
+            && membership.voters().stream()
+                .anyMatch(voter -> spaceOf(voter) == Space.CRITICAL && !silent.contains(voter)));
   }
 
   /** Whether the voters that answer can commit an entry only with a disk's reserve. */
@@ -104,6 +106,10 @@ final class PeerDisks {
   /** Whether a shortage of this member would leave no majority with room. */
   boolean needsOwnRoom(Membership membership) {
     return isInEveryQuorum(membership, voter -> isSelf(voter) || isShort(voter));
+  }
+
+  List<NodeId> shortVoters(Membership membership) {
+    return membership.voters().stream().filter(this::isShort).toList();
   }
 
   private static boolean isInEveryQuorum(Membership membership, Predicate<NodeId> kind) {

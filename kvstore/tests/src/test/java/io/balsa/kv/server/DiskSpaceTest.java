@@ -1,6 +1,7 @@
 package io.balsa.kv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
@@ -182,6 +183,19 @@ final class DiskSpaceTest {
 
     stopped.server = KvServer.start(stopped.member.config(), stopped);
     cluster.await(() -> full.acceptsPut() && healthy.acceptsPut());
+  }
+
+  @Test
+  void putThatWouldUseUpTheReserveIsRefusedWithoutPressure() {
+    start(3, 64 * MIB, "--max-request-bytes=" + 10 * MIB, "--balsa-memory=256MiB");
+    Machine machine = machines.get(0);
+    machine.otherFilesBytes = machine.usableBytes() - 25 * MIB;
+    long before = machine.measurements.get();
+    cluster.await(() -> machine.measurements.get() > before + 4);
+
+    assertThatThrownBy(() -> machine.client.put("large", "x".repeat(9 * MIB)))
+        .hasMessageContaining(KvError.NO_SPACE.text());
+    assertThat(machine.acceptsPut()).isTrue();
   }
 
   @Test
