@@ -32,6 +32,9 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
   /** The approximate heap size of a connection with one call. */
   public static final int CONNECTION_BYTES = (8 << 10) + CALL_BYTES;
 
+  /** In a heap of so many times a command's size, its copies leave two thirds to everything else. */
+  private static final long HEAP_PER_COMMAND = 24;
+
   private static final long COMMAND_COPIES =
       Arrays.stream(Part.values()).mapToLong(part -> part.commands).sum();
 
@@ -87,9 +90,13 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
     long missing = SHARED_BYTES_MIN - sharedBytes(heapBytes, commandBytes, hasArchive);
     if (missing > 0) {
       throw new UsageException(
-          ("a heap of %s is at least %s too small for requests of %s: increase the heap (BALSA_HEAP,"
-                  + " --balsa-memory), or reduce --max-request-bytes if the store holds no such values")
-              .formatted(mib(heapBytes), mib(missing), mib(commandBytes)));
+          ("a heap of %s is at least %s too small for requests of %s: increase the heap, preferably to BALSA_HEAP=%sm,"
+                  + " and --balsa-memory if it is set. Or reduce --max-request-bytes, if the store holds no such values")
+              .formatted(
+                  mib(heapBytes),
+                  mib(missing),
+                  mib(commandBytes),
+                  Math.max(64, HEAP_PER_COMMAND * commandBytes / MIB)));
     }
   }
 
@@ -98,9 +105,9 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
     this(heapBytes, heapBytes, commandBytes, false);
   }
 
-  /** The size of the largest command that other members may propose. Copies beyond the plan leave two thirds of the heap alone. */
+  /** The size of the largest command that other members may propose. */
   public long commandBytesMax() {
-    return Math.max(Math.max(commandBytes, DEFAULT.commandBytes), heapBytes / 24);
+    return Math.max(Math.max(commandBytes, DEFAULT.commandBytes), heapBytes / HEAP_PER_COMMAND);
   }
 
   private static long sharedBytes(long heapBytes, int commandBytes, boolean hasArchive) {

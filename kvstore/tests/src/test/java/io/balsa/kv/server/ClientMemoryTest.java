@@ -281,12 +281,12 @@ final class ClientMemoryTest {
   }
 
   @Test
-  void requestAboveTheDefaultSizeOfAFrameIsReplicated() {
-    List<String> flags = List.of("--max-request-bytes=" + (66 << 20), "--election-timeout=3000");
+  void largestPossibleRequestIsReplicated() {
+    List<String> flags = List.of("--max-request-bytes=" + (60 << 20), "--election-timeout=3000");
     cluster = TestClusters.balsaProcesses(dir, 2, "1g", flags);
     resources.add("the cluster", cluster::close);
     PutRequest huge =
-        LARGE_PUT.toBuilder().setValue(ByteString.copyFrom(new byte[65 << 20])).build();
+        LARGE_PUT.toBuilder().setValue(ByteString.copyFrom(new byte[(60 << 20) - 100])).build();
 
     assertThat(connect().kv().put(huge).getHeader().getRevision()).isEqualTo(2);
   }

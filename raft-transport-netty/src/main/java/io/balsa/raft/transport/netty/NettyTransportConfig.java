@@ -24,7 +24,7 @@ record NettyTransportConfig(
   static final long OUTBOUND_BYTES_DEFAULT = 64L << 20;
 
   private static final int FRAME_BYTES_LEAST = 4 << 10;
-  private static final int FRAME_BYTES_MOST = 1 << 30;
+  private static final int FRAME_BYTES_MOST = 512 << 20;
   private static final int IO_THREADS_MOST = 64;
 
   NettyTransportConfig {

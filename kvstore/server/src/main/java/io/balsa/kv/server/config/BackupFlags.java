@@ -5,7 +5,6 @@ import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.model.UsageException;
 import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.ArchiverConfig;
-import io.balsa.raft.archive.ObjectStore;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -27,11 +26,7 @@ final class BackupFlags {
     if (flags.isDefault(URL) && !(flags.isDefault(RETENTION) && flags.isDefault(KEY_FILE))) {
       throw new UsageException("--%s and --%s require --%s".formatted(RETENTION, KEY_FILE, URL));
     }
-    if (hasArchive(flags) && memory.commandBytes() > ObjectStore.BYTES_MAX / 2) {
-      throw new UsageException(
-          "--%s requires a --max-request-bytes below %d MiB"
-              .formatted(URL, ObjectStore.BYTES_MAX / 2 >> 20));
-    }
+
     Duration retention = flags.duration(RETENTION);
     ArchiverConfig usual = ArchiverConfig.DEFAULT;
     ArchiverConfig archiver =

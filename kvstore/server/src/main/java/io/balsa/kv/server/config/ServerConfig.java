@@ -104,11 +104,11 @@ public record ServerConfig(
   private static final int ELECTION_MILLIS_MAX = 50_000;
   private static final int LEARNERS_MAX = 1000;
   private static final int RETENTION_HOURS_MAX = 1_000_000;
-  private static final int REQUEST_BYTES_MAX = 512 << 20;
+
   private static final String MEMORY = "balsa-memory";
 
-  /** Has room for the largest request under any flags, because other members and earlier starts may have had other flags. */
-  public static final int PEER_FRAME_BYTES_MAX = REQUEST_BYTES_MAX + (4 << 20);
+  /** A request must fit into one frame between members, which has 64 MiB. */
+  private static final int REQUEST_BYTES_MAX = 60 << 20;
 
   /** The chunks in memory while a member receives a snapshot, or sends two. */
   private static final int SNAPSHOT_CHUNKS = 8;

@@ -67,7 +67,6 @@ public final class TcpPeerPort implements PeerPort {
             .bind(MemberUrls.endpoint(listen))
             .httpResponder(new PeerHttp(unknownPeers))
             .reusePort(config.reusePort())
-            .frameBytesMax(ServerConfig.PEER_FRAME_BYTES_MAX)
             .outboundBytesMax(config.memory().bytes(Part.SEND_QUEUES))
             .livenessTimeout(config.peerLivenessTimeout())
             .unknownPeerHandler(unknownPeers);

@@ -57,5 +57,7 @@ final class ResourcePlansTest {
     assertThat(fitting.clientPort().requestBytesMax()).isEqualTo(10 << 20);
     assertThatThrownBy(() -> config("--balsa-memory=96MiB", "--max-request-bytes=" + (32 << 20)))
         .hasMessageContainingAll("--max-request-bytes", "BALSA_HEAP");
+    assertThatThrownBy(() -> config("--max-request-bytes=" + (64 << 20)))
+        .hasMessageContainingAll("--max-request-bytes", "" + (60 << 20));
   }
 }
