@@ -66,7 +66,7 @@ public final class BalsaMain {
 
   public static void main(String[] args) {
     SerialHeap.ofJvm()
-        .map(heap -> new HeapSizer(heap, System::nanoTime))
+        .map(heap -> new HeapSizer(heap, System::nanoTime, CpuProbe::isStarved))
         .ifPresent(sizer -> runPeriodically(sizer, HeapSizer.PERIOD_SECONDS));
     Thread.setDefaultUncaughtExceptionHandler(BalsaMain::onUncaught);
     disableDnsCache();

@@ -1,6 +1,7 @@
 package io.balsa.kv.daemon;
 
 import java.time.Duration;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -35,6 +36,9 @@ final class HeapSizer implements Runnable {
   /** A large heap is collected again after this time, because its data may no longer be live. */
   static final Duration RETRY_INTERVAL = Duration.ofMinutes(5);
 
+  /** A lack of CPU time postpones a collection that only saves memory by this time. */
+  static final Duration STARVED_DELAY = Duration.ofSeconds(20);
+
   /** The default base of the heap. With larger caches, each collection could take as long as an election timeout. */
   static final long BASE_BYTES_MAX = 512L << 20;
 
@@ -50,12 +54,14 @@ final class HeapSizer implements Runnable {
 
   private final Heap heap;
   private final LongSupplier nanoClock;
+  private final BooleanSupplier isStarved;
 
   /** A new member has to catch up, and its clients reconnect. Enlarging the heap during the start spares them the pause. */
   private boolean isBusy = true;
 
   private long youngCollections;
   private int periods;
+  private long postponedUntil;
 
   // The last full collection.
   private boolean wasBusy;
@@ -63,21 +69,24 @@ final class HeapSizer implements Runnable {
   private long collectedAt;
   private long pauseNanos;
 
-  HeapSizer(Heap heap, LongSupplier nanoClock) {
+  /** @param isStarved returns whether the process lacks CPU time; may be expensive */
+  HeapSizer(Heap heap, LongSupplier nanoClock, BooleanSupplier isStarved) {
     this.heap = heap;
     this.nanoClock = nanoClock;
+    this.isStarved = isStarved;
     this.youngCollections = heap.youngCollections();
     this.collectedAt = nanoClock.getAsLong();
+    this.postponedUntil = collectedAt;
   }
 
   @Override
   public void run() {
     measureLoad();
-    long start = nanoClock.getAsLong();
-    long elapsed = start - collectedAt;
+    long elapsed = nanoClock.getAsLong() - collectedAt;
     if ((isBusy && !wasBusy)
         || hasOutgrownBase()
-        || (elapsed >= PAUSE_FACTOR * pauseNanos && canShrink(elapsed))) {
+        || (elapsed >= PAUSE_FACTOR * pauseNanos && canShrink(elapsed) && canAffordPause())) {
+      long start = nanoClock.getAsLong();
       heap.collect(isBusy);
       wasBusy = isBusy;
       liveBytes = heap.oldBytes();
@@ -97,6 +106,15 @@ final class HeapSizer implements Runnable {
   /** Garbage alone must not fill the heap beyond its base, however long collections take. */
   private boolean hasOutgrownBase() {
     return heap.oldBytes() > Math.max(BASE_BYTES_MAX, 2 * liveBytes);
+  }
+
+  /** With a tenth of a processor, even a small heap's collection would outlast the election timeout. */
+  private boolean canAffordPause() {
+    long now = nanoClock.getAsLong();
+    if (now - postponedUntil >= 0 && isStarved.getAsBoolean()) {
+      postponedUntil = now + STARVED_DELAY.toNanos();
+    }
+    return now - postponedUntil >= 0;
   }
 
   private boolean canShrink(long elapsedNanos) {

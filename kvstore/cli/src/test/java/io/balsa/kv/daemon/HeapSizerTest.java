@@ -20,7 +20,8 @@ final class HeapSizerTest {
   private long live = 10 * MIB;
   private long old = live;
   private long now;
-  private final HeapSizer sizer = new HeapSizer(new FakeHeap(), () -> now);
+  private boolean isStarved;
+  private final HeapSizer sizer = new HeapSizer(new FakeHeap(), () -> now, () -> isStarved);
 
   @BeforeEach
   void newMemberIsBusyUntilItProvesQuiet() {
@@ -57,6 +58,23 @@ final class HeapSizerTest {
     run(PAUSE.multipliedBy(HeapSizer.PAUSE_FACTOR).toSeconds() - 1, 0);
     assertThat(collections).hasSize(1);
     run(1, 0);
+    assertThat(collections).hasSize(2);
+  }
+
+  @Test
+  void starvedMemberPausesOnlyIfGarbageOutgrowsTheBase() {
+    isStarved = true;
+    old = 100 * MIB;
+    run(3600, 0);
+    assertThat(collections).isEmpty();
+
+    old = HeapSizer.BASE_BYTES_MAX + MIB;
+    run(1, 0);
+    assertThat(collections).hasSize(1);
+
+    old = 100 * MIB;
+    isStarved = false;
+    run(HeapSizer.STARVED_DELAY.toSeconds(), 0);
     assertThat(collections).hasSize(2);
   }
 
