@@ -122,4 +122,24 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- The members of the slow tests live for seconds, in which the optimizing compiler only costs time. The quick build uses it. -->
+    <profile>
+      <id>full</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <configuration>
+              <environmentVariables>
+                <JAVA_OPTS>-XX:TieredStopAtLevel=1</JAVA_OPTS>
+              </environmentVariables>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>
