@@ -296,7 +296,7 @@ final class ClientMemoryTest {
     AuthClient client =
         start(2, "--balsa-memory=128MiB", "--max-txn-ops=100000", "--max-request-bytes=8000000");
     cluster.member(1).stop();
-    cluster.member(1).start(SMALLEST);
+    cluster.member(1).start(SMALLEST, "--max-request-bytes=1572864");
     cluster.member(1).awaitReady();
     String name = "r".repeat(10_000);
 
