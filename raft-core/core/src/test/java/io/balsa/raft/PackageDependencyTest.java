@@ -31,10 +31,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
 /** The allowed dependencies between packages, and the calls that the protocol may not make. */
+@Tag("slow")
 final class PackageDependencyTest {
   private static final String ROOT = "io.balsa.raft";
 

@@ -28,9 +28,11 @@ import javax.tools.JavaCompiler;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Rules for the sources of all modules. The forbidden words are split here so that this file passes too. */
+@Tag("slow")
 final class HouseRulesTest {
   private static final int FILE_LINES_MAX = 800;
   private static final int METHOD_LINES_MAX = 70;

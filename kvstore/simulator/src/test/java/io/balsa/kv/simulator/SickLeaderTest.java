@@ -23,9 +23,11 @@ import io.balsa.raft.testkit.world.World;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Renewals while a queue of the leader is full, or its threads hang. */
+@Tag("slow")
 final class SickLeaderTest {
   private static final long LEASE = 7;
 

@@ -34,9 +34,11 @@ import java.time.ZoneOffset;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.Date;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("slow")
 final class JwtTokensTest {
   private static final Clock NOON =
       Clock.fixed(Instant.parse("2030-01-01T12:00:00Z"), ZoneOffset.UTC);

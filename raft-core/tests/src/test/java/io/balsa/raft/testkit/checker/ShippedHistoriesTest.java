@@ -11,11 +11,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The histories in {@code src/test/resources/histories}. The name of each folder is the expected verdict. */
+@Tag("slow")
 final class ShippedHistoriesTest {
   private static final Path HISTORIES = Path.of("src/test/resources/histories");
   private static final SearchLimits LIMITS = SearchLimits.within(Duration.ofMinutes(2));

@@ -11,9 +11,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Keeps the planted bugs in step with the sources. {@code examples/bin/simulate --bug all} searches for them. */
+@Tag("slow")
 final class PlantedBugTest {
   private enum Simulations implements Supplier<SeedRunner> {
     REGISTER;
