@@ -422,7 +422,8 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     feedReads(reads, false, now);
     feedReads(leaseReads, true, now);
     progress.update(now);
-    if (core.nextDeadline() <= now) {
+    // The core times the hint's write from its last input, so that input must be recent.
+    if (core.nextDeadline() <= now || commitHintDueAt <= now) {
       passTime(now);
     }
     context.proposals().expire(now);

@@ -11,6 +11,8 @@ import io.balsa.raft.file.FileSnapshotStore;
 import io.balsa.raft.memory.MemoryLogStore;
 import io.balsa.raft.memory.MemoryNetwork;
 import io.balsa.raft.memory.MemorySnapshotStore;
+import io.balsa.raft.message.GroupMessage;
+import io.balsa.raft.message.Message;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
@@ -26,6 +28,7 @@ import io.balsa.raft.spi.DurableStateMachine;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.SnapshotStore;
 import io.balsa.raft.spi.StateMachine;
+import io.balsa.raft.spi.Transport;
 import io.balsa.raft.testkit.disk.FaultyDisk;
 import io.balsa.raft.testkit.disk.MemoryDisk;
 import java.io.ByteArrayInputStream;
@@ -35,6 +38,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -56,6 +60,7 @@ final class VirtualTimeTest {
   private static final int HOUR_OF_BYTES = 3_600 * BYTES_PER_SECOND;
   private static final RaftConfig CONFIG =
       RaftConfig.builder()
+          .heartbeatInterval(Duration.ofMillis(70)) // Other timers expire between two heartbeats.
           .keepEntries(1)
           .snapshotChunkBytes(100)
           .snapshotBytesPerSecond(BYTES_PER_SECOND)
@@ -64,6 +69,31 @@ final class VirtualTimeTest {
   private final ManualRuntime runtime = new ManualRuntime(1);
   private final MemoryNetwork network = new MemoryNetwork(runtime);
   private final Map<NodeId, RaftHost> hosts = new TreeMap<>();
+  private final List<Message> sent = new ArrayList<>();
+
+  /** Records the messages that a host sends. */
+  private record Tapped(Transport transport, List<Message> sent) implements Transport {
+    @Override
+    public void start(Inbound inbound) {
+      transport.start(inbound);
+    }
+
+    @Override
+    public void setEndpoint(NodeId peer, String endpoint) {
+      transport.setEndpoint(peer, endpoint);
+    }
+
+    @Override
+    public void send(NodeId to, List<GroupMessage> messages) {
+      messages.forEach(each -> sent.add(each.message()));
+      transport.send(to, messages);
+    }
+
+    @Override
+    public void close() {
+      transport.close();
+    }
+  }
 
   /** Counts commands. Its snapshots have the given size. */
   private static class Machine implements StateMachine<Integer> {
@@ -293,6 +323,23 @@ final class VirtualTimeTest {
     assertThat(receiver.stopped()).isCompletedExceptionally();
   }
 
+  @Test
+  void idleTimeBeforeACommitHintDoesNotCountAsWriting() {
+    RaftNode<Integer> node = compacted(1, new Machine(0));
+    move(node, B);
+
+    commit(node, 1);
+    sent.clear();
+
+    runtime.advance(Duration.ofSeconds(3));
+
+    assertThat(sent)
+        .filteredOn(Message.HeartbeatResponse.class::isInstance)
+        .map(response -> ((Message.HeartbeatResponse) response).writeNanos())
+        .isNotEmpty()
+        .allMatch(nanos -> nanos < Duration.ofMillis(1).toNanos());
+  }
+
   private RaftHost host(NodeId id) {
     return host(id, new MemorySnapshotStore());
   }
@@ -305,7 +352,7 @@ final class VirtualTimeTest {
                 RaftHost.builder(self)
                     .runtime(runtime)
                     .config(CONFIG)
-                    .transport(network.transport(self))
+                    .transport(new Tapped(network.transport(self), sent))
                     .logStore(new MemoryLogStore())
                     .snapshotStore(snapshots)
                     .start());
