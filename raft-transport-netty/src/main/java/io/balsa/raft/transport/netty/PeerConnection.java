@@ -92,7 +92,8 @@ final class PeerConnection {
   private volatile long readySinceNanos; // read by any thread
 
   /**
-   * Whether a lost message connection awaits its first retry. If TCP refuses the retry, the peer's process has ended.
+   * Whether the loss of the message connection is still unreported. If TCP refuses a retry, the peer's process has ended. Other
+   * failures prove nothing, so the next retry decides.
    */
   private boolean lossUnconfirmed;
 
@@ -335,8 +336,8 @@ final class PeerConnection {
     }
     ConnectionFailure failure = ConnectionFailure.ofConnect(cause);
     boolean hasStopped = lossUnconfirmed && ConnectionFailure.isConnectionRefused(cause);
-    lossUnconfirmed = false;
     if (hasStopped) {
+      lossUnconfirmed = false;
       events.stopped(address, failure);
     } else {
       events.failed(address, failure, isMember);
@@ -365,7 +366,6 @@ final class PeerConnection {
     if (state != State.CONNECTING || refused != channel) {
       return;
     }
-    lossUnconfirmed = false;
     ConnectionFailure failure = ConnectionFailure.ofRefusal(refusal);
     events.failed(address, failure, isMember);
     backOff(failure.text());

@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
@@ -155,6 +156,33 @@ final class NettyTransportTest {
     b.setPeer(A, a.localAddress().orElseThrow());
     sendUntilHeard(a, heard);
     assertThat(lookups).hasValueGreaterThanOrEqualTo(3);
+  }
+
+  /** A process that is ending can reset an attempt, and the name of a deleted container can vanish for a while. */
+  @Test
+  void lossIsReportedIfOnlyALaterAttemptIsRefused() throws Exception {
+    RecordingInbound heard = new RecordingInbound();
+    NettyTransport b = start(B, heard);
+    InetSocketAddress address = b.localAddress().orElseThrow();
+    AtomicBoolean failsOnce = new AtomicBoolean();
+    HostResolver resolver =
+        host -> {
+          if (failsOnce.getAndSet(false)) {
+            throw new UnknownHostException(host);
+          }
+          return address.getAddress();
+        };
+    InetSocketAddress name = InetSocketAddress.createUnresolved("member_b", address.getPort());
+    NettyTransport a = track(builder(A).hostResolver(resolver).peer(B, name).build());
+    RecordingInbound reports = new RecordingInbound();
+    a.start(reports);
+    b.setPeer(A, a.localAddress().orElseThrow());
+    sendUntilHeard(a, heard);
+
+    failsOnce.set(true);
+    b.close();
+
+    reports.awaitUnreachable(B, 1);
   }
 
   @Test
