@@ -149,7 +149,7 @@ public final class DiskMonitor {
     NodeStatus status = node.status();
     node.limitLog(plan.logBytes(!keepsLogForFollower(status) && isUnderPressure));
     Space shortage = usable <= plan.reserveBytes() / 2 ? Space.CRITICAL : Space.SHORT;
-    peers.update(status.membership(), isShort ? shortage : Space.HAS_ROOM);
+    peers.update(status.membership(), status.leader(), isShort ? shortage : Space.HAS_ROOM);
     admittedBytes.set(0);
     if (peers.isExhausted(status.membership())) {
       if (allowedBytes > 0) {

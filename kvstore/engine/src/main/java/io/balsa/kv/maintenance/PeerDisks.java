@@ -10,6 +10,7 @@ import io.balsa.raft.model.NodeId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -26,13 +27,14 @@ final class PeerDisks {
   private final PeerCalls peers;
 
   /** The latest reports. A shortage stays here while its member is silent. */
-  private final Map<NodeId, Space> reports = new ConcurrentHashMap<>();
+  private final Map<NodeId, DiskReport> reports = new ConcurrentHashMap<>();
 
   /** The peers that haven't answered the latest call. */
   private final Set<NodeId> silent = ConcurrentHashMap.newKeySet();
 
   private final Set<NodeId> called = ConcurrentHashMap.newKeySet();
   private volatile Space ownSpace = Space.HAS_ROOM;
+  private volatile Optional<NodeId> leader = Optional.empty();
 
   PeerDisks(MemberId self, PeerCalls peers) {
     this.self = self;
@@ -46,20 +48,25 @@ final class PeerDisks {
   }
 
   private void remember(NodeId peer, DiskReport report) {
-    reports.put(peer, report.getSpace());
+    reports.put(peer, report);
     silent.remove(peer);
   }
 
   private DiskReport ownReport() {
-    return DiskReport.newBuilder().setMemberId(self.value()).setSpace(ownSpace).build();
+    return DiskReport.newBuilder()
+        .setMemberId(self.value())
+        .setSpace(ownSpace)
+        .addAllSilent(silent.stream().map(NodeId::toString).sorted().toList())
+        .build();
   }
 
   /** Exchanges reports if necessary. Must be called periodically. */
-  void update(Membership membership, Space space) {
+  void update(Membership membership, Optional<NodeId> leader, Space space) {
+    this.leader = leader;
     ownSpace = space;
     reports.keySet().removeIf(peer -> !membership.isVoter(peer));
     if (space == Space.HAS_ROOM && reports.keySet().stream().noneMatch(this::isShort)) {
-      reports.values().removeIf(Space.HAS_ROOM::equals);
+      reports.values().removeIf(report -> report.getSpace() == Space.HAS_ROOM);
       silent.clear();
       return;
     }
@@ -83,7 +90,7 @@ final class PeerDisks {
 
   /** Whether the peer has reported free space during the current shortage, and still answers. */
   boolean hasRoom(NodeId peer) {
-    return reports.get(peer) == Space.HAS_ROOM && !silent.contains(peer);
+    return reports.containsKey(peer) && !isShort(peer) && !silent.contains(peer);
   }
 
   /**
@@ -94,13 +101,13 @@ final class PeerDisks {
     return isInEveryQuorum(membership, this::isShort)
         || (needsReserve(membership)
             && membership.voters().stream()
-                .anyMatch(voter -> spaceOf(voter) == Space.CRITICAL && !silent.contains(voter)));
+                .anyMatch(voter -> spaceOf(voter) == Space.CRITICAL && !isAbsent(voter)));
   }
 
   /** Whether the voters that answer can commit an entry only with a disk's reserve. */
   boolean needsReserve(Membership membership) {
-    return !isInEveryQuorum(membership, silent::contains)
-        && isInEveryQuorum(membership, voter -> isShort(voter) || silent.contains(voter));
+    return !isInEveryQuorum(membership, this::isAbsent)
+        && isInEveryQuorum(membership, voter -> isShort(voter) || isAbsent(voter));
   }
 
   /** Whether a shortage of this member would leave no majority with room. */
@@ -117,12 +124,23 @@ final class PeerDisks {
     return count > 0 && 2 * count >= membership.voters().size();
   }
 
+  /** Whether the voter stores no entries. Only its connection to the leader matters, so the leader's report wins. */
+  private boolean isAbsent(NodeId voter) {
+    return leader
+        .filter(node -> !silent.contains(node))
+        .map(reports::get)
+        .map(report -> report.getSilentList().contains(voter.toString()))
+        .orElseGet(() -> silent.contains(voter));
+  }
+
   private boolean isShort(NodeId member) {
     return spaceOf(member) != Space.HAS_ROOM;
   }
 
   private Space spaceOf(NodeId member) {
-    return isSelf(member) ? ownSpace : reports.getOrDefault(member, Space.HAS_ROOM);
+    return isSelf(member)
+        ? ownSpace
+        : reports.getOrDefault(member, DiskReport.getDefaultInstance()).getSpace();
   }
 
   private boolean isSelf(NodeId member) {
