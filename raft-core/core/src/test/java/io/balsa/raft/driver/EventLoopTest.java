@@ -15,6 +15,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -60,6 +61,7 @@ final class EventLoopTest {
   /** In each lap, four threads add an item each and wait for all four to run. A lost wake-up makes the test hang. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
+  @Tag("slow")
   void everyQueuedItemRuns(boolean lends) throws InterruptedException {
     EventLoop eventLoop = start(task -> lends && lend(task));
     Phaser completed = new Phaser(8);

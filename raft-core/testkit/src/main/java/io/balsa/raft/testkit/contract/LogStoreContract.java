@@ -26,6 +26,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -351,6 +352,7 @@ public abstract class LogStoreContract {
     assertThat(read(6, 100)).containsExactly(command(2, 6), command(4, 7));
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4})
   void randomOperationsMatchReferenceModel(long seed) throws Exception {
@@ -421,6 +423,7 @@ public abstract class LogStoreContract {
    * A concurrent read may return outdated entries or none. The returned entries have consecutive indexes, and their
    * terms never decrease, even while suffixes are replaced and while the log is compacted or reset.
    */
+  @Tag("slow")
   @Test
   void concurrentReadsReturnConsecutiveEntries() throws Exception {
     store.open(GROUP);
