@@ -422,8 +422,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     feedReads(reads, false, now);
     feedReads(leaseReads, true, now);
     progress.update(now);
-    // The core times the hint's write from its last input, so that input must be recent.
-    if (core.nextDeadline() <= now || commitHintDueAt <= now) {
+    if (core.nextDeadline() <= now) {
       passTime(now);
     }
     context.proposals().expire(now);
@@ -435,7 +434,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     snapshotSender.onLeaderTerm(
         core.role() == Role.LEADER ? Optional.of(core.term()) : Optional.empty());
     persistCommitHintIfIdle(now);
-    Ready ready = core.takeReady();
+    Ready ready = core.takeReady(now);
     CoreStatus before = publishedStatus.current();
     CoreStatus status = core.status();
     context.host().observer().onReady(group(), status, ready);

@@ -89,9 +89,7 @@ public final class RaftCore {
    *     restored from an older copy
    */
   public void step(long nowNanos, Input input) {
-    Invariant.check(
-        nowNanos - state.now >= 0, "the clock went back from %d to %d", state.now, nowNanos);
-    state.now = nowNanos;
+    setTime(nowNanos);
     quiescence.beforeInput(input);
     handle(input);
     if (state.role instanceof LeaderState leader) {
@@ -101,6 +99,12 @@ public final class RaftCore {
       leadershipTransfer.advance(leader);
     }
     maybeCompact();
+  }
+
+  private void setTime(long nowNanos) {
+    Invariant.check(
+        nowNanos - state.now >= 0, "the clock went back from %d to %d", state.now, nowNanos);
+    state.now = nowNanos;
   }
 
   /** Compacts the log as far as a snapshot allows, unless a member that is recovering from a snapshot needs the log. */
@@ -167,8 +171,9 @@ public final class RaftCore {
     return Duration.ofNanos(state.health.writeNanos(state.now));
   }
 
-  /** Returns the effects of all inputs since the last call. */
-  public Ready takeReady() {
+  /** Returns the effects of all inputs since the last call. The write of its batch is timed from {@code nowNanos}. */
+  public Ready takeReady(long nowNanos) {
+    setTime(nowNanos);
     // In every role, so that a former leader knows its lag when the first heartbeat arrives.
     var unused = state.applyLag.update(state.positions, state.now);
     followerRules.rejectLostProposals();

@@ -123,7 +123,7 @@ final class CoreUnderTest {
   /** Handles an input and returns the resulting actions. */
   List<String> step(Input input) {
     core.step(now, input);
-    Ready ready = core.takeReady();
+    Ready ready = core.takeReady(now);
     ready.persist().ifPresent(batch -> lastPersistId = batch.persistId());
     List<String> lines = new ArrayList<>(ProtocolPrinter.ready(ready));
     ready.install().ifPresent(meta -> lines.addAll(step(new Input.Applied(meta.index()))));

@@ -210,7 +210,7 @@ final class ScenarioNode implements NodeView {
     CoreStatus before = status;
     core.step(nowNanos, input);
     status = core.status();
-    Ready ready = core.takeReady();
+    Ready ready = core.takeReady(nowNanos);
     List<String> lines = changes(before);
     lines.addAll(ProtocolPrinter.ready(ready));
     if (!lines.isEmpty() || isAlwaysPrinted(input)) {
@@ -500,7 +500,7 @@ final class ScenarioNode implements NodeView {
   /** Processes the core's initial output. */
   void start() {
     cluster.invariants().onStarted(this);
-    process(core.takeReady());
+    process(core.takeReady(nowNanos));
     reportCompletions();
   }
 }
