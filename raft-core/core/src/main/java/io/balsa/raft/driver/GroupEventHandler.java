@@ -30,6 +30,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -101,6 +102,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
 
   private volatile boolean awaitsStart = true;
   private boolean touched;
+  private long nextProblemLogAt;
   private long deadline;
 
   /** The latest membership whose members the transport knows. */
@@ -317,6 +319,14 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
       kindCheck.onMessage(message);
 
       step(new Input.Received(from, directory, message), now);
+      core.takeProblem().ifPresent(problem -> logProblem(problem, now));
+    }
+  }
+
+  private void logProblem(String problem, long now) {
+    if (now >= nextProblemLogAt) {
+      nextProblemLogAt = now + TimeUnit.MINUTES.toNanos(1);
+      log.error("{}/{}: {}", context.host().self(), group(), problem);
     }
   }
 

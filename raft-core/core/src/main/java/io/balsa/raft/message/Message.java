@@ -3,6 +3,7 @@ package io.balsa.raft.message;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.SnapshotMeta;
 import java.util.List;
@@ -92,6 +93,7 @@ public sealed interface Message {
    *     last entry of its log
    * @param retainLog whether the receiver must not compact its log, because another member is recovering from a
    *     snapshot. If the receiver becomes the leader, it must send that member the entries after the snapshot
+   * @param directory the directory with which the receiver votes; 0 if the membership records none
    */
   record HeartbeatRequest(
       long term,
@@ -99,7 +101,8 @@ public sealed interface Message {
       long readSequence,
       Optional<EntryId> learnerSince,
       boolean quiesce,
-      boolean retainLog)
+      boolean retainLog,
+      long directory)
       implements Message {}
 
   /**
@@ -123,6 +126,21 @@ public sealed interface Message {
 
     public HeartbeatResponse(long term, long readSequence, boolean quiescent) {
       this(term, readSequence, quiescent, false, NO_VERSION, 0);
+    }
+  }
+
+  /** Tells the leader of {@code term} that its log contradicts the sender's committed entries. A disk was rolled back. */
+  record Contradiction(long term) implements Message {}
+
+  /**
+   * Tells a member whose history contradicts the leader's which members continue without it.
+   *
+   * @param directory the receiver's directory that holds the other history
+   * @param supporters the leader, and the members in contact that store entries of its term
+   */
+  record Outvoted(long term, long directory, List<NodeId> supporters) implements Message {
+    public Outvoted {
+      supporters = List.copyOf(supporters);
     }
   }
 

@@ -53,6 +53,7 @@ public final class RaftConfig {
   private final int leaseClockDriftPpm;
   private final long quiesceAfterNanos;
   private final BootstrapQuorum bootstrapQuorum;
+  private final boolean refillEmptyDirectory;
 
   private RaftConfig(Builder builder) {
     electionTimeoutNanos = builder.electionTimeout.toNanos();
@@ -80,6 +81,7 @@ public final class RaftConfig {
     leaseClockDriftPpm = builder.leaseClockDriftPpm;
     quiesceAfterNanos = builder.quiesceAfter.toNanos();
     bootstrapQuorum = builder.bootstrapQuorum;
+    refillEmptyDirectory = builder.refillEmptyDirectory;
   }
 
   public static Builder builder() {
@@ -195,6 +197,10 @@ public final class RaftConfig {
     return bootstrapQuorum;
   }
 
+  public boolean refillEmptyDirectory() {
+    return refillEmptyDirectory;
+  }
+
   @Override
   public String toString() {
     return new StringJoiner(", ", "RaftConfig[", "]")
@@ -223,6 +229,7 @@ public final class RaftConfig {
         .add("leaseClockDriftPpm=" + leaseClockDriftPpm)
         .add("quiesceAfter=" + Duration.ofNanos(quiesceAfterNanos))
         .add("bootstrapQuorum=" + bootstrapQuorum)
+        .add("refillEmptyDirectory=" + refillEmptyDirectory)
         .toString();
   }
 
@@ -256,6 +263,7 @@ public final class RaftConfig {
     private int leaseClockDriftPpm;
     private Duration quiesceAfter = Duration.ofSeconds(10);
     private BootstrapQuorum bootstrapQuorum = BootstrapQuorum.ALL;
+    private boolean refillEmptyDirectory;
 
     private Builder() {}
 
@@ -456,6 +464,15 @@ public final class RaftConfig {
     /** The hosts that the bootstrap needs; by default, all. Use the same value on all members. */
     public Builder bootstrapQuorum(BootstrapQuorum value) {
       bootstrapQuorum = value;
+      return this;
+    }
+
+    /**
+     * Whether a voter that starts with an empty directory copies its data from the others. By default, it waits and logs an error,
+     * because its volume may merely be unmounted. Enable this where no process starts without its volume, as in a StatefulSet.
+     */
+    public Builder refillEmptyDirectory(boolean value) {
+      refillEmptyDirectory = value;
       return this;
     }
 

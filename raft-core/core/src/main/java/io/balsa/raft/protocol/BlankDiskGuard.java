@@ -8,6 +8,7 @@ import io.balsa.raft.message.Message.PreVoteResponse;
 import io.balsa.raft.message.Message.ReadIndexRequest;
 import io.balsa.raft.message.Message.ReadIndexResponse;
 import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.NodeId;
 import java.util.Optional;
 import java.util.SplittableRandom;
@@ -24,7 +25,8 @@ final class BlankDiskGuard {
    * node with this directory has lost nothing, and participates at once (see KIP-853).
    *
    * Every other blank voter has lost its disk, or has missed the bootstrap. It asks its leader for admission, and the leader
-   * makes it a promotable learner (MembershipChanger#demoteLostVoter).
+   * makes it a promotable learner (MembershipChanger#demoteLostVoter). A voter that had another directory asks only if a setting
+   * allows it, because its volume may merely be unmounted.
    *
    * Members that are added later start as learners, and become voters only after they have acknowledged an entry. A blank learner
    * asks its leader for a read index, with a request id that is unique to this start. The response proves that its
@@ -101,6 +103,14 @@ final class BlankDiskGuard {
   }
 
   private void onHeartbeat(NodeId leader, HeartbeatRequest heartbeat) {
+    boolean hadOtherDirectory =
+        heartbeat.directory() != 0 && heartbeat.directory() != state.host.directory();
+    if (hadOtherDirectory && !state.config.refillEmptyDirectory()) {
+      state.problem =
+          "this voter has run with directory %s, but its present directory is empty. If its volume isn't mounted, mount it. If the data is lost, restart with the setting refill-empty-directory to copy it from the other members"
+              .formatted(HostIdentity.format(heartbeat.directory()));
+      return;
+    }
     Optional<Sponsor> newSponsor =
         heartbeat.learnerSince().map(since -> new Sponsor(leader, heartbeat.term(), since));
     boolean isDue = state.now - requestedAt >= state.config.heartbeatIntervalNanos();

@@ -88,6 +88,9 @@ final class CoreState {
 
   RoleState role;
 
+  /** See {@link RaftCore#takeProblem}. */
+  String problem = "";
+
   /** Whether the leader has forbidden log compaction, because a member is recovering from a snapshot. */
   boolean mustRetainLog;
 

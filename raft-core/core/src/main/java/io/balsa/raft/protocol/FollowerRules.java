@@ -63,7 +63,7 @@ final class FollowerRules {
     }
     long commitIndex = state.positions.commitIndex();
     if (prev.index() < commitIndex) {
-      // Committed entries are identical in all logs; compacted ones can't be compared (trap L21).
+      // The ContradictionGuard has compared the committed entries, as far as possible (trap L21).
       long committedCount = Math.min(commitIndex - prev.index(), entries.size());
       entries = entries.subList((int) committedCount, entries.size());
       prev = state.log.idAt(commitIndex);

@@ -1,6 +1,5 @@
 package io.balsa.raft.protocol;
 
-import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.message.Message.AppendAccepted;
 import io.balsa.raft.message.Message.AppendRejected;
 import io.balsa.raft.message.Message.HeartbeatRequest;
@@ -147,12 +146,7 @@ final class LeaderRules {
     if (progress == null) {
       return;
     }
-    Invariant.check(
-        response.matchIndex() <= state.log.lastIndex(),
-        "%s acknowledged index %d, but the leader's log ends with %s",
-        from,
-        response.matchIndex(),
-        state.log.last());
+
     progress.onContact(state.now);
     progress.onAccepted(response.matchIndex());
     progress.onDirectory(directory, response.matchIndex());
@@ -565,7 +559,8 @@ final class LeaderRules {
                 ? Optional.of(state.memberships.current().id())
                 : Optional.empty(),
             quiesce,
-            mustRetainLog(leader)));
+            mustRetainLog(leader),
+            state.directoryOf(peer)));
   }
 
   /**

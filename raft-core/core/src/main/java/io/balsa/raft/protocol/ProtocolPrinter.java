@@ -148,6 +148,10 @@ public final class ProtocolPrinter {
           + (response.lagging() ? " lagging" : "");
     } else if (message instanceof Message.TimeoutNow request) {
       return "TimeoutNow t" + request.term();
+    } else if (message instanceof Message.Contradiction report) {
+      return "Contradiction t" + report.term();
+    } else if (message instanceof Message.Outvoted verdict) {
+      return "Outvoted t" + verdict.term() + " by " + verdict.supporters();
     }
     return otherMessage(message);
   }

@@ -56,12 +56,14 @@ public final class RaftCore {
   private final LeaderRules leaderRules;
   private final MembershipChanger membershipChanger;
   private final BlankDiskGuard blankDiskGuard;
+  private final ContradictionGuard contradictionGuard;
   private final LeadershipTransfer leadershipTransfer;
 
   private RaftCore(CoreState state, long seed) {
     this.state = state;
     this.roles = new RoleTransitions(state);
     this.blankDiskGuard = new BlankDiskGuard(state, seed);
+    this.contradictionGuard = new ContradictionGuard(state, roles);
     this.electionRules = new ElectionRules(state, roles);
     this.quiescence = new Quiescence(state);
     this.followerRules = new FollowerRules(state, roles, quiescence);
@@ -86,7 +88,7 @@ public final class RaftCore {
    * Handles one input. {@code nowNanos} must not decrease from call to call.
    *
    * @throws DataCorruptionException if this node has lost data that it had acknowledged, because its disk was lost or
-   *     restored from an older copy
+   *     restored from an older copy, or if a majority continues with another history
    */
   public void step(long nowNanos, Input input) {
     setTime(nowNanos);
@@ -164,6 +166,13 @@ public final class RaftCore {
   /** Returns for how long the log has completed no write; empty unless this is a stall. */
   public Optional<Duration> logWriteStall() {
     return state.health.logWriteStall(state.now);
+  }
+
+  /** Returns why an input since the last call has kept this node from following its leader, if only an operator can change that. */
+  public Optional<String> takeProblem() {
+    String problem = state.problem;
+    state.problem = "";
+    return problem.isEmpty() ? Optional.empty() : Optional.of(problem);
   }
 
   /** Returns the duration of the slowest recent write of the log. */
@@ -435,7 +444,9 @@ public final class RaftCore {
       }
       return;
     }
-    handleMessage(from, directory, message);
+    if (contradictionGuard.admits(from, directory, message)) {
+      handleMessage(from, directory, message);
+    }
   }
 
   private static boolean countsForQuorum(Message message) {

@@ -61,6 +61,7 @@ final class TestCluster implements AutoCloseable {
   /** Short timeouts that still suffice on a busy machine. */
   static RaftConfig.Builder config() {
     return RaftConfig.builder()
+        .refillEmptyDirectory(true)
         .electionTimeout(Duration.ofMillis(400))
         .heartbeatInterval(Duration.ofMillis(40))
         .proposalTimeout(TIMEOUT)

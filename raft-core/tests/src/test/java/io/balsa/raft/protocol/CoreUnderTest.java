@@ -113,7 +113,7 @@ final class CoreUnderTest {
 
   static HeartbeatRequest heartbeat(
       long term, EntryId commit, Optional<EntryId> learnerSince, long sequence) {
-    return new HeartbeatRequest(term, commit, sequence, learnerSince, false, false);
+    return new HeartbeatRequest(term, commit, sequence, learnerSince, false, false, 0);
   }
 
   static HeartbeatResponse heartbeatResponse(long term, long sequence) {

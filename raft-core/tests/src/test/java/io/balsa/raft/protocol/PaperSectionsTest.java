@@ -11,9 +11,7 @@ import static io.balsa.raft.protocol.CoreUnderTest.heartbeatResponse;
 import static io.balsa.raft.protocol.CoreUnderTest.id;
 import static io.balsa.raft.protocol.CoreUnderTest.leader;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.message.Message.AppendRequest;
 import io.balsa.raft.message.Message.PreVoteResponse;
 import io.balsa.raft.message.Message.VoteRequest;
@@ -84,10 +82,11 @@ class PaperSectionsTest {
 
   @Test
   @DisplayName("§5.3 \"The leader … never overwrites or deletes entries in its log\"")
-  void appendOfSecondLeaderInSameTermViolatesInvariant() {
+  void appendOfSecondLeaderInSameTermChangesNoEntry() {
     CoreUnderTest leader = leader(1, 1);
-    assertThatThrownBy(() -> leader.receive(B, append(2, EntryId.ZERO, 0, 2, 2)))
-        .isInstanceOf(Invariant.Violation.class);
+    assertThat(leader.receive(B, append(2, EntryId.ZERO, 0, 2, 2)))
+        .noneMatch(line -> line.contains("@t2"));
+    assertThat(leader.role()).isEqualTo(Role.FOLLOWER);
   }
 
   @Test

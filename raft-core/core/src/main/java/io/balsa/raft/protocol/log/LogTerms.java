@@ -95,6 +95,17 @@ public final class LogTerms {
     return termAt(id.index()) == id.term();
   }
 
+  /**
+   * Returns whether a log with the entry {@code other} must differ from this one at or before {@code index}, whose term must be
+   * known. Terms never decrease within a log, so this can also be true for a compacted or a later entry.
+   */
+  public boolean contradicts(EntryId other, long index) {
+    if (other.index() > index) {
+      return other.term() < termAt(index);
+    }
+    return other.index() < base.index() ? other.term() > base.term() : !matches(other);
+  }
+
   public void append(EntryId id) {
     Invariant.check(
         id.index() == last.index() + 1 && id.term() >= last.term(), "%s can't follow %s", id, last);

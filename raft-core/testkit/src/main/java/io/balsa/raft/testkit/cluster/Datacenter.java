@@ -52,6 +52,7 @@ final class Datacenter {
     sessionTtl = Duration.ofSeconds(world.isEnabled("short-sessions", 0.3) ? 3 : 60);
     config =
         RaftConfig.builder()
+            .refillEmptyDirectory(true)
             .electionTimeout(Duration.ofNanos(ELECTION_NANOS))
             .heartbeatInterval(Duration.ofNanos(ELECTION_NANOS / 5))
             .proposalTimeout(Duration.ofSeconds(3))

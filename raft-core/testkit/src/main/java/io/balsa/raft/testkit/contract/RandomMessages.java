@@ -25,7 +25,7 @@ import java.util.TreeSet;
 /** Generates valid messages of every kind. The same seed generates the same messages. Not thread-safe. */
 public final class RandomMessages {
   /** The number of message kinds. */
-  public static final int KINDS = 19;
+  public static final int KINDS = 21;
 
   private static final int PAYLOAD_BYTES_MAX = 200;
   private static final int LIST_SIZE_MAX = 6;
@@ -36,7 +36,7 @@ public final class RandomMessages {
     random = new Random(seed);
   }
 
-  /** Returns one message of each kind, in the order of the records in {@link Message}. */
+  /** Returns one message of each kind. */
   public List<GroupMessage> oneOfEach() {
     List<GroupMessage> all = new ArrayList<>();
     for (int kind = 0; kind < KINDS; kind++) {
@@ -69,7 +69,8 @@ public final class RandomMessages {
               number(),
               random.nextBoolean() ? Optional.of(entryId()) : Optional.empty(),
               false,
-              false);
+              false,
+              0);
       case 8 ->
           new Message.HeartbeatResponse(
               number(), number(), false, random.nextBoolean(), random.nextInt(-1, 3), number());
@@ -84,6 +85,8 @@ public final class RandomMessages {
           new Message.InstallSnapshotResponse(number(), random.nextLong(), number() - 1, bytes());
       case 17 -> new Message.HostHeartbeat(random.nextLong(), random.nextBoolean());
       case 18 -> new Message.Introduction(bytes());
+      case 19 -> new Message.Contradiction(number());
+      case 20 -> new Message.Outvoted(number(), random.nextLong(), List.copyOf(nodes("voter-")));
       default -> throw new AssertionError("there is no kind " + kind);
     };
   }

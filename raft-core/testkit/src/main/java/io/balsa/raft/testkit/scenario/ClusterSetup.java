@@ -76,6 +76,7 @@ record ClusterSetup(Command command, long electionNanos, long heartbeatNanos) {
             .leaseClockDriftPpm(number("lease-drift", 0))
             .quiesceAfter(
                 Duration.ofNanos(command.option("quiesce").map(ClusterSetup::nanos).orElse(0L)))
+            .refillEmptyDirectory(!command.hasWord("no-refill"))
             .buildUnchecked();
     return new CoreConfig(node, GroupId.DEFAULT, settings, nodes("witnesses").contains(node), 0);
   }

@@ -4,6 +4,7 @@ import io.balsa.raft.message.Message;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.testkit.invariant.ClusterView;
 import io.balsa.raft.testkit.invariant.Invariants;
+import io.balsa.raft.testkit.invariant.Property;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -18,7 +19,7 @@ final class ScenarioCluster implements ClusterView {
   private static final int DELIVERIES_MAX = 10_000;
 
   private final SortedMap<NodeId, ScenarioNode> nodes = new TreeMap<>();
-  private final Invariants invariants = new Invariants(this);
+  private Property invariants = new Invariants(this);
 
   /** The messages in flight, in the order in which they were sent. */
   private final List<Envelope> inFlight = new ArrayList<>();
@@ -46,8 +47,13 @@ final class ScenarioCluster implements ClusterView {
     return node;
   }
 
-  Invariants invariants() {
+  Property invariants() {
     return invariants;
+  }
+
+  /** Stops checking Raft's invariants, which assume that no disk returns to an earlier state. */
+  void waiveInvariants() {
+    invariants = new Property() {};
   }
 
   // Output.

@@ -2,6 +2,7 @@ package io.balsa.raft.testkit.scenario;
 
 import io.balsa.raft.message.Message;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.NodeId;
@@ -54,6 +55,10 @@ final class ScenarioNode implements NodeView {
   /** The snapshots sent to other nodes, by transfer id. */
   private final SortedMap<Long, SnapshotMeta> sentSnapshots = new TreeMap<>();
 
+  /** A copy of the disk. */
+  private record Image(LogImage log, Optional<SnapshotMeta> snapshot, long directory) {}
+
+  private Optional<Image> image = Optional.empty();
   private boolean running = true;
   private long incarnation = 1;
   private long nowNanos;
@@ -208,11 +213,18 @@ final class ScenarioNode implements NodeView {
 
   private void stepOnce(Input input) {
     CoreStatus before = status;
-    core.step(nowNanos, input);
+    try {
+      core.step(nowNanos, input);
+    } catch (DataCorruptionException e) {
+      cluster.print(id() + " stops: " + e.getMessage());
+      crash();
+      return;
+    }
     status = core.status();
     Ready ready = core.takeReady(nowNanos);
     List<String> lines = changes(before);
     lines.addAll(ProtocolPrinter.ready(ready));
+    core.takeProblem().ifPresent(problem -> lines.add("warns: " + problem));
     if (!lines.isEmpty() || isAlwaysPrinted(input)) {
       cluster.print(id() + " <- " + ProtocolPrinter.input(input));
       lines.forEach(line -> cluster.print("   " + line));
@@ -464,6 +476,20 @@ final class ScenarioNode implements NodeView {
     durableLog = new LogImage(asNewcomer ? SnapshotMeta.NONE : initialBase);
     cache = durableLog.copy();
     snapshot = Optional.empty();
+    restart();
+  }
+
+  void takeImage() {
+    image = Optional.of(new Image(durableLog.copy(), snapshot, directory));
+  }
+
+  /** Restarts a crashed node with the disk of its latest image. */
+  void rollBack() {
+    Image earlier = image.orElseThrow();
+    cluster.waiveInvariants();
+    durableLog = earlier.log().copy();
+    snapshot = earlier.snapshot();
+    directory = earlier.directory();
     restart();
   }
 

@@ -22,6 +22,7 @@ import java.util.function.Predicate;
  * <pre>
  * cluster voters=n1,n2,n3 [learners=n4] [spares=n5] [log=10@t1] [n2=1,1,2] [term=3] [election=1s] [heartbeat=100ms]
  *     [entries=64] [inflight=8] [uncommitted=1000] [lease-drift=ppm]    log: for all nodes; n2: the terms of its entries
+ *     [no-refill]                                                       a wiped voter waits for its directory
  *     [late=n3]                                                         voters that have missed the bootstrap
  *     [priorities=n1:2] [witnesses=n3]                                  see "change"
  * elect n1                  quietly makes n1 the leader and settles
@@ -41,6 +42,7 @@ import java.util.function.Predicate;
  * crash n1, restart n1      loses everything that isn't durable
  * wipe n1                   restarts a crashed node with a blank disk as an initial voter; "wipe n1 newcomer" as a new node;
  *     [other-kind]          a witness restarts as a data member, or the reverse
+ * image n1, rollback n1     copies the disk; restarts a crashed node with this copy, and stops checking the invariants
  * stall n1, resume n1       the state machine stops applying entries and restoring snapshots; it continues
  * status [n1], log [n1], membership [n1], network
  * </pre>
@@ -105,6 +107,8 @@ final class ScenarioRunner {
       case "crash" -> node.crash();
       case "restart" -> node.restart();
       case "wipe" -> node.wipe(command.hasWord("newcomer"), command.hasWord("other-kind"));
+      case "image" -> node.takeImage();
+      case "rollback" -> node.rollBack();
       case "stall" -> node.stallStateMachine();
       case "resume" -> node.resumeStateMachine();
       default -> throw new IllegalArgumentException("unknown command: " + command.name());

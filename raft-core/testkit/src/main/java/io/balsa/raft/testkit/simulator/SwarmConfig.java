@@ -158,6 +158,7 @@ final class SwarmConfig {
     int chunkBytes = pick(random, 7, 16, 25, 64) * (hasRegisters ? 1 : 256);
     long slowRate = 20L * chunkBytes * World.SECOND / electionNanos;
     return RaftConfig.builder()
+        .refillEmptyDirectory(true)
         .electionTimeout(Duration.ofNanos(electionNanos))
         .heartbeatInterval(Duration.ofNanos(electionNanos / pick(random, 5, 5, 5, 6, 10)))
         .proposalTimeout(Duration.ofNanos(electionNanos * pick(random, 2, 7, 20)))

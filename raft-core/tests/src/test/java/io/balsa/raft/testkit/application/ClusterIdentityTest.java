@@ -42,7 +42,7 @@ final class ClusterIdentityTest {
   private final ManualRuntime runtime = new ManualRuntime(1);
   private final MemoryNetwork network = new MemoryNetwork(runtime);
   private final Map<NodeId, Running> running = new TreeMap<>();
-  private final RaftConfig.Builder config = RaftConfig.builder();
+  private final RaftConfig.Builder config = RaftConfig.builder().refillEmptyDirectory(true);
 
   private record Running(RaftHost host, RaftNode<Long> node, MemoryLogStore log) {}
 

@@ -87,7 +87,12 @@ final class RecoveryFencingTest {
       host =
           RaftHost.builder(id)
               .runtime(runtime)
-              .config(RaftConfig.builder().snapshotEveryEntries(20).keepEntries(5).build())
+              .config(
+                  RaftConfig.builder()
+                      .refillEmptyDirectory(true)
+                      .snapshotEveryEntries(20)
+                      .keepEntries(5)
+                      .build())
               .transport(network.transport(id))
               .logStore(log)
               .snapshotStore(snapshots)

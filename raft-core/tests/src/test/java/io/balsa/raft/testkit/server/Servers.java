@@ -117,7 +117,12 @@ final class Servers {
             .network(new SimEndpoints(network, process))
             .environment(process, files)
             .logStore(path -> FileLogStore.on(files, path, 64 << 10))
-            .config(RaftConfig.builder().snapshotEveryEntries(20).keepEntries(5).build())
+            .config(
+                RaftConfig.builder()
+                    .refillEmptyDirectory(true)
+                    .snapshotEveryEntries(20)
+                    .keepEntries(5)
+                    .build())
             .groups((name, directory) -> new Counter())
             .allowAdministration(certificate -> true);
     GROUPS.forEach(group -> builder.group(group, directory -> counterOn(host)));

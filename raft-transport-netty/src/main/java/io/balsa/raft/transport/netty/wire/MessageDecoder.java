@@ -9,6 +9,7 @@ import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipEntry;
+import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.transport.netty.wire.proto.WireAppendAccepted;
@@ -22,6 +23,7 @@ import io.balsa.raft.transport.netty.wire.proto.WireHeartbeatResponse;
 import io.balsa.raft.transport.netty.wire.proto.WireHostHeartbeat;
 import io.balsa.raft.transport.netty.wire.proto.WireInstallSnapshotRequest;
 import io.balsa.raft.transport.netty.wire.proto.WireInstallSnapshotResponse;
+import io.balsa.raft.transport.netty.wire.proto.WireOutvoted;
 import io.balsa.raft.transport.netty.wire.proto.WirePreVoteRequest;
 import io.balsa.raft.transport.netty.wire.proto.WirePreVoteResponse;
 import io.balsa.raft.transport.netty.wire.proto.WireProposeAccepted;
@@ -60,6 +62,8 @@ final class MessageDecoder {
       case APPEND_REJECTED -> appendRejected(wire.getAppendRejected());
       case HEARTBEAT_REQUEST -> heartbeatRequest(wire.getHeartbeatRequest());
       case HEARTBEAT_RESPONSE -> heartbeatResponse(wire.getHeartbeatResponse());
+      case CONTRADICTION -> new Message.Contradiction(term(wire.getContradiction().getTerm()));
+      case OUTVOTED -> outvoted(wire.getOutvoted());
       case TIMEOUT_NOW -> timeoutNow(wire.getTimeoutNow());
       case PROPOSE_REQUEST -> proposeRequest(wire.getProposeRequest());
       case PROPOSE_ACCEPTED -> proposeAccepted(wire.getProposeAccepted());
@@ -138,6 +142,17 @@ final class MessageDecoder {
         atLeast0(w.getIncomingSnapshotIndex(), "incoming snapshot index"));
   }
 
+  private static Message outvoted(WireOutvoted w) throws WireFormatException {
+    try {
+      return new Message.Outvoted(
+          term(w.getTerm()),
+          w.getDirectory(),
+          w.getSupportersList().stream().map(NodeId::of).toList());
+    } catch (IllegalArgumentException e) {
+      throw new WireFormatException("a supporter has an invalid id");
+    }
+  }
+
   private static Message heartbeatRequest(WireHeartbeatRequest w) throws WireFormatException {
     return new Message.HeartbeatRequest(
         term(w.getTerm()),
@@ -149,7 +164,8 @@ final class MessageDecoder {
             ? Optional.of(id(true, w.getLearnerSince(), "learner since"))
             : Optional.empty(),
         w.getQuiesce(),
-        w.getRetainLog());
+        w.getRetainLog(),
+        w.getDirectory());
   }
 
   private static Message heartbeatResponse(WireHeartbeatResponse w) throws WireFormatException {

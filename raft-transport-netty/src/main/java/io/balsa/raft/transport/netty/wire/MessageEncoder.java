@@ -4,11 +4,13 @@ import io.balsa.raft.message.Message;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.transport.netty.wire.proto.WireAppendAccepted;
 import io.balsa.raft.transport.netty.wire.proto.WireAppendRejected;
 import io.balsa.raft.transport.netty.wire.proto.WireAppendRequest;
+import io.balsa.raft.transport.netty.wire.proto.WireContradiction;
 import io.balsa.raft.transport.netty.wire.proto.WireEntry;
 import io.balsa.raft.transport.netty.wire.proto.WireEntryId;
 import io.balsa.raft.transport.netty.wire.proto.WireGroupMessage;
@@ -17,6 +19,7 @@ import io.balsa.raft.transport.netty.wire.proto.WireHeartbeatResponse;
 import io.balsa.raft.transport.netty.wire.proto.WireHostHeartbeat;
 import io.balsa.raft.transport.netty.wire.proto.WireInstallSnapshotRequest;
 import io.balsa.raft.transport.netty.wire.proto.WireInstallSnapshotResponse;
+import io.balsa.raft.transport.netty.wire.proto.WireOutvoted;
 import io.balsa.raft.transport.netty.wire.proto.WirePreVoteRequest;
 import io.balsa.raft.transport.netty.wire.proto.WirePreVoteResponse;
 import io.balsa.raft.transport.netty.wire.proto.WireProposeAccepted;
@@ -65,6 +68,10 @@ final class MessageEncoder {
       return wire.setHeartbeatResponse(heartbeatResponse(m));
     } else if (message instanceof Message.Introduction m) {
       return wire.setIntroduction(PayloadBytes.toWire(m.state()));
+    } else if (message instanceof Message.Contradiction m) {
+      return wire.setContradiction(WireContradiction.newBuilder().setTerm(m.term()));
+    } else if (message instanceof Message.Outvoted m) {
+      return wire.setOutvoted(outvoted(m));
     } else if (message instanceof Message.TimeoutNow m) {
       return wire.setTimeoutNow(WireTimeoutNow.newBuilder().setTerm(m.term()));
     } else if (message instanceof Message.ProposeRequest m) {
@@ -105,6 +112,13 @@ final class MessageEncoder {
     return response;
   }
 
+  private static WireOutvoted.Builder outvoted(Message.Outvoted m) {
+    return WireOutvoted.newBuilder()
+        .setTerm(m.term())
+        .setDirectory(m.directory())
+        .addAllSupporters(m.supporters().stream().map(NodeId::value).toList());
+  }
+
   private static WireHeartbeatRequest.Builder heartbeat(Message.HeartbeatRequest m) {
     WireHeartbeatRequest.Builder heartbeat =
         WireHeartbeatRequest.newBuilder()
@@ -113,7 +127,8 @@ final class MessageEncoder {
             .setLeaderCommitTerm(m.leaderCommit().term())
             .setReadSequence(m.readSequence())
             .setQuiesce(m.quiesce())
-            .setRetainLog(m.retainLog());
+            .setRetainLog(m.retainLog())
+            .setDirectory(m.directory());
     m.learnerSince().ifPresent(since -> heartbeat.setLearnerSince(id(since)));
     return heartbeat;
   }

@@ -103,7 +103,12 @@ public final class LockServer {
     RaftServer server =
         RaftServer.builder(flag(args, "--name="), Path.of(flag(args, "--data-dir=")), seeds)
             .replicas(seeds.split(",", -1).length)
-            .config(RaftConfig.builder().snapshotEveryEntries(600).keepEntries(150).build())
+            .config(
+                RaftConfig.builder()
+                    .refillEmptyDirectory(true)
+                    .snapshotEveryEntries(600)
+                    .keepEntries(150)
+                    .build())
             .sessionTtl(TTL)
             .allowAdministration(certificate -> true)
             .onOpen(
