@@ -18,6 +18,7 @@ module io.balsa.raft {
   exports io.balsa.raft.file;
   exports io.balsa.raft.file.disk;
   exports io.balsa.raft.invariant;
+  exports io.balsa.raft.lifecycle;
   exports io.balsa.raft.memory;
   exports io.balsa.raft.message;
   exports io.balsa.raft.model;

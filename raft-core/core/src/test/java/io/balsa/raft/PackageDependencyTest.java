@@ -48,17 +48,20 @@ final class PackageDependencyTest {
   /** The packages that each package may use besides itself and the JDK. */
   private static final Map<String, List<String>> ALLOWED_DEPENDENCIES =
       new TreeMap<>(
-          Map.of(
-              "model", List.of("invariant"),
-              "message", List.of("model"),
-              "spi", List.of("message", "model"),
-              "protocol", List.of("message", "model", "invariant"),
-              "driver", List.of("protocol", "spi", "message", "model", "failpoint", "invariant"),
-              "memory", List.of("runtime", "spi", "message", "model", "invariant"),
-              "file", List.of("spi", "message", "model", "failpoint", "invariant"),
-              "failpoint", List.of(),
-              "invariant", List.of(),
-              "session", List.of("spi", "model", "invariant")));
+          Map.ofEntries(
+              Map.entry("lifecycle", List.of("file", "spi", "message", "model")),
+              Map.entry("model", List.of("invariant")),
+              Map.entry("message", List.of("model")),
+              Map.entry("spi", List.of("message", "model")),
+              Map.entry("protocol", List.of("message", "model", "invariant")),
+              Map.entry(
+                  "driver",
+                  List.of("protocol", "spi", "message", "model", "failpoint", "invariant")),
+              Map.entry("memory", List.of("runtime", "spi", "message", "model", "invariant")),
+              Map.entry("file", List.of("spi", "message", "model", "failpoint", "invariant")),
+              Map.entry("failpoint", List.of()),
+              Map.entry("invariant", List.of()),
+              Map.entry("session", List.of("spi", "model", "invariant"))));
 
   /** The facade's result types, which the driver may use because it creates them. */
   private static final List<String> FACADE_VALUES = List.of("Outcome", "NodeStatus", "ReadMode");
@@ -81,6 +84,7 @@ final class PackageDependencyTest {
         Stream.of(
                 "runtime",
                 "session",
+                "lifecycle",
                 "driver",
                 "memory",
                 "file",

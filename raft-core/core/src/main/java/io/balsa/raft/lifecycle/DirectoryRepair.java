@@ -1,0 +1,180 @@
+package io.balsa.raft.lifecycle;
+
+import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.model.HostIdentity;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The durable steps that make a damaged data directory blank, so that Raft refills it under the same node id (decision 85). A crash
+ * at any step is safe. Blocks. Used by one thread at a time, which must hold the directory's lock for all changes.
+ *
+ * <pre>
+ *            recordDamage             a quorum has confirmed              the data is set aside
+ *   USABLE ───────────────► DAMAGED ─────────────────────────► CLEARING ───────────────────────► USABLE
+ * </pre>
+ */
+public final class DirectoryRepair {
+  /*
+   *   repair          three lines: the state, the damage, and the times of the latest repairs
+   *   cluster         a copy of the log's cluster id, which is needed when the log is unreadable
+   *   log.damaged-N   beside the log
+   */
+  private static final String REPAIR = "repair";
+  private static final String CLUSTER = "cluster";
+  private static final Pattern TEXT =
+      Pattern.compile("(USABLE|DAMAGED|CLEARING)\n([^\n]*)\nrepairs:((?: \\d{1,18})*)\n");
+
+  /** More repairs within {@link #PERIOD} indicate a failing disk. */
+  private static final int REPAIRS_MAX = 2;
+
+  private static final Duration PERIOD = Duration.ofMinutes(10);
+
+  /** What is known about a directory's data. */
+  public enum State {
+    /** No damage is known. The directory may be blank. */
+    USABLE,
+    /** Damage was found. All files are still in their places. */
+    DAMAGED,
+    /** Some files may be gone, so the repair must be completed. */
+    CLEARING
+  }
+
+  /** The parts of a repair that depend on the directory's owner. Both are repeated after a crash. */
+  public interface Steps {
+    /**
+     * Blocks until a {@link QuorumProbe} has confirmed all groups of the directory, or throws an exception.
+     *
+     * @param cluster the {@linkplain #recordCluster recorded} id; 0 if there is none
+     */
+    void confirmQuorum(long cluster) throws IOException;
+
+    /** Calls {@link #setLogAside}, and durably deletes the snapshots and states, whose room the refill needs. */
+    void clear() throws IOException;
+  }
+
+  /** @param repairs in milliseconds since 1970 */
+  private record Content(State state, String damage, List<Long> repairs) {}
+
+  private final Disk disk;
+  private final Path directory;
+
+  /** Keeps its files {@code repair} and {@code cluster} in this directory. */
+  public DirectoryRepair(Disk disk, Path directory) {
+    this.disk = disk;
+    this.directory = directory;
+  }
+
+  public State state() throws IOException {
+    return read().state();
+  }
+
+  /** Returns the description of the latest damage; empty if there has been none. */
+  public String damage() throws IOException {
+    return read().damage();
+  }
+
+  /** Records damage that a running host has found, because its next start may not read the damaged part. */
+  public void recordDamage(String damage) throws IOException {
+    Content before = read();
+    if (before.state() == State.USABLE) {
+      write(new Content(State.DAMAGED, damage, before.repairs()));
+    }
+  }
+
+  /** Declares the directory usable, for example because an operator continues with its data. Remaining damage is found again. */
+  public void forgetDamage() throws IOException {
+    Content before = read();
+    if (before.state() != State.USABLE) {
+      write(new Content(State.USABLE, before.damage(), before.repairs()));
+    }
+  }
+
+  /**
+   * Records the cluster whose quorum may replace the data. Call it only once all replicas are open: a new log in place of a lost
+   * one can have joined another cluster. May run concurrently with {@link #recordDamage}.
+   */
+  public void recordCluster(long cluster) throws IOException {
+    disk.replace(
+        directory, CLUSTER, (HostIdentity.format(cluster) + "\n").getBytes(StandardCharsets.UTF_8));
+  }
+
+  /**
+   * Makes the directory blank, or completes an interrupted repair. Its stores must be closed. Changes nothing until a quorum has
+   * confirmed.
+   *
+   * @param nowMillis the milliseconds since 1970
+   * @throws IOException if a step fails, or if this would be the third repair within ten minutes
+   */
+  public void run(String damage, long nowMillis, Steps steps) throws IOException {
+    Content before = read();
+    List<Long> repairs = new ArrayList<>(before.repairs());
+    if (before.state() != State.CLEARING) {
+      repairs.removeIf(at -> Math.abs(nowMillis - at) > PERIOD.toMillis());
+      if (repairs.size() >= REPAIRS_MAX) {
+        throw new IOException(
+            "it was repaired twice within ten minutes, so the disk is probably failing. Move to another disk, or start again later");
+      }
+      repairs.add(nowMillis);
+    }
+    // Also when resuming: the quorum may be gone by now, or this directory may be a copy.
+    steps.confirmQuorum(cluster());
+    write(new Content(State.CLEARING, damage, repairs));
+    steps.clear();
+    write(new Content(State.USABLE, damage, repairs));
+  }
+
+  /** Durably renames the directory of a log to {@code log.damaged-N}, if it has files. Keeps the latest two of these. */
+  public void setLogAside(Path log) throws IOException {
+    DamagedLogs.moveAside(disk, log);
+  }
+
+  private long cluster() throws IOException {
+    return parse(CLUSTER, Pattern.compile("([0-9a-f]{16})\n"))
+        .map(text -> Long.parseUnsignedLong(text.group(1), 16))
+        .orElse(0L);
+  }
+
+  private Content read() throws IOException {
+    return parse(REPAIR, TEXT)
+        .map(
+            text ->
+                new Content(
+                    State.valueOf(text.group(1)),
+                    text.group(2),
+                    Stream.of(text.group(3).split(" ")).skip(1).map(Long::valueOf).toList()))
+        .orElse(new Content(State.USABLE, "", List.of()));
+  }
+
+  private Optional<Matcher> parse(String name, Pattern format) throws IOException {
+    Path file = directory.resolve(name);
+    if (!disk.exists(file)) {
+      return Optional.empty();
+    }
+    Matcher text = format.matcher(new String(disk.read(file), StandardCharsets.UTF_8));
+    if (!text.matches()) {
+      throw new IOException(file + " is invalid. Delete it, and start again");
+    }
+    return Optional.of(text);
+  }
+
+  private void write(Content content) throws IOException {
+    String text =
+        content.state()
+            + "\n"
+            + content.damage().replaceAll("\\s+", " ")
+            + "\nrepairs:"
+            + content.repairs().stream().map(at -> " " + at).collect(Collectors.joining())
+            + "\n";
+    disk.replace(directory, REPAIR, text.getBytes(StandardCharsets.UTF_8));
+  }
+}

@@ -1,0 +1,95 @@
+package io.balsa.raft.lifecycle;
+
+import io.balsa.raft.message.GroupMessage;
+import io.balsa.raft.message.Message;
+import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.HostIdentity;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.Transport;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListSet;
+
+/**
+ * Confirms that groups can continue without a node's data, before a {@link DirectoryRepair} discards it. Start a transport with this
+ * probe in place of the node's host. Thread-safe.
+ *
+ * <p>The probe answers each heartbeat as a node with a blank disk does, but stores nothing. The leader makes the node a promotable
+ * learner, and responds once the other voters have committed this. The probe never speaks first, so a copy of a directory at
+ * another address confirms nothing.
+ */
+public final class QuorumProbe implements Transport.Inbound {
+  private final Transport transport;
+  private final HostIdentity identity;
+  private final Set<GroupId> unconfirmed;
+  private final CompletableFuture<Void> confirmed = new CompletableFuture<>();
+
+  /** Negative like that of each blank node, and unique to this probe, so that no earlier response counts. */
+  private final long readId;
+
+  /**
+   * Creates a probe, which the caller passes to {@link Transport#start}.
+   *
+   * @param cluster the id of the node's cluster; 0 to believe any cluster, for a directory that has joined none
+   * @param groups all groups whose data would be discarded; at least one
+   */
+  public QuorumProbe(
+      Transport transport, RaftRuntime runtime, long cluster, Collection<GroupId> groups) {
+    this.transport = transport;
+    this.identity = new HostIdentity(cluster, runtime.secureRandom().nextLong(1, Long.MAX_VALUE));
+    this.unconfirmed = new ConcurrentSkipListSet<>(groups);
+    this.readId = -identity.directory();
+  }
+
+  /** Returns a future that completes on the transport's thread when all groups have confirmed. It has no timeout. */
+  public CompletableFuture<Void> confirmed() {
+    return confirmed.copy();
+  }
+
+  /** Returns the groups that haven't confirmed yet. */
+  public List<GroupId> unconfirmed() {
+    return List.copyOf(unconfirmed);
+  }
+
+  @Override
+  public HostIdentity identity() {
+    return identity;
+  }
+
+  @Override
+  public void onMessages(NodeId from, List<GroupMessage> messages) {
+    for (GroupMessage received : messages) {
+      if (!HostIdentity.areForeign(identity.cluster(), received.sender().cluster())) {
+        onMessage(from, received);
+      }
+    }
+  }
+
+  private void onMessage(NodeId from, GroupMessage received) {
+    Message message = received.message();
+    if (message instanceof Message.HostHeartbeat) {
+      // A new start id wakes the quiescent groups.
+      reply(from, received, new Message.HostHeartbeat(identity.directory(), false));
+    } else if (message instanceof Message.HeartbeatRequest
+        && unconfirmed.contains(received.group())) {
+      reply(from, received, new Message.ReadIndexRequest(message.term(), readId));
+    } else if (message instanceof Message.ReadIndexResponse response
+        && response.readId() == readId) {
+      unconfirmed.remove(received.group());
+      if (unconfirmed.isEmpty()) {
+        confirmed.complete(null);
+      }
+    }
+  }
+
+  private void reply(NodeId to, GroupMessage request, Message response) {
+    HostIdentity sender = new HostIdentity(request.sender().cluster(), identity.directory());
+    transport.send(to, List.of(new GroupMessage(request.group(), response, sender)));
+  }
+
+  @Override
+  public void onPeerUnreachable(NodeId peer) {}
+}
