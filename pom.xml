@@ -60,6 +60,7 @@
       io/balsa/raft/file/*.java,
       io/balsa/raft/file/disk/*.java,
       io/balsa/raft/invariant/*.java,
+      io/balsa/raft/lifecycle/*.java,
       io/balsa/raft/memory/*.java,
       io/balsa/raft/message/*.java,
       io/balsa/raft/model/*.java,

@@ -154,6 +154,9 @@ spec:
               value: https://0.0.0.0:2380
             - name: ETCD_LISTEN_CLIENT_URLS
               value: https://0.0.0.0:2379
+            # A pod never starts without its volume, so an empty one means that the data is lost.
+            - name: ETCD_BALSA_REFILL_EMPTY_DIRECTORY
+              value: "true"
             - name: ETCD_LISTEN_METRICS_URLS
               value: http://0.0.0.0:2381
             - name: ETCD_CERT_FILE

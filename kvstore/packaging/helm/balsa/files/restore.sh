@@ -2,8 +2,8 @@
 case ",$ETCD_INITIAL_CLUSTER" in *",$ETCD_NAME="*)
   if [ ! -d "$ETCD_DATA_DIR/member/balsa" ]; then
     echo "$RESTORE_OPTIONS" >"$ETCD_DATA_DIR.restore"
-    late=$(if balsactl member list "$@" >/dev/null 2>&1; then echo --late; fi)
-    balsactl backup restore $RESTORE_OPTIONS $late --from="$ETCD_BALSA_BACKUP_URL" \
+    # If the restored cluster runs already, it refills this member.
+    balsactl member list "$@" >/dev/null 2>&1 || balsactl backup restore $RESTORE_OPTIONS --from="$ETCD_BALSA_BACKUP_URL" \
       ${ETCD_BALSA_BACKUP_KEY_FILE:+"--key-file=$ETCD_BALSA_BACKUP_KEY_FILE"} --name="$ETCD_NAME" --data-dir="$ETCD_DATA_DIR" \
       --initial-cluster="$ETCD_INITIAL_CLUSTER" --initial-advertise-peer-urls="$ETCD_INITIAL_ADVERTISE_PEER_URLS"
   elif [ "$(cat "$ETCD_DATA_DIR.restore" 2>/dev/null)" != "$RESTORE_OPTIONS" ]; then

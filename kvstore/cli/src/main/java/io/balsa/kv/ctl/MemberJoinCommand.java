@@ -8,7 +8,6 @@ import io.balsa.kv.ctl.client.Endpoint;
 import io.balsa.kv.ctl.client.Pause;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.members.InitialCluster;
-import io.balsa.kv.members.MemberList;
 import io.balsa.kv.members.MemberUrls;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.UsageException;
@@ -73,13 +72,6 @@ final class MemberJoinCommand implements Callable<Integer> {
   private String initialMembers = "";
 
   @Option(
-      names = "--initial-cluster-token",
-      paramLabel = "TOKEN",
-      defaultValue = "${env:ETCD_INITIAL_CLUSTER_TOKEN:-etcd-cluster}",
-      description = "Unique name of the cluster (${DEFAULT-VALUE}).")
-  private String token = "";
-
-  @Option(
       names = "--data-dir",
       paramLabel = "DIR",
       defaultValue = "${env:ETCD_DATA_DIR:-}",
@@ -100,14 +92,12 @@ final class MemberJoinCommand implements Callable<Integer> {
       return BalsaCtl.SUCCESS;
     }
     List<String> urls;
-    Optional<InitialCluster> initial;
+    boolean isInitial;
     try {
       urls = MemberUrls.texts(MemberUrls.parse("initial-advertise-peer-urls", peerUrls));
-      initial =
-          initialMembers.isEmpty()
-              ? Optional.empty()
-              : Optional.of(InitialCluster.parse(initialMembers, token))
-                  .filter(cluster -> !cluster.peerUrlsOf(name).isEmpty());
+      isInitial =
+          !initialMembers.isEmpty()
+              && !InitialCluster.parse(initialMembers, "").peerUrlsOf(name).isEmpty();
     } catch (UsageException e) {
       throw new CtlException(String.valueOf(e.getMessage()));
     }
@@ -117,12 +107,12 @@ final class MemberJoinCommand implements Callable<Integer> {
         Optional<List<Member>> members =
             members(store, failure -> failures.add(url + ": " + failure));
         if (members.isPresent()) {
-          join(store, members.get(), urls, initial);
+          join(store, members.get(), urls);
           return BalsaCtl.SUCCESS;
         }
       }
     }
-    if (initial.isPresent()) {
+    if (isInitial) {
       log("no running cluster found; member " + name + " starts it with the other initial members");
       print("new", initialMembers);
     } else {
@@ -148,8 +138,7 @@ final class MemberJoinCommand implements Callable<Integer> {
     }
   }
 
-  private void join(
-      StoreClient store, List<Member> current, List<String> urls, Optional<InitialCluster> initial)
+  private void join(StoreClient store, List<Member> current, List<String> urls)
       throws InterruptedException {
     Optional<Member> listed =
         current.stream()
@@ -161,18 +150,9 @@ final class MemberJoinCommand implements Callable<Integer> {
       print("existing", flag(members, urls));
       return;
     }
-    MemberId id = new MemberId(listed.get().getID());
-    if (MemberList.isStarted(listed.get())) {
-      throw new CtlException(
-          "member %s (%s) has run before, but its data isn't in %s. If the data is lost, run 'balsactl member remove %s' and repeat this command"
-              .formatted(name, id, dataDir, id));
-    }
+    // The server decides whether a member that has lost its data may be refilled.
     log("member " + name + " is already in the member list");
-    if (initial.isPresent() && initial.get().memberId(name).equals(id)) {
-      print("new", initialMembers);
-    } else {
-      print("existing", flag(current, urls));
-    }
+    print("existing", flag(current, urls));
   }
 
   /** Adds a voter and returns all members. Members that have just started, or just been added, refuse this for some seconds. */

@@ -1,7 +1,6 @@
 package io.balsa.kv.members;
 
 import io.balsa.kv.api.KvError;
-import io.balsa.kv.model.MemberId;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.PeerNetwork;
 import io.balsa.kv.request.RequestRouter;
@@ -37,10 +36,6 @@ final class MemberChanger {
             id.equals(context.self())
                 ? Optional.of(MemberRules.STABLE_AFTER)
                 : network.connectionAge(id.toNodeId());
-  }
-
-  boolean isConnected(MemberId id) {
-    return ages.apply(id).isPresent();
   }
 
   /**

@@ -57,42 +57,23 @@ final class MemberRules {
     checkUnusedUrls(added);
     long learners = list.members().stream().filter(Member::getIsLearner).count();
     refuseIf(added.getIsLearner() && learners >= settings.learnersMax(), KvError.TOO_MANY_LEARNERS);
-    return storing(joining(unchanged(), added), added, Bytes.EMPTY);
+    return storing(joining(unchanged(), added), added);
   }
 
   MembershipChange remove(MemberId id) {
     Member unused = member(id);
     checkQuorumForRemoving(id);
-    if (membership.isVoter(id.toNodeId())
-        && !keepsWritesOnMajority(membership.promotable().size())) {
+    if (membership.isVoter(id.toNodeId()) && !keepsWritesOnMajority()) {
       throw refusalForPendingVoters(id);
     }
     return MembershipChange.removing(membershipId, membership, id.toNodeId())
         .withData(new Membership.Data(new TreeMap<>(), list.removedAnd(List.of(id))));
   }
 
-  /**
-   * Replaces a member that has lost its data by a new one with the same URLs and role. Such a member holds no copy
-   * anyway, so a single replacement is allowed even if it leaves only half of the listed voters.
-   */
-  MembershipChange replace(MemberId old, MemberId replacement) {
-    Member added =
-        member(old).toBuilder().setID(replacement.value()).clearName().clearClientURLs().build();
-    checkUnused(replacement);
-    int pending = membership.promotable().size();
-    boolean leavesEnough =
-        pending == 0 ? membership.voters().size() > 1 : keepsWritesOnMajority(pending + 1);
-    if (membership.isVoter(old.toNodeId()) && !leavesEnough) {
-      throw refusalForPendingVoters(old);
-    }
-    MembershipChange removal = MembershipChange.removing(membershipId, membership, old.toNodeId());
-    return storing(joining(removal, added), added, list.removedAnd(List.of(old)));
-  }
-
   MembershipChange update(MemberId id, List<String> peerUrls) {
     Member updated = member(id).toBuilder().clearPeerURLs().addAllPeerURLs(peerUrls).build();
     checkUnusedUrls(updated);
-    return storing(unchanged(), updated, Bytes.EMPTY);
+    return storing(unchanged(), updated);
   }
 
   /** Makes a learner a voter. The leader rejects the change unless the learner has caught up. */
@@ -115,7 +96,7 @@ final class MemberRules {
 
   /**
    * Stores the name and the client URLs of a member; empty if the list has them already. A pending voter must wait for
-   * its promotion, so that a started voter always holds the data.
+   * its promotion, so that a ready voter always counts for the quorum.
    *
    * @param self also contains peer URLs, in case {@code --force-new-cluster} found none
    */
@@ -129,7 +110,7 @@ final class MemberRules {
             : self.toBuilder().clearPeerURLs().addAllPeerURLs(listed.getPeerURLsList()).build();
     return MemberList.encode(published).equals(MemberList.encode(listed))
         ? Optional.empty()
-        : Optional.of(storing(unchanged(), published, Bytes.EMPTY));
+        : Optional.of(storing(unchanged(), published));
   }
 
   /** etcd's strict check. The started and the stable voters must remain a quorum, unless there is only one voter. */
@@ -165,7 +146,8 @@ final class MemberRules {
   }
 
   /** Returns whether, with one of Raft's voters less, each quorum is still a majority of the listed voters. */
-  private boolean keepsWritesOnMajority(int pendingVoters) {
+  private boolean keepsWritesOnMajority() {
+    int pendingVoters = membership.promotable().size();
     int voters = membership.voters().size() - 1;
     return voters > 0 && majorityOf(voters) >= majorityOf(voters + pendingVoters);
   }
@@ -193,12 +175,13 @@ final class MemberRules {
         true);
   }
 
-  private static MembershipChange storing(MembershipChange change, Member member, Bytes groupData) {
+  private static MembershipChange storing(MembershipChange change, Member member) {
     NodeId node = MemberList.node(member);
     return change
         .withEndpoints(Map.of(node, MemberList.endpoint(member)))
         .withData(
-            new Membership.Data(new TreeMap<>(Map.of(node, MemberList.encode(member))), groupData));
+            new Membership.Data(
+                new TreeMap<>(Map.of(node, MemberList.encode(member))), Bytes.EMPTY));
   }
 
   private static SortedSet<NodeId> with(SortedSet<NodeId> nodes, NodeId node) {

@@ -22,8 +22,8 @@ public final class MembershipFeature implements Feature {
       ClusterService.Rules rules) {
     this.changer = new MemberChanger(context, rules, network);
     this.removals = new MemberRemovals(context, members, network);
-    MemberReplacer replacer = new MemberReplacer(context, members, changer, network);
-    this.peerPort = new PeerPortService(context, members, replacer, removals);
+
+    this.peerPort = new PeerPortService(context, members, removals);
     context.node().addListener(removals::onStatus);
     context
         .node()

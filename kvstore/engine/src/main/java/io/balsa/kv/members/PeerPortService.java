@@ -13,24 +13,21 @@ import java.util.concurrent.CompletionException;
 
 /**
  * Handles requests on the peer port from processes that aren't peers: tells removed members that they were removed,
- * returns the member list, and replaces members with damaged data. Unless
+ * and returns the member list. Unless
  * the peer port requires certificates, hosts aren't authenticated, and only trusted hosts may have access to the port.
  * Thread-safe.
  */
 public final class PeerPortService {
   private final MemberContext context;
   private final ClusterMembers members;
-  private final MemberReplacer replacer;
+
   private final MemberRemovals removals;
 
-  PeerPortService(
-      MemberContext context,
-      ClusterMembers members,
-      MemberReplacer replacer,
-      MemberRemovals removals) {
+  PeerPortService(MemberContext context, ClusterMembers members, MemberRemovals removals) {
+
     this.context = context;
     this.members = members;
-    this.replacer = replacer;
+
     this.removals = removals;
   }
 
@@ -64,16 +61,9 @@ public final class PeerPortService {
       return CompletableFuture.failedFuture(e);
     }
     CompletableFuture<Void> done =
-        switch (request.getKindCase()) {
-          case REPLACEMENT -> replacer.replace(request.getReplacement());
-          case CONFIRMATION ->
-              CompletableFuture.failedFuture(
-                  new IllegalStateException("a running member has this URL"));
-          case LINEARIZABLE, KIND_NOT_SET ->
-              request.getLinearizable()
-                  ? context.router().readBarrier()
-                  : CompletableFuture.completedFuture(null);
-        };
+        request.getLinearizable()
+            ? context.router().readBarrier()
+            : CompletableFuture.completedFuture(null);
     return done.handle(
         (passed, failure) -> {
           if (failure != null) {

@@ -1,9 +1,7 @@
 package io.balsa.kv.request;
 
-import io.balsa.kv.proto.members.Replacement;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
-import java.net.URI;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -22,7 +20,4 @@ public interface PeerNetwork {
 
   /** Disconnects a member that was removed from the cluster. */
   void remove(NodeId member);
-
-  /** Completes if the process at a peer URL is the one that requests this replacement. */
-  CompletableFuture<?> confirm(URI peerUrl, Replacement request, Duration timeout);
 }

@@ -117,29 +117,14 @@ final class MemberRulesTest {
         .isEqualTo(isAllowed ? Optional.empty() : Optional.of(KvError.NOT_ENOUGH_STARTED_MEMBERS));
   }
 
-  @ParameterizedTest
-  @CsvSource({
-    "A, A, false",
-    "ABc, c, true",
-    "ABCd, d, true",
-    "ABcP, c, false",
-    "ABCdP, d, false",
-    "ABPQ, P, true"
-  })
-  void damagedVotersAreReplacedOneAtATime(String members, char damaged, boolean isAllowed) {
-    assertThat(refusal(() -> rules(membership(members), true).replace(id(damaged), NEW)).isEmpty())
-        .isEqualTo(isAllowed);
-  }
-
   @Test
-  void replacementIsAPendingVoterWithTheSameUrls() {
+  void removedIdCannotReturn() {
     Membership before = membership("ABc");
-    Membership joint = MembershipRules.firstStep(before, rules(before, true).replace(id('c'), NEW));
+    Membership joint = MembershipRules.firstStep(before, rules(before, true).remove(id('c')));
     assertThat(new MemberList(joint).wasRemoved(id('c'))).as("while it still votes").isFalse();
     MemberList after = new MemberList(MembershipRules.leave(joint));
     assertThat(after.wasRemoved(id('c'))).isTrue();
-    assertThat(after.isPendingVoter(NEW)).isTrue();
-    assertThat(after.member(NEW)).contains(member('c').toBuilder().setID(NEW.value()).build());
+
     MemberRules rules = rules(after.membership(), false);
     assertThat(refusal(() -> rules.add(member('c')))).contains(KvError.MEMBER_EXISTS);
   }

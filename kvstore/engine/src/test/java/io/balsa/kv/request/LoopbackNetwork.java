@@ -1,12 +1,10 @@
 package io.balsa.kv.request;
 
 import io.balsa.kv.model.NoResponseException;
-import io.balsa.kv.proto.members.Replacement;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.spi.RaftRuntime.Lane;
 import java.io.IOException;
-import java.net.URI;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -41,11 +39,6 @@ public record LoopbackNetwork(
   @Override
   public void remove(NodeId member) {
     handlers.remove(member);
-  }
-
-  @Override
-  public CompletableFuture<?> confirm(URI peerUrl, Replacement request, Duration timeout) {
-    return CompletableFuture.failedFuture(noResponse(false));
   }
 
   private static NoResponseException noResponse(boolean wasSent) {

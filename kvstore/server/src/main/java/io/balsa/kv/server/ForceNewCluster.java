@@ -12,7 +12,6 @@ import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.MemberIdentity;
-import io.balsa.kv.server.directory.RepairRecord;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.StateFiles;
 import io.balsa.raft.OfflineLog;
@@ -99,7 +98,7 @@ final class ForceNewCluster {
     }
     MembershipEntry entry = makeOnlyVoter(directory, environment, config.state());
     // No other member can repair this one now. Damage that remains is detected again.
-    new RepairRecord(environment.disk(), directory.path()).discard();
+    directory.forgetDamage();
     long clusterId = directory.identity().clusterId();
     directory.changeIdentity(old.asOnlyMember(clusterId, Kind.FORCED));
     log.warn(

@@ -80,8 +80,7 @@ public final class LocalMember {
       Function<ResourceStack, Frontend> frontends) {
     try (ResourceStack starting = new ResourceStack()) {
       SelfRepair repair =
-          new SelfRepair(
-              config, environment, environment.runtime(starting), SelfRepair.QUERY_TIMEOUT);
+          new SelfRepair(config, environment, environment.runtime(starting), SelfRepair.TIMEOUT);
       repair.resume();
       try {
         return openOnce(config, environment, frontends);

@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
@@ -75,7 +76,7 @@ final class MemberBootstrap {
   }
 
   /**
-   * @throws StartupException if the member has run before, or if the cluster to join doesn't respond or doesn't contain
+   * @throws StartupException if the member has run before and mustn't be refilled, or if the cluster to join doesn't respond or doesn't contain
    *     the member
    */
   static MemberIdentity identify(
@@ -90,9 +91,11 @@ final class MemberBootstrap {
 
   private MemberIdentity bootstrap() {
     MemberId self = initialCluster.memberId(config.name());
-    // A member that has lost its disk must not start again with its old id, because its votes and
-    // the entries that it acknowledged are lost.
     for (MembersResponse answer : queryOthers(false, BOOTSTRAP_TIMEOUT)) {
+      Optional<Member> refilled = findForRefill(answer);
+      if (refilled.isPresent()) {
+        return joining(answer, refilled.get());
+      }
       answer.getMembersList().stream()
           .filter(member -> member.getID() == self.value())
           .findFirst()
@@ -125,8 +128,31 @@ final class MemberBootstrap {
                 + Long.toHexString(other.getClusterId()));
       }
     }
+    Optional<Member> refilled = findForRefill(cluster);
+    if (refilled.isPresent()) {
+      return joining(cluster, refilled.get());
+    }
     Member self = match(cluster.getMembersList());
     rejectIfStarted(self);
+    return joining(cluster, self);
+  }
+
+  /**
+   * Returns the member of a running cluster whose place this empty directory may take. The other members may have changed since
+   * the flags were written, so only this member's name and peer URLs are compared.
+   */
+  private Optional<Member> findForRefill(MembersResponse cluster) {
+    if (!config.raft().refillEmptyDirectory() || cluster.getRaftClusterId() == 0) {
+      return Optional.empty();
+    }
+    Set<String> urls = Set.copyOf(MemberUrls.texts(config.urls().advertisePeer()));
+    return cluster.getMembersList().stream()
+        .filter(member -> urls.equals(Set.copyOf(member.getPeerURLsList())))
+        .filter(member -> !MemberList.isStarted(member) || member.getName().equals(config.name()))
+        .findFirst();
+  }
+
+  private MemberIdentity joining(MembersResponse cluster, Member self) {
     return new MemberIdentity(
         cluster.getClusterId(),
         new MemberId(self.getID()),
@@ -179,8 +205,8 @@ final class MemberBootstrap {
               + new MemberId(self.getID())
               + " has already been bootstrapped, but its data isn't in "
               + config.dataDir()
-              + ". Correct --data-dir, or remove the member (etcdctl member remove) and add a"
-              + " new one");
+              + ". Mount its volume, or correct --data-dir. If the data is lost, add --balsa-refill-empty-directory to"
+              + " copy it from the other members, or remove the member (etcdctl member remove) and add a new one");
     }
   }
 

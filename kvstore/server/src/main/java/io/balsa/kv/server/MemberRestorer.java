@@ -16,7 +16,6 @@ import io.balsa.kv.server.config.Tuning;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.EtcdFiles;
 import io.balsa.kv.server.directory.MemberIdentity;
-import io.balsa.kv.server.directory.RepairRecord;
 import io.balsa.kv.snapshot.SavedState;
 import io.balsa.kv.snapshot.StateSource;
 import io.balsa.kv.state.StateFiles;
@@ -140,23 +139,10 @@ public final class MemberRestorer {
 
   /** Like {@link #run(Path, Options)}, for any source. */
   public Result run(StateSource saved, Options options) throws IOException {
-    return run(saved, options, false);
-  }
 
-  /**
-   * Like {@link #run(StateSource, Options)}.
-   *
-   * @param isLate whether a majority of the members already runs. This one may then have run, too, and must not vote with less than it has
-   *     acknowledged. So its first start replaces it by a {@link SelfRepair}
-   */
-  public Result run(StateSource saved, Options options, boolean isLate) throws IOException {
     ServerConfig config = config(options);
     Path target = check(options);
-    if (isLate && config.initialCluster().memberIds().size() < 3) {
-      throw new RestoreException(
-          "--late needs a majority of other members, and so at least three in --initial-cluster. Nothing was written."
-              + " If the cluster runs without this member, use 'member remove' and 'member add' instead");
-    }
+
     boolean containsLog =
         options
             .walDir()
@@ -168,7 +154,7 @@ public final class MemberRestorer {
             : target.resolveSibling(target.getFileName() + DataDirectory.RESTORING);
     deleteStaleStaging(staging);
     try {
-      return create(staging, target, config, saved, options, isLate);
+      return create(staging, target, config, saved, options);
     } catch (StartupException | StorageException | IllegalArgumentException e) {
       throw new RestoreException(String.valueOf(e.getMessage()), e);
     }
@@ -217,12 +203,7 @@ public final class MemberRestorer {
   }
 
   private Result create(
-      Path staging,
-      Path target,
-      ServerConfig config,
-      StateSource saved,
-      Options options,
-      boolean isLate)
+      Path staging, Path target, ServerConfig config, StateSource saved, Options options)
       throws IOException {
     InitialCluster cluster = config.initialCluster();
     MemberId self = cluster.memberId(config.name());
@@ -243,9 +224,7 @@ public final class MemberRestorer {
         long clusterId = clusterId(cluster, saved, revisions);
         directory.changeIdentity(identity.apply(clusterId));
         long revision = startNewCluster(directory, config, revisions, saved.alarms());
-        if (isLate) {
-          new RepairRecord(disk, staging).recordLateRestore();
-        }
+
         forceTree(staging);
         if (staging.startsWith(target)) {
           Path files = DataDirectory.filesIn(target);

@@ -24,7 +24,6 @@ import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.config.Tuning;
 import io.balsa.kv.server.directory.DataDirectory;
-import io.balsa.kv.server.directory.RepairRecord;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.testkit.cluster.Cluster;
@@ -221,12 +220,7 @@ final class BackupCommandTest {
       }
     }
     Ctl.expectFailure("already restored with these options", backup("restore", options));
-    assertThat(Ctl.run(backup("restore", "--dry-run", "--late")).err()).contains("--late needs");
-    String[] late = ObjectArrays.concat(Arrays.copyOfRange(options, 1, 4), "--late");
-    Ctl.expectFailure("at least three", backup("restore", late));
-    String three = "--initial-cluster=default=http://localhost:2380,b=http://b:1,c=http://c:1";
-    restore("late", ObjectArrays.concat(late, three));
-    assertThat(new RepairRecord(Disk.ofSystem(), dir.resolve("late")).damage()).isPresent();
+
     assertThat(restore("a", Arrays.copyOf(options, 3)).get("bumpRevision").getAsLong())
         .isEqualTo(2_000_000_000L);
   }

@@ -3,18 +3,13 @@ package io.balsa.kv.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.balsa.kv.proto.members.Replacement;
 import io.balsa.kv.server.config.ServerConfig;
-import io.balsa.kv.server.peer.PeerPortClient;
-import io.balsa.kv.server.peer.TcpPeerPort;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.HostIdentity;
-import java.net.URI;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
@@ -75,17 +70,6 @@ final class GrownClusterRepairTest {
           .hasMessageContainingAll(HostIdentity.format(own), HostIdentity.format(foreign));
       assertThat(survivor.filesDir().resolve("state")).isNotEmptyDirectory();
       assertThat(survivor.filesDir().resolve("repair")).doesNotExist();
-
-      // The member list and the replacement may come from different clusters.
-      Replacement request =
-          Replacement.newBuilder()
-              .setClusterId(survivor.config().initialCluster().clusterId())
-              .setRaftClusterId(own)
-              .build();
-      PeerPortClient peers = new PeerPortClient(new TcpPeerPort(survivor.config()));
-      URI peer = URI.create(cluster.member(0).peerUrl());
-      assertThatThrownBy(() -> peers.replace(peer, request, Duration.ofSeconds(20)).join())
-          .hasMessageContainingAll(HostIdentity.format(own), HostIdentity.format(foreign));
     }
   }
 
@@ -107,7 +91,7 @@ final class GrownClusterRepairTest {
         empty.ready().get(30, TimeUnit.SECONDS);
         SelfRepair repair = SelfRepairTest.impatientRepair(grown.member(1).config());
         assertThatThrownBy(() -> repair.repair(new DataCorruptionException("checksum mismatch")))
-            .hasMessageContaining("doesn't know this member");
+            .hasMessageContaining("may hold the only copy");
       }
       assertThat(grown.member(1).filesDir().resolve("removed")).doesNotExist();
     }

@@ -83,11 +83,11 @@ final class MemberCommandTest {
   }
 
   @Test
-  void joinRefusesToReplaceMemberWhoseDataIsMissing() throws Exception {
+  void joinNeverLetsAMemberWithoutItsDataStartANewCluster() throws Exception {
     try (Cluster cluster = TestClusters.start(dir, 1)) {
       List<String> join = join(cluster, 0, "--data-dir=" + dir.resolve("empty"));
-      Ctl.expectFailure(
-          "If the data is lost, run 'balsactl member remove", join.toArray(String[]::new));
+      assertThat(Ctl.expectSuccess(join.toArray(String[]::new)).out())
+          .startsWith("ETCD_INITIAL_CLUSTER_STATE=existing");
     }
   }
 

@@ -4,15 +4,10 @@ import io.balsa.kv.members.BootstrapInfo;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.MemberIdentity;
-import io.balsa.kv.server.directory.RepairRecord;
-import io.balsa.kv.server.directory.RepairRecord.PendingRepair;
 import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.testkit.disk.MemoryDisk;
 import io.balsa.raft.testkit.disk.RandomCases;
 import io.balsa.raft.testkit.disk.RecoveryWorkload;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -20,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * I/O errors and power failures while a member writes its identity and its repair record. Options:
+ * I/O errors and power failures while a member writes its identity. Options:
  * {@code -Dcrash.cases=10000 -Dcrash.seed=1}.
  */
 @Tag("slow")
@@ -72,45 +67,5 @@ final class MemberFilesTest {
   void identityChangeIsAtomic() {
     RecoveryWorkload.failEachCall(ForcedMember::new);
     RecoveryWorkload.crashBeforeEachChange(ForcedMember::new, RandomCases.of("crash", 200));
-  }
-
-  /** The content of the repair record: the pending repair, and the number of repairs once it is complete. */
-  private record RecordContent(Optional<PendingRepair> pending, long completedRepairs) {}
-
-  /** Repairs a member twice. */
-  private static final class RepairedMember extends RecoveryWorkload<RecordContent> {
-    private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
-
-    RepairedMember() {
-      super(DIRECTORY, new RecordContent(Optional.empty(), 0));
-    }
-
-    @Override
-    protected void run(Disk disk) throws Exception {
-      start(disk);
-      RepairRecord record = new RepairRecord(disk, DIRECTORY);
-      for (int repair = 1; repair < 3; repair++) {
-        PendingRepair pending =
-            new PendingRepair(SELF.member(), new MemberId(repair), "damage ".repeat(80).strip());
-        step(new RecordContent(Optional.of(pending), repair), () -> record.begin(pending));
-        step(new RecordContent(Optional.empty(), repair), () -> record.complete(NOW));
-      }
-    }
-
-    @Override
-    protected RecordContent recover(Disk disk) {
-      start(disk);
-      // A copy, because the repair must still be pending at the next recovery.
-      RepairRecord record = new RepairRecord(((MemoryDisk) disk).killProcess(), DIRECTORY);
-      Optional<PendingRepair> pending = record.pendingRepair();
-      record.complete(NOW);
-      return new RecordContent(pending, record.repairsWithin(Duration.ZERO, NOW));
-    }
-  }
-
-  @Test
-  void repairRecordSurvivesCrashes() {
-    RecoveryWorkload.failEachCall(RepairedMember::new);
-    RecoveryWorkload.crashBeforeEachChange(RepairedMember::new, RandomCases.of("crash", 200));
   }
 }

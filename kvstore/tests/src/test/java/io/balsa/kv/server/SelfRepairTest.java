@@ -10,31 +10,22 @@ import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.MemberUpdateRequest;
-import io.balsa.kv.proto.members.MembersResponse;
-import io.balsa.kv.proto.members.Replacement;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.MemberIdentity;
 import io.balsa.kv.server.directory.RemovedException;
-import io.balsa.kv.server.directory.RepairRecord;
-import io.balsa.kv.server.directory.RepairRecord.PendingRepair;
-import io.balsa.kv.server.peer.PeerPort;
-import io.balsa.kv.server.peer.PeerPortClient;
-import io.balsa.kv.server.peer.TcpPeerPort;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.process.FreePorts;
 import io.balsa.kv.testkit.process.Trees;
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.lifecycle.DirectoryRepair;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.runtime.ThreadRuntime;
-import io.balsa.raft.spi.Transport;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -50,7 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Automatic replacement of a member whose data was damaged while it was stopped. */
+/** The repair of a member whose data was damaged while it was stopped. */
 @Timeout(180)
 @Tag("slow")
 final class SelfRepairTest {
@@ -103,8 +94,8 @@ final class SelfRepairTest {
     return cluster.member(DAMAGED).filesDir().resolve(name);
   }
 
-  private RepairRecord repairRecord() {
-    return new RepairRecord(Disk.ofSystem(), cluster.member(DAMAGED).dataDir());
+  private DirectoryRepair repairRecord() {
+    return new DirectoryRepair(Disk.ofSystem(), cluster.member(DAMAGED).filesDir());
   }
 
   private static List<Path> files(Path root, String suffix) throws IOException {
@@ -139,7 +130,7 @@ final class SelfRepairTest {
     throw new AssertionError("it started");
   }
 
-  /** Checks that the member has all data, and has become a voter with its old name and a new id. */
+  /** Checks that the member has all data, and has become a voter with its old name and id. */
   private void assertRepaired() {
     try (MemberClient client = new MemberClient(cluster, DAMAGED)) {
       for (int i = 0; i < 120; i++) {
@@ -151,7 +142,7 @@ final class SelfRepairTest {
           .containsExactlyInAnyOrder("m0", "m1", "m2");
     }
     MemberId after = identity().member();
-    assertThat(after).isNotEqualTo(before);
+    assertThat(after).isEqualTo(before);
     cluster.await(
         () ->
             cluster
@@ -162,8 +153,7 @@ final class SelfRepairTest {
                 .membership()
                 .voters()
                 .contains(after.toNodeId()));
-    assertThat(data("repair")).doesNotExist();
-    assertThat(data("damaged")).doesNotExist();
+    assertThat(data("repair")).content().startsWith("USABLE");
   }
 
   @Test
@@ -239,7 +229,7 @@ final class SelfRepairTest {
     } finally {
       server.close();
     }
-    assertThat(data("damaged")).content().contains(data("state").toString());
+    assertThat(data("repair")).content().contains(data("state").toString());
     cluster.member(DAMAGED).start();
     assertRepaired();
   }
@@ -261,7 +251,7 @@ final class SelfRepairTest {
     } finally {
       server.close();
     }
-    assertThat(data("damaged")).content().contains("restored from an older copy");
+    assertThat(data("repair")).content().contains("restored from an older copy");
     cluster.member(DAMAGED).start();
     assertRepaired();
   }
@@ -270,9 +260,7 @@ final class SelfRepairTest {
   void damagedCopyDoesNotReplaceTheRunningMember() throws Exception {
     Trees.copy(cluster.member(DAMAGED).dataDir(), dir.resolve("copy"));
     cluster.member(DAMAGED).start();
-    assertThatThrownBy(this::repairCopyElsewhere)
-        .hasMessageContaining(
-            "member " + before + " is running at " + cluster.member(DAMAGED).peerUrl());
+    assertThatThrownBy(this::repairCopyElsewhere).hasMessageContaining("this directory is a copy");
     assertNotReplaced();
   }
 
@@ -281,8 +269,7 @@ final class SelfRepairTest {
     Trees.copy(cluster.member(DAMAGED).dataDir(), dir.resolve("copy"));
     assertThatThrownBy(this::repairCopyElsewhere)
         .hasMessageContaining(
-            "doesn't reach the damaged member at its peer URL "
-                + cluster.member(DAMAGED).peerUrl());
+            "doesn't reach this process at the peer URL " + cluster.member(DAMAGED).peerUrl());
     cluster.member(DAMAGED).start();
     assertNotReplaced();
   }
@@ -298,11 +285,9 @@ final class SelfRepairTest {
   }
 
   private void assertNotReplaced() {
-    try (MemberClient client = new MemberClient(cluster, DAMAGED)) {
-      assertThat(client.memberList(true).getMembersList())
-          .extracting(Member::getID)
-          .contains(before.value());
-    }
+    assertThat(cluster.awaitLeader().server().node().status().membership().voters())
+        .contains(before.toNodeId());
+    assertThat(DataDirectory.filesIn(dir.resolve("copy")).resolve("state")).isNotEmptyDirectory();
   }
 
   @Test
@@ -323,10 +308,10 @@ final class SelfRepairTest {
     assertThat(data("log")).as("the damaged log").isDirectory();
   }
 
-  /** Returns a repair that gives up after about two rounds of queries. Its runtime never starts a thread. */
+  /** Returns a repair that gives up soon. Its runtime never starts a thread. */
   static SelfRepair impatientRepair(ServerConfig config) {
     return new SelfRepair(
-        config, MemberEnvironment.SYSTEM, new ThreadRuntime(), Duration.ofMillis(500));
+        config, MemberEnvironment.SYSTEM, new ThreadRuntime(), Duration.ofSeconds(3));
   }
 
   @Test
@@ -334,17 +319,6 @@ final class SelfRepairTest {
     corruptLog();
     assertThat(startupFailure("--balsa-self-repair=false")).hasMessageContaining("offset");
     assertThat(identity().member()).isEqualTo(before);
-  }
-
-  @Test
-  void repeatedCorruptionIsReportedAsFailingDisk() throws Exception {
-    corruptLog();
-    RepairRecord repairRecord = repairRecord();
-    for (int time = 0; time < 2; time++) {
-      repairRecord.begin(new PendingRepair(before, new MemberId(time + 1), "earlier damage"));
-      repairRecord.complete(Instant.now());
-    }
-    assertThat(startupFailure()).hasMessageContaining("the disk is probably failing");
   }
 
   @Test
@@ -370,15 +344,6 @@ final class SelfRepairTest {
   }
 
   @Test
-  void lateRestoreIsReplacedEvenWithoutSelfRepair() throws Exception {
-    repairRecord().recordLateRestore();
-
-    cluster.member(DAMAGED).start("--balsa-self-repair=false");
-
-    assertThat(identity().member()).isNotEqualTo(before);
-  }
-
-  @Test
   void removedMemberIsNotRepaired() throws Exception {
     try (MemberClient client = new MemberClient(cluster, 1)) {
       var unused = client.memberRemove(before.value());
@@ -390,74 +355,12 @@ final class SelfRepairTest {
   @Test
   void forceNewClusterEndsARepairThatNoLeaderCanConfirm() throws Exception {
     repairRecord().recordDamage("the disk is outdated");
-    repairRecord().begin(new PendingRepair(before, new MemberId(4711), "the disk is outdated"));
+
     cluster.member(1).stop();
     cluster.member(2).stop();
     cluster.member(DAMAGED).start("--force-new-cluster");
     cluster.member(DAMAGED).stop();
     cluster.member(DAMAGED).start();
     assertThat(identity().member()).isEqualTo(before);
-  }
-
-  @Test
-  void interruptedRepairKeepsNewMemberId() throws Exception {
-    RepairRecord repairRecord = repairRecord();
-    PendingRepair pending = new PendingRepair(before, new MemberId(4711), "checksum mismatch");
-    repairRecord.recordDamage("checksum mismatch");
-    repairRecord.begin(pending);
-    replaceMemberOnPeers(pending);
-    cluster.member(DAMAGED).start();
-    assertThat(identity().member()).isEqualTo(pending.replacement());
-    assertRepaired();
-  }
-
-  private void replaceMemberOnPeers(PendingRepair pending) {
-    Replacement replacement =
-        Replacement.newBuilder()
-            .setClusterId(identity().clusterId())
-            .setOldId(pending.old().value())
-            .setNewId(pending.replacement().value())
-            .build();
-    URI leader = URI.create(cluster.awaitLeader().peerUrl());
-    PeerPort port = new TcpPeerPort(cluster.member(DAMAGED).config());
-    try (Transport unused = port.confirm(replacement, () -> {})) {
-      for (int time = 0; time < 2; time++) {
-        MembersResponse members =
-            new PeerPortClient(port).replace(leader, replacement, Duration.ofSeconds(20)).join();
-        assertThat(members.getMembersList()).extracting(Member::getID).contains(4711L);
-      }
-    }
-  }
-
-  @Test
-  void repairContinuesAfterCrashBeforeMemberReplacement() throws Exception {
-    repairRecord().begin(new PendingRepair(before, new MemberId(4711), "checksum mismatch"));
-    cluster.member(DAMAGED).start();
-    assertThat(identity().member()).isEqualTo(new MemberId(4711));
-    assertRepaired();
-  }
-
-  @Test
-  void repairContinuesAfterCrashWhileMovingFiles() throws Exception {
-    PendingRepair pending = new PendingRepair(before, new MemberId(4711), "checksum mismatch");
-    repairRecord().begin(pending);
-    replaceMemberOnPeers(pending);
-    Files.move(data("log"), data("log.damaged-1"));
-    Disk.ofSystem().deleteAll(data("state"));
-    cluster.member(DAMAGED).start();
-    assertRepaired();
-    assertThat(List.of(data("log.damaged-1"))).allSatisfy(kept -> assertThat(kept).isDirectory());
-  }
-
-  @Test
-  void leftoverRepairRecordDoesNotRepeatRepair() throws Exception {
-    corruptLog();
-    cluster.member(DAMAGED).start();
-    cluster.member(DAMAGED).stop();
-    MemberId repaired = identity().member();
-    repairRecord().begin(new PendingRepair(before, repaired, "the same"));
-    cluster.member(DAMAGED).start();
-    assertThat(identity().member()).isEqualTo(repaired);
-    assertRepaired();
   }
 }

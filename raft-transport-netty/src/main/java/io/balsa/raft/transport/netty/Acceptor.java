@@ -77,7 +77,7 @@ final class Acceptor {
     if (node.equals(self) || settings.unknownPeers().wasRemoved(node)) {
       return false;
     }
-    settings.unknownPeers().onCaller(claimedEndpoint);
+
     Optional<String> endpoint = settings.endpoints().fromPeers(node);
     if (endpoint.flatMap(Endpoint::find).isPresent()) {
       log.info("{}: learned from a peer that {} is a member at {}", self, node, endpoint.get());

@@ -29,9 +29,6 @@ public interface UnknownPeerHandler {
     return false;
   }
 
-  /** Called when a node of the same cluster id connects that isn't a peer, with the endpoint that it claims to have. */
-  default void onCaller(String endpoint) {}
-
   /** Called each time a peer refuses this host because this host was removed from the cluster permanently. */
   default void onRemoved(NodeId saidBy) {}
 

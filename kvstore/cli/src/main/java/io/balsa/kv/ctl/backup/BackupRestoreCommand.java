@@ -60,12 +60,6 @@ final class BackupRestoreCommand implements Callable<Integer> {
   @Option(names = "--dry-run", description = "Replay into --work-dir, and create no member.")
   private boolean isDryRun;
 
-  @Option(
-      names = "--late",
-      description =
-          "A majority of the members was restored with the same options, and runs. This one then copies their data.")
-  private boolean isLate;
-
   @Mixin private ArchiveOptions archive = new ArchiveOptions();
   @Mixin private RestoreOptions member = new RestoreOptions();
   @Mixin private Output output = new Output();
@@ -77,11 +71,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
     MemberRestorer restorer = new MemberRestorer(MemberEnvironment.SYSTEM, Tuning.NONE);
     MemberRestorer.Options options = member.toOptions(false);
     var unused = restorer.check(options);
-    if (isLate && (index.isEmpty() || options.bumpRevision().isEmpty())) {
-      throw new CtlException(
-          CtlException.INVALID_ARGUMENTS,
-          "--late needs the --index and --bump-revision that the first member's restore has printed");
-    }
+
     TimelineReader timeline = timeline(moment);
     PrintWriter err = command.commandLine().getErr();
     if (moment.equals(Moment.LATEST)) {
@@ -91,13 +81,13 @@ final class BackupRestoreCommand implements Callable<Integer> {
     }
     ArchivedState state =
         new ArchivedState(archive.open(command), timeline, moment, archive.progress(command));
-    options.bumpRevision().filter(any -> !isLate).ifPresent(state::requireSafe);
+    options.bumpRevision().ifPresent(state::requireSafe);
     Optional<MemberRestorer.Result> restored = Optional.empty();
     if (isDryRun) {
       state.replayInto(archive.scratchState(command));
     } else {
       Invocation.of(command).atEnd(new StopSignal(Thread.currentThread()::interrupt)::close);
-      restored = Optional.of(restorer.run(state, options, isLate));
+      restored = Optional.of(restorer.run(state, options));
     }
     if (!output.isJson()) {
       describe(timeline, state.reached().checkpoint().index());
@@ -113,7 +103,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
       throw e.getCause() instanceof Ownership.AmbiguousException
           ? new IOException(
               e.getMessage()
-                  + ". For a further member of a restored cluster, use the options that its first restore has printed, and --late",
+                  + ". If the restored cluster already runs, start its further members with empty directories and --initial-cluster-state=existing",
               e)
           : e;
     }

@@ -43,7 +43,7 @@ import java.util.stream.Stream;
  * The validated settings of a member. Immutable.
  *
  * @param joinsExisting whether the member joins a running cluster; only relevant at the first start, as in etcd
- * @param selfRepair whether a member with damaged data replaces itself
+ * @param selfRepair whether a member with damaged data copies that of the others
  * @param discovery finds the initial members at the first start; {@code initialCluster} then contains only this member
  * @param reusePort whether other processes may listen on the same ports (SO_REUSEPORT)
  */
@@ -396,6 +396,7 @@ public record ServerConfig(
               .logBytesMax(new DiskPlan(quota(flags), Long.MAX_VALUE).logBytes(false))
               .keepBytes(memory.archiveLogBytes())
               .snapshotBytesPerSecond(snapshotRate == 0 ? Long.MAX_VALUE : snapshotRate)
+              .refillEmptyDirectory(flags.isOn("balsa-refill-empty-directory"))
               .bootstrapQuorum(waitsForAll ? BootstrapQuorum.ALL : BootstrapQuorum.MAJORITY)
               .quiesceAfter(Duration.ZERO); // Quiescence only helps hosts with many groups.
       return tuning.raft(raft).build();

@@ -3,6 +3,7 @@ package io.balsa.kv.server.directory;
 import io.balsa.kv.model.StartupException;
 import io.balsa.raft.file.FileLogAudit;
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.lifecycle.DirectoryRepair;
 import io.balsa.raft.model.DataCorruptionException;
 import java.io.Closeable;
 import java.io.IOException;
@@ -23,14 +24,13 @@ import org.slf4j.LoggerFactory;
  * version      the finalized store version, if it isn't the first; see VersionFile
  * removed      exists if the member was removed from its cluster
  * members      a recent member list, see MembersFile
- * cluster      the id of the Raft cluster, see MembersFile
  * lock         locked by the running process
  * log/         Raft log, unless --wal-dir names another directory
  * log.location where the Raft log is, see LogLocation
  * state/       key-value state
  * snapshots/   snapshots received from a leader
  * converted, unchanged   exist if the data came from etcd's files, see EtcdFiles
- * damaged, repair, repairs, log.damaged-N   see RepairRecord and SelfRepair
+ * cluster, repair, log.damaged-N   see DirectoryRepair
  * </pre>
  */
 public final class DataDirectory implements AutoCloseable {
@@ -319,7 +319,25 @@ public final class DataDirectory implements AutoCloseable {
 
   /** Durably records that data is damaged, so that the next start repairs it. */
   public void recordDamage(DataCorruptionException damage) {
-    new RepairRecord(disk, dir).recordDamage(String.valueOf(damage.getMessage()));
+    try {
+      repair().recordDamage(String.valueOf(damage.getMessage()));
+    } catch (IOException e) {
+      // Not fatal: the member stops anyway, and finds the damage again.
+      log.warn("can't record in {} that the data is damaged: {}", dir, e.toString());
+    }
+  }
+
+  /** Durably ends a repair that no other member can confirm. */
+  public void forgetDamage() {
+    try {
+      repair().forgetDamage();
+    } catch (IOException e) {
+      throw unusable(dir, e);
+    }
+  }
+
+  private DirectoryRepair repair() {
+    return new DirectoryRepair(disk, filesIn(dir));
   }
 
   public Path path() {
@@ -387,10 +405,13 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** Moves the damaged Raft log aside for later analysis, so that a new log can be created. */
-  public void moveLogAside() throws IOException {
+  /** Sets the Raft log aside, and deletes the state and the snapshots. Keeps the identity. Durable and idempotent. */
+  public void clear() throws IOException {
     logLocation.forget(); // First, because a recorded log that is missing prevents the next start.
-    DamagedLogs.moveAside(disk, logLocation.path());
+    repair().setLogAside(log());
+    disk.deleteAll(state());
+    disk.deleteAll(snapshots());
+    disk.force(filesIn(dir));
   }
 
   public Path state() {

@@ -104,8 +104,8 @@ final class LogLocation {
     if (last.equals(path)) {
       return "the Raft log of this member isn't in "
           + path
-          + " any more. If its disk isn't mounted, mount it and start again. If the log is lost, remove this"
-          + " member from the cluster and add a new one";
+          + " any more. If its disk isn't mounted, mount it and start again. If the log is lost, move the data"
+          + " directory away too, and start with --balsa-refill-empty-directory";
     }
     return "the Raft log of this member isn't in "
         + path

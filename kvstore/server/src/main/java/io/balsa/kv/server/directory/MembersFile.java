@@ -3,12 +3,11 @@ package io.balsa.kv.server.directory;
 import io.balsa.kv.members.MemberList;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.lifecycle.DirectoryRepair;
 import io.balsa.raft.model.Bytes;
-import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.Membership;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.zip.CRC32C;
@@ -17,13 +16,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The file {@code members}: a recent membership, which tells a member where to find the others while it can't read its
- * log. It may be outdated or missing, and no decision depends on it. The file {@code cluster} is a copy of the log's
- * {@linkplain HostIdentity#cluster cluster id}, which tells these members from others with the same flags. Thread-safe.
+ * log. It may be outdated or missing, and no decision depends on it. Thread-safe.
  */
 public final class MembersFile implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(MembersFile.class);
   private static final String FILE = "members";
-  private static final String CLUSTER = "cluster";
 
   private final Disk disk;
   private final Path dir;
@@ -66,16 +63,10 @@ public final class MembersFile implements AutoCloseable {
       known = committed;
     } catch (IOException e) {
       log.warn(
-          "can't write {}; a repair may not find new members: {}", dir.resolve(FILE), e.toString());
+          "can't write {}; the next start may not know new members: {}",
+          dir.resolve(FILE),
+          e.toString());
     }
-  }
-
-  /** Returns the {@linkplain HostIdentity#format formatted} id of the Raft cluster; empty if the member has joined none. */
-  public Optional<String> cluster() throws IOException {
-    Path file = dir.resolve(CLUSTER);
-    return disk.exists(file)
-        ? Optional.of(new String(disk.read(file), StandardCharsets.UTF_8).strip())
-        : Optional.empty();
   }
 
   /** Stores the id of the Raft cluster once it isn't 0. Blocks; logs a failure. */
@@ -84,12 +75,12 @@ public final class MembersFile implements AutoCloseable {
       return;
     }
     try {
-      disk.replace(dir, CLUSTER, (HostIdentity.format(id) + "\n").getBytes(StandardCharsets.UTF_8));
+      new DirectoryRepair(disk, dir).recordCluster(id);
       recordedCluster = id;
     } catch (IOException e) {
       log.warn(
-          "can't write {}; a repair may not detect another cluster: {}",
-          dir.resolve(CLUSTER),
+          "can't record the cluster's id in {}; a repair may not detect another cluster: {}",
+          dir,
           e.toString());
     }
   }

@@ -4,7 +4,6 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.balsa.kv.members.PeerPortService;
 import io.balsa.kv.proto.members.MembersRequest;
 import io.balsa.kv.proto.members.MembersResponse;
-import io.balsa.kv.proto.members.Replacement;
 import io.balsa.raft.model.Bytes;
 import java.net.URI;
 import java.time.Duration;
@@ -21,29 +20,8 @@ public final class PeerPortClient {
   /** Requests the member list. A linearizable read requires a leader. The future fails after the timeout. */
   public CompletableFuture<MembersResponse> requestMembers(
       URI peer, boolean linearizable, Duration timeout) {
-    return request(
-        peer,
-        MembersRequest.newBuilder().setLinearizable(linearizable).setLineEnd("\n").build(),
-        timeout);
-  }
-
-  /** Replaces a member and returns the new member list. Fails if no confirmation arrives in time. Idempotent. */
-  public CompletableFuture<MembersResponse> replace(
-      URI peer, Replacement replacement, Duration timeout) {
-    return request(peer, MembersRequest.newBuilder().setReplacement(replacement).build(), timeout);
-  }
-
-  /** Completes if the process at the URL is the one that requests this replacement. */
-  public CompletableFuture<?> confirm(URI peer, Replacement replacement, Duration timeout) {
-    return request(peer, confirmation(replacement), timeout);
-  }
-
-  static MembersRequest confirmation(Replacement replacement) {
-    return MembersRequest.newBuilder().setConfirmation(replacement).build();
-  }
-
-  private CompletableFuture<MembersResponse> request(
-      URI peer, MembersRequest question, Duration timeout) {
+    MembersRequest question =
+        MembersRequest.newBuilder().setLinearizable(linearizable).setLineEnd("\n").build();
     return port.query(peer, Bytes.wrap(question.toByteArray()), timeout)
         .thenApply(PeerPortClient::parse);
   }

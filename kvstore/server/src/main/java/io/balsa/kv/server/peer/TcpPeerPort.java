@@ -5,7 +5,6 @@ import io.balsa.kv.members.MemberUrls;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.MemoryPlan.Part;
 import io.balsa.kv.model.NoResponseException;
-import io.balsa.kv.proto.members.Replacement;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.port.ReservedPort;
 import io.balsa.kv.server.tls.MemberTls;
@@ -77,11 +76,10 @@ public final class TcpPeerPort implements PeerPort {
           .tls(config.peerTls().isSelfSigned() ? MemberTls.peerPort(config) : toPeers)
           .verifyClientAddresses(config.peerTls().verifiesAddresses());
     }
-    return new TcpConnections(transport.build(), new PeerPortClient(this));
+    return new TcpConnections(transport.build());
   }
 
-  private record TcpConnections(NettyTransport transport, PeerPortClient peerPorts)
-      implements Connections {
+  private record TcpConnections(NettyTransport transport) implements Connections {
     @Override
     public void serve(Function<Bytes, CompletableFuture<Bytes>> handler) {
       transport.setRequestHandler((from, request) -> handler.apply(request));
@@ -107,11 +105,6 @@ public final class TcpPeerPort implements PeerPort {
     @Override
     public void remove(NodeId member) {
       transport.removePeer(member);
-    }
-
-    @Override
-    public CompletableFuture<?> confirm(URI peerUrl, Replacement request, Duration timeout) {
-      return peerPorts.confirm(peerUrl, request, timeout);
     }
   }
 }

@@ -188,11 +188,11 @@ final class DataDirectoryTest {
     try (DataDirectory directory = DataDirectory.open(disk, dir, SELF, Optional.of(wal))) {
       createLog(directory.log());
       directory.recordLogLocation();
-      assertThatThrownBy(directory::moveLogAside).hasMessage("power failure");
+      assertThatThrownBy(directory::clear).hasMessage("power failure");
     }
     try (DataDirectory directory =
         DataDirectory.open(Disk.ofSystem(), dir, SELF, Optional.of(wal))) {
-      directory.moveLogAside();
+      directory.clear();
     }
     assertThat(namesIn(wal)).contains("log.damaged-1").doesNotContain("log.damaged-2");
   }

@@ -9,8 +9,10 @@ import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.raft.model.NodeId;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 
@@ -22,6 +24,9 @@ final class DataFaults implements MemberListener {
 
   /** A member refuses a third repair within ten minutes, so no machine is damaged more than twice. */
   private final List<SimMember> damaged = new ArrayList<>();
+
+  /** The ids of the directories that were damaged or lost, by member. */
+  private final Map<NodeId, Long> lostDirectories = new HashMap<>();
 
   private final Set<SimMember> copies = new HashSet<>();
 
@@ -57,7 +62,7 @@ final class DataFaults implements MemberListener {
     }
   }
 
-  /** Interrupts repairs when the cluster knows the new id, but the member doesn't have it yet. */
+  /** Interrupts repairs when the cluster has demoted the member, which still has its files. */
   private void onMembersChanged() {
     for (SimMember member : damaged) {
       if (member.engine().isEmpty() && dice.random().nextInt(4) > 0) {
@@ -67,8 +72,27 @@ final class DataFaults implements MemberListener {
   }
 
   private boolean tryImpair(SimMember victim) {
-    return victim.engine().isPresent()
-        && cluster.ledger().tryImpair(cluster.id(victim).orElseThrow());
+    if (victim.engine().isEmpty()
+        || !cluster.ledger().tryImpair(cluster.id(victim).orElseThrow())) {
+      return false;
+    }
+    lostDirectories.put(cluster.id(victim).orElseThrow(), victim.directory());
+    return true;
+  }
+
+  /** A member that serves from another directory is intact again, so the oracles no longer excuse it. */
+  @Override
+  public void onReady(MemberProcess process) {
+    SimMember member = process.member();
+    cluster
+        .id(member)
+        .filter(id -> lostDirectories.getOrDefault(id, member.directory()) != member.directory())
+        .ifPresent(
+            id -> {
+              lostDirectories.remove(id);
+              cluster.ledger().onRecovered(id);
+              run.reach("refill");
+            });
   }
 
   private void damage(SimMember victim, Predicate<SimMember> damage) {

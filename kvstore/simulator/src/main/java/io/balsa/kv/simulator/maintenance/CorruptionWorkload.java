@@ -4,7 +4,6 @@ import static io.balsa.raft.testkit.world.World.MILLI;
 import static io.balsa.raft.testkit.world.World.SECOND;
 
 import com.google.protobuf.ByteString;
-import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.AlarmType;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.command.KvCommand;
@@ -30,7 +29,6 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Changes a row of one member without breaking a checksum, as a faulty memory chip does. The members must find out, and
@@ -39,7 +37,6 @@ import org.jspecify.annotations.Nullable;
 public final class CorruptionWorkload implements Workload, MemberListener {
   private static final String PROPERTY = "CorruptionDetected";
   private static final ByteString KEY = ByteString.copyFromUtf8("counter");
-  private static final long HASH_INTERVAL_MAX = 20;
 
   private final StoreRun run;
   private final SplittableRandom random;
@@ -47,7 +44,10 @@ public final class CorruptionWorkload implements Workload, MemberListener {
   private final List<SimMember> members;
   private final SimMember victim;
   private final boolean checksAtStart;
-  private @Nullable MemberId corrupted;
+
+  /** The id of the directory that was changed. */
+  private long corrupted;
+
   private boolean isRefused;
   private boolean isOver;
 
@@ -79,22 +79,20 @@ public final class CorruptionWorkload implements Workload, MemberListener {
     run.every(50 * MILLI, this::write);
     await("a write", () -> members.stream().allMatch(member -> hasReached(member, 2)));
     MemberProcess process = victim.process().orElseThrow();
-    // Production's interval needs too many entries for a short run.
-    if (checksAtStart || process.config().state().limits().hashInterval() <= HASH_INTERVAL_MAX) {
-      victim.stop();
-      run.await(process.exited());
-      long revision = corrupt();
-      // The check at the start needs a member that has the revision. One of two can't catch up
-      // alone.
-      if (!checksAtStart
-          || run.world()
-              .await(
-                  () -> members.stream().anyMatch(member -> hasReached(member, revision)),
-                  5 * SECOND)) {
-        victim.restart();
-        await("the detection", this::isDetected);
-        run.reach("corruption detected");
-      }
+    corrupted = victim.directory();
+    victim.stop();
+    run.await(process.exited());
+    long revision = corrupt();
+    // The check at the start needs a member that has the revision. One of two can't catch up
+    // alone.
+    if (!checksAtStart
+        || run.world()
+            .await(
+                () -> members.stream().anyMatch(member -> hasReached(member, revision)),
+                5 * SECOND)) {
+      victim.restart();
+      await("the detection", this::isDetected);
+      run.reach("corruption detected");
     }
     isOver = true;
     members.forEach(SimMember::crash);
@@ -119,7 +117,7 @@ public final class CorruptionWorkload implements Workload, MemberListener {
    * Returns the event's revision.
    */
   private long corrupt() {
-    corrupted = victim.identity().orElseThrow().member();
+
     StoreFactory stores = new HeapStore.Factory(victim.disk().files(), HeapStore.Faults.NONE);
     try (OrderedStore store =
             stores.open(SimMember.STATE_DIR, KvStateConfig.DEFAULT.storeSettings());
@@ -142,7 +140,7 @@ public final class CorruptionWorkload implements Workload, MemberListener {
   /** A majority has the victim replaced. Two members can't tell which is right, so they stop writing. */
   private boolean isDetected() {
     if (members.size() > 2) {
-      return victim.isReady() && !context(victim).self().equals(corrupted);
+      return victim.isReady() && victim.directory() != corrupted;
     }
     return isRefused
         || context(members.get(1)).state().alarms().active().stream()
@@ -152,7 +150,7 @@ public final class CorruptionWorkload implements Workload, MemberListener {
   @Override
   public void onReady(MemberProcess process) {
     run.check(
-        !checksAtStart || !context(process.member()).self().equals(corrupted),
+        !checksAtStart || process.member().directory() != corrupted,
         PROPERTY,
         "%s has passed the check at its start",
         process);
@@ -164,7 +162,7 @@ public final class CorruptionWorkload implements Workload, MemberListener {
       return;
     }
     run.check(
-        process.member().equals(victim) && corrupted != null,
+        process.member().equals(victim) && corrupted != 0,
         PROPERTY,
         "the healthy %s exits: %s",
         process,

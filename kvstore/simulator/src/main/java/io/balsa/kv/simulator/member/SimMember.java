@@ -137,6 +137,11 @@ public final class SimMember {
     }
   }
 
+  /** Returns the id of the directory in which the engine runs. A repair changes it. */
+  public long directory() {
+    return engine().orElseThrow().context().node().identity().directory();
+  }
+
   public void wipe() {
     disk.wipe();
   }

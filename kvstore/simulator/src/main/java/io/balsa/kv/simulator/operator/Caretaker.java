@@ -10,16 +10,19 @@ import io.balsa.kv.simulator.run.SimCluster;
 import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.simulator.run.Workload;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.Participation;
 import java.util.Collections;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 
 /**
  * Keeps the machines in line with the member list: starts added members, and does what the last message of a member
- * advises. It deletes the data of a member that calls itself removed, and replaces one that has lost its disk.
+ * advises. It deletes the data of a member that calls itself removed, and replaces or refills one that has lost its disk.
  */
 public final class Caretaker implements Workload, MemberListener {
   private final StoreRun run;
@@ -37,6 +40,11 @@ public final class Caretaker implements Workload, MemberListener {
     this.calls = new MemberCalls(run, "caretaker");
     this.random = run.world().random("caretaker");
     cluster.addListener(this);
+  }
+
+  @Override
+  public List<String> flags() {
+    return List.of("--balsa-refill-empty-directory=" + run.enables("refill", 50));
   }
 
   @Override
@@ -65,8 +73,33 @@ public final class Caretaker implements Workload, MemberListener {
         cluster.supervise(machine, () -> cluster.joinFlags(machine)).startAfter(delay);
       } else if (isSurplus(machine) && run.phase() != Phase.FAULTS && !knowsAnyMember(machine)) {
         wipe(machine);
+      } else if (waitsForItsVolume(machine)) {
+        allowRefill(machine);
       }
     }
+  }
+
+  /** Such a member has found no peer at its start, and logs its advice instead of exiting. */
+  private boolean waitsForItsVolume(SimMember machine) {
+    return cluster.id(machine).filter(cluster.ledger()::isImpaired).isPresent()
+        && SimCluster.status(machine)
+            .filter(
+                status ->
+                    status.participation() == Participation.BLANK
+                        && cluster.ledger().committed().isVoter(status.self()))
+            .isPresent()
+        && !machine.process().orElseThrow().config().raft().refillEmptyDirectory();
+  }
+
+  private void allowRefill(SimMember machine) {
+    cluster.supervise(
+        machine,
+        () ->
+            Stream.concat(
+                    cluster.joinFlags(machine).stream(),
+                    Stream.of("--balsa-refill-empty-directory"))
+                .toList());
+    machine.crash();
   }
 
   private boolean isMissing(SimMember machine) {

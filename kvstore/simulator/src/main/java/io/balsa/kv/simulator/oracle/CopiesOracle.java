@@ -67,15 +67,12 @@ public final class CopiesOracle implements Workload, MemberListener {
       if (stays) {
         continue;
       }
-      if (!ledger.isRemovalRequested(node)) {
-        run.check(
-            ledger.isImpaired(node),
-            "NoRemovalWithoutCause",
-            "%s is intact, and no request has asked for its removal\n%s",
-            node,
-            run.cluster());
-        run.reach("self-repair");
-      }
+      run.check(
+          ledger.isRemovalRequested(node),
+          "NoRemovalWithoutCause",
+          "no request has asked for the removal of %s\n%s",
+          node,
+          run.cluster());
       if (before.voters().contains(node)) {
         checkQuorumAfterRemoval(before, after);
       }
@@ -120,5 +117,6 @@ public final class CopiesOracle implements Workload, MemberListener {
         process,
         before,
         node.lastIndex());
+    applied.put(node.self(), Math.min(before, node.lastIndex()));
   }
 }

@@ -40,7 +40,7 @@ public final class ExitOracle implements Workload, MemberListener {
         id.isEmpty()
             || switch (exit.reason()) {
               case STOPPED, CRASHED -> true;
-              case REMOVED -> hasLeft(member, id.get().toNodeId());
+              case REMOVED -> hasLeft(id.get().toNodeId());
               case REFUSED, FAILED ->
                   ledger.isImpaired(id.get().toNodeId()) || (hasDiskFailed && !reportsDamage);
             };
@@ -57,10 +57,8 @@ public final class ExitOracle implements Workload, MemberListener {
     run.reach("exit-" + exit.reason());
   }
 
-  /** A member that has replaced itself must continue under its new id. */
-  private boolean hasLeft(SimMember member, NodeId node) {
+  private boolean hasLeft(NodeId node) {
     MemberLedger ledger = run.cluster().ledger();
-    return !ledger.committed().contains(node)
-        && (ledger.isRemovalRequested(node) || run.cluster().listedAt(member).isEmpty());
+    return !ledger.committed().contains(node) && ledger.isRemovalRequested(node);
   }
 }

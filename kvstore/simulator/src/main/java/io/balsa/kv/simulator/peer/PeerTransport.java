@@ -1,10 +1,8 @@
 package io.balsa.kv.simulator.peer;
 
 import io.balsa.kv.api.HostAndPort;
-import io.balsa.kv.proto.members.Replacement;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.peer.PeerPort;
-import io.balsa.kv.server.peer.PeerPortClient;
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
@@ -13,7 +11,6 @@ import io.balsa.raft.testkit.world.SimConnection;
 import io.balsa.raft.testkit.world.SimProcess;
 import io.balsa.raft.transport.netty.UnknownPeerHandler;
 import java.io.IOException;
-import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -96,7 +93,7 @@ final class PeerTransport implements Transport, PeerPort.Connections {
     if (node.equals(self) || unknownPeers.wasRemoved(node)) {
       return null;
     }
-    Optional.ofNullable(claimed).ifPresent(unknownPeers::onCaller);
+
     for (Map<NodeId, String> known : endpointsFromPeers.values()) {
       if (known.containsKey(node)) {
         process.world().reached("peer introduced by another");
@@ -244,11 +241,6 @@ final class PeerTransport implements Transport, PeerPort.Connections {
     endpointsFromPeers.values().forEach(known -> known.remove(member));
     Optional.ofNullable(peers.remove(member)).ifPresent(PeerLink::close);
     Optional.ofNullable(admitted.remove(member)).ifPresent(SimConnection::reset);
-  }
-
-  @Override
-  public CompletableFuture<?> confirm(URI peerUrl, Replacement request, Duration timeout) {
-    return new PeerPortClient(ports.portOf(process, config)).confirm(peerUrl, request, timeout);
   }
 
   private Optional<PeerLink> link(NodeId peer) {

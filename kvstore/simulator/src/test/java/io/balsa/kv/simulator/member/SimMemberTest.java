@@ -29,6 +29,7 @@ import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The life cycle of whole members in virtual time. */
@@ -59,13 +60,13 @@ final class SimMemberTest {
   }
 
   @Test
-  void memberWithDamagedStateReplacesItself() {
+  void memberWithDamagedStateIsRefilledUnderItsId() {
     startAll();
     MemberId before = first.identity().orElseThrow().member();
     stopAndDamage();
     first.restart();
     assertThat(world.await(first::isReady, MINUTE)).isTrue();
-    assertThat(first.identity().orElseThrow().member()).isNotEqualTo(before);
+    assertThat(first.identity().orElseThrow().member()).isEqualTo(before);
     assertThat(revision(first)).isEqualTo(2);
   }
 
@@ -87,7 +88,7 @@ final class SimMemberTest {
   }
 
   @Test
-  void damagedCopyDoesNotTakeTheNewIdOfItsOriginal() {
+  void damagedCopyKeepsItsDataWhileItsOriginalIsRepaired() {
     startAll();
     stopAndDamage();
     SimMember copy = machines.create("copy");
@@ -95,28 +96,43 @@ final class SimMemberTest {
     first.restart();
     copy.start(List.of("--name=a", "--initial-cluster-state=existing"));
     assertThat(world.await(() -> first.isReady() && !copy.isUp(), MINUTE)).isTrue();
-    assertThat(copy.identity()).isNotEqualTo(first.identity());
+    assertThat(copy.hasFlushedState()).isTrue();
   }
 
   @Test
-  void copyMadeDuringARepairDoesNotTakeTheNewId() {
+  @Tag("slow")
+  void repairSurvivesAPowerFailureBeforeEachChange() {
     startAll();
-    stopAndDamage();
-    first.restart();
-    assertThat(
-            world.await(
-                () -> first.disk().files().exists(SimMember.FILES_DIR.resolve("repair")), MINUTE))
-        .isTrue();
-    SimMember copy = machines.create("copy");
-    copy.copyDiskFrom(first);
-    var old = copy.identity();
-    // The first start races with the repair, and the second one follows it.
-    for (int start = 0; start < 2; start++) {
-      copy.start(List.of("--name=a", "--initial-cluster-state=existing"));
-      boolean isRefused = world.await(() -> first.isReady() && !copy.isUp(), MINUTE);
-      assertThat(copy.identity()).isEqualTo(old);
-      assertThat(isRefused).isTrue();
+    for (int change = 1; change <= 40; change++) {
+      stopAndDamage();
+      first
+          .disk()
+          .files()
+          .deleteAll(SimMember.FILES_DIR.resolve("repair")); // Lifts the rate limit.
+      first.disk().beforeChange(change, first::losePower);
+      world.join(first.restart().exited());
+      first.restart();
+      assertThat(world.await(first::isReady, MINUTE)).as("change %d", change).isTrue();
+      assertThat(revision(first)).isEqualTo(1 + change);
     }
+  }
+
+  @Test
+  void wipedMemberThatFindsNoPeerAtFirstIsRefilledOnlyWithTheFlag() {
+    startAll();
+    put(0);
+    members.forEach(SimMember::crash);
+    first.wipe();
+    first.restart();
+    assertThat(world.await(() -> first.engine().isPresent(), MINUTE)).isTrue();
+    members.subList(1, 3).forEach(SimMember::restart);
+    assertThat(world.await(first::isReady, MINUTE / 2)).isFalse();
+
+    first.crash();
+    first.start(List.of(SimMembers.initialCluster(members), "--balsa-refill-empty-directory"));
+
+    assertThat(world.await(first::isReady, MINUTE)).isTrue();
+    assertThat(revision(first)).isEqualTo(2);
   }
 
   @Test

@@ -15,9 +15,9 @@ import io.balsa.kv.testkit.link.Links;
 import io.balsa.kv.testkit.process.Await;
 import io.balsa.kv.testkit.process.HarnessException;
 import io.balsa.kv.testkit.process.Trees;
+import io.balsa.raft.lifecycle.DirectoryRepair;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -48,7 +48,7 @@ public sealed class FaultContext permits LibraryContext {
   private final Accounts accounts;
   private final Consumer<String> log;
 
-  /** The original identity of each member with corrupted files. A member that repairs itself gets a new identity. */
+  /** The members with corrupted files, and their record of repairs at that time. */
   private final Map<ClusterMember, String> corrupted = new HashMap<>();
 
   /** Whether an alarm may be active. */
@@ -203,7 +203,7 @@ public sealed class FaultContext permits LibraryContext {
   /** Records that the member's files are about to be corrupted. */
   void markCorrupted(ClusterMember member) {
     supervisor.permitExit(member);
-    corrupted.putIfAbsent(member, identity(member));
+    corrupted.putIfAbsent(member, repairs(member));
   }
 
   /**
@@ -211,18 +211,23 @@ public sealed class FaultContext permits LibraryContext {
    * recover if a second member loses its data.
    */
   ClusterMember replaceable(SplittableRandom random) {
-    corrupted.entrySet().removeIf(member -> !identity(member.getKey()).equals(member.getValue()));
+    corrupted.entrySet().removeIf(member -> isRepairedSince(member.getKey(), member.getValue()));
     return members().stream()
         .filter(corrupted::containsKey)
         .findFirst()
         .orElseGet(() -> victim(random));
   }
 
-  private static String identity(ClusterMember member) {
+  private static boolean isRepairedSince(ClusterMember member, String before) {
+    String now = repairs(member);
+    return now.startsWith(DirectoryRepair.State.USABLE.name()) && !now.equals(before);
+  }
+
+  private static String repairs(ClusterMember member) {
     try {
-      return Files.readString(member.filesDir().resolve("identity"), StandardCharsets.ISO_8859_1);
+      return Files.readString(member.filesDir().resolve("repair"));
     } catch (IOException e) {
-      return "none: " + e; // The member has never started, or is writing the file.
+      return ""; // The member has never been repaired.
     }
   }
 
