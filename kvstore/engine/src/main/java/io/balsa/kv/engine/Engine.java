@@ -70,6 +70,7 @@ public final class Engine {
   private final LeaseFeature leases;
   private final WatchFeature watches;
   private final AdminFeature admin;
+  private final MaintenanceFeature maintenance;
   private final CallTimers timers = new CallTimers();
 
   /** All features, in the order in which they are started. */
@@ -122,6 +123,9 @@ public final class Engine {
     this.backup = new BackupFeature(context, config.backup());
     this.admin =
         new AdminFeature(context, timers, peers, watches, leases, backup, quota.quotaBytes());
+    this.maintenance =
+        new MaintenanceFeature(
+            context, quota, disk, peers, parts.comparisonPause(), parts.roundTrips());
     RequestValidator validator = new RequestValidator(config.txnOpsMax(), smallest::keyBytesMax);
     List<Feature> own =
         List.of(
@@ -131,8 +135,7 @@ public final class Engine {
             auth,
             leases,
             watches,
-            new MaintenanceFeature(
-                context, quota, disk, peers, parts.comparisonPause(), parts.roundTrips()),
+            maintenance,
             new KvService(context, validator),
             new LockFeature(context, validator, leases, watches),
             new StandbyService(context, smallest),
@@ -185,10 +188,13 @@ public final class Engine {
     AutoCompactor.start(context, config.autoCompaction());
   }
 
-  /** Publishes this member's name and URLs, with retries. Afterwards, the member has caught up and is {@link #ready}. */
+  /** Publishes this member's name and URLs, and compares its state with the others', with retries. Afterwards, it is {@link #ready}. */
   public void publish(Member self) {
     var unused =
-        membership.publish(self).whenComplete((done, failure) -> onPublished(self, failure));
+        membership
+            .publish(self)
+            .thenCompose(published -> maintenance.confirmState())
+            .whenComplete((done, failure) -> onPublished(self, failure));
   }
 
   private void onPublished(Member self, @Nullable Throwable failure) {
@@ -201,7 +207,7 @@ public final class Engine {
       ready.completeExceptionally(failure);
     } else {
       log.warn(
-          "can't publish the client URLs ({}), retrying; {}",
+          "can't become ready yet ({}), retrying; {}",
           KvException.unwrap(failure).getMessage(),
           context.fitness().problem().orElse("not ready"));
       context.timers().schedule(PUBLISH_RETRY, () -> publish(self));

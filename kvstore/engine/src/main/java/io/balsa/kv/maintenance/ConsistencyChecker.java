@@ -1,89 +1,82 @@
 package io.balsa.kv.maintenance;
 
-import com.google.protobuf.Empty;
+import com.google.protobuf.Int64Value;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.AlarmRequest;
 import io.balsa.kv.proto.AlarmType;
-import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.command.KvCommand;
-import io.balsa.kv.proto.peer.StateHashes;
+import io.balsa.kv.proto.peer.StateHashResponse;
 import io.balsa.kv.request.MemberContext;
-import io.balsa.kv.request.MemberDirectory;
 import io.balsa.kv.request.PeerCalls;
 import io.balsa.kv.request.PeerMethod;
-import io.balsa.kv.request.RequestRouter;
-import io.balsa.kv.state.KvStateMachine;
+import io.balsa.kv.state.StateHashTrail;
+import io.balsa.kv.state.StateHashTrail.Point;
+import io.balsa.raft.NodeStatus;
 import io.balsa.raft.model.DataCorruptionException;
-import io.balsa.raft.spi.RaftRuntime;
-import io.balsa.raft.spi.RaftRuntime.Lane;
+import io.balsa.raft.model.NodeId;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.BiConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares this member's state hashes with those of the other members at regular intervals. If a
- * majority agrees on a different state, this member's data is damaged. The member must then stop, and its next start
- * replaces the data ({@code SelfRepair}).
+ * Compares this member's latest state hash with the voters' hashes at the same index: before the member becomes ready, and then
+ * periodically. If a majority agrees on another state, the member must stop, and its next start repairs it (decision 85). Thread-safe.
  */
 public final class ConsistencyChecker {
   private static final Logger log = LoggerFactory.getLogger(ConsistencyChecker.class);
 
   public static final Duration PAUSE = Duration.ofSeconds(10);
 
-  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(2);
+  private static final int RESPONSE_ELECTION_TIMEOUTS = 5;
 
-  private final MemberId self;
-  private final KvStateMachine state;
-  private final MemberDirectory members;
+  private final MemberContext context;
+  private final StateHashTrail hashes;
   private final PeerCalls peers;
   private final BiConsumer<MemberId, Duration> roundTrips;
-  private final RequestRouter router;
   private final CompletableFuture<Void> outvoted = new CompletableFuture<>();
-  private final RaftRuntime runtime;
-  private final Lane timers;
 
+  /** The alarm is raised once in each process, so that an operator can disarm it. */
   private volatile boolean isAlarmRaised;
 
   /** @param roundTrips receives the round-trip time of each successful request to another member */
   ConsistencyChecker(
       MemberContext context, PeerCalls peers, BiConsumer<MemberId, Duration> roundTrips) {
-    this.runtime = context.runtime();
-    this.timers = context.timers();
-    this.self = context.self();
-    this.state = context.state();
-    this.members = context.members();
+    this.context = context;
+    this.hashes = context.state().stateHashes();
     this.peers = peers;
     this.roundTrips = roundTrips;
-    this.router = context.router();
-    peers.serve(
-        PeerMethod.STATE_HASHES,
-        (request, caller) ->
-            CompletableFuture.completedFuture(
-                StateHashes.newBuilder().putAllHashes(state.stateHashes()).build()));
+    peers.serve(PeerMethod.STATE_HASH, (index, caller) -> answer(index.getValue()));
+  }
+
+  private CompletableFuture<StateHashResponse> answer(long index) {
+    CompletableFuture<Void> applied =
+        index > hashes.latest().index()
+            ? context.router().readBarrier()
+            : CompletableFuture.completedFuture(null);
+    return applied.thenApply(
+        passed -> {
+          StateHashResponse.Builder response = StateHashResponse.newBuilder();
+          hashes.at(index).ifPresent(response::setHash);
+          return response.build();
+        });
   }
 
   /** Compares after each pause, until the member stops. */
   void start(Duration pause) {
-    timers.schedule(pause, () -> compareAndRestart(pause));
-  }
-
-  private void compareAndRestart(Duration pause) {
-    var unused =
-        compare()
-            .whenComplete(
-                (done, failure) -> {
-                  if (failure != null) {
-                    log.error(
-                        "failed to compare state hashes; retrying at the next interval", failure);
-                  }
-                  start(pause);
-                });
+    context
+        .timers()
+        .schedule(
+            pause,
+            () -> {
+              var unused = compare().whenComplete((done, undecided) -> start(pause));
+            });
   }
 
   /** Fails with a {@link DataCorruptionException} when a majority agrees on a state that differs from this member's. */
@@ -91,87 +84,118 @@ public final class ConsistencyChecker {
     return outvoted;
   }
 
-  private CompletableFuture<Void> compare() {
-    List<Member> voters =
-        members.members().stream().filter(member -> !member.getIsLearner()).toList();
-    List<CompletableFuture<StateHashes>> requests =
-        voters.stream()
-            .filter(voter -> voter.getID() != self.value())
-            .map(voter -> request(new MemberId(voter.getID())))
-            .toList();
-    return CompletableFuture.allOf(requests.toArray(CompletableFuture[]::new))
-        .exceptionally(unanswered -> null)
-        .thenRunAsync(() -> judge(voters, requests), timers);
+  /** Completes if this member may serve its present state, or the CORRUPT alarm is raised. Otherwise, fails with the reason. */
+  CompletableFuture<Void> compare() {
+    Round round = new Round();
+    round.start();
+    return round.decided.thenComposeAsync(decided -> act(round), context.timers());
   }
 
-  private void judge(List<Member> voters, List<CompletableFuture<StateHashes>> answers) {
-    List<Map<Long, Long>> stateHashes = new ArrayList<>();
-    for (CompletableFuture<StateHashes> answer : answers) {
-      try {
-        stateHashes.add(answer.join().getHashesMap());
-      } catch (CompletionException e) {
-        log.debug("a member didn't return its state hashes", e);
+  private CompletableFuture<Void> act(Round round) {
+    long index = round.own.index();
+    return switch (round.verdict()) {
+      case CONFIRMED -> CompletableFuture.completedFuture(null);
+      case OUTVOTED -> {
+        outvoted.completeExceptionally(
+            new DataCorruptionException(
+                "this member's state at entry "
+                    + index
+                    + " differs from the majority's. It is corrupt, or disks were restored from older copies"));
+        yield outvoted;
       }
-    }
-    boolean isVoter = voters.stream().anyMatch(voter -> voter.getID() == self.value());
-    // This member's hashes are read last, so that they cover the entries that were applied while
-    // the other members responded.
-    handle(StateHashComparison.of(state.stateHashes(), stateHashes, voters.size(), isVoter));
-  }
-
-  private CompletableFuture<StateHashes> request(MemberId peer) {
-    long startNanos = runtime.nanoTime();
-    return peers
-        .call(
-            peer.toNodeId(),
-            PeerMethod.STATE_HASHES,
-            Empty.getDefaultInstance(),
-            null,
-            RESPONSE_TIMEOUT)
-        .thenApply(
-            hashes -> {
-              roundTrips.accept(peer, Duration.ofNanos(runtime.nanoTime() - startNanos));
-              return hashes;
-            });
-  }
-
-  private void handle(StateHashComparison comparison) {
-    switch (comparison.verdict()) {
-      case CONSISTENT -> {}
-      case OUTVOTED ->
-          outvoted.completeExceptionally(
-              new DataCorruptionException(
-                  "this member's state differs from the majority's: it was corrupted before entry "
-                      + comparison.index()));
-      case NO_MAJORITY -> raiseCorrupt(comparison.index());
-    }
+      case NO_MAJORITY -> raiseCorrupt(index);
+      case UNDECIDED ->
+          CompletableFuture.failedFuture(new IllegalStateException(round.whyUndecided()));
+    };
   }
 
   /** Raises the CORRUPT alarm, which blocks all writes until an operator has decided which state is correct. */
-  private void raiseCorrupt(long index) {
+  private CompletableFuture<Void> raiseCorrupt(long index) {
     if (isAlarmRaised) {
-      return;
+      return CompletableFuture.completedFuture(null);
     }
-    isAlarmRaised = true;
     log.error(
-        "the members' states diverged before entry {}, and no majority agrees; raising the CORRUPT alarm",
+        "the members' states differ at entry {}, and no majority agrees; raising the CORRUPT alarm",
         index);
     AlarmRequest raise =
         AlarmRequest.newBuilder()
             .setAction(AlarmRequest.AlarmAction.ACTIVATE)
             .setAlarm(AlarmType.CORRUPT)
-            .setMemberID(self.value())
+            .setMemberID(context.self().value())
             .build();
-    var unused =
-        router
-            .propose(KvCommand.newBuilder().setAutoAlarm(raise))
-            .exceptionally(
-                failure -> {
-                  isAlarmRaised = false;
-                  log.error(
-                      "failed to raise the CORRUPT alarm, so writes are still accepted; retrying at the next interval",
-                      failure);
-                  return null;
-                });
+    return context
+        .router()
+        .propose(KvCommand.newBuilder().setAutoAlarm(raise))
+        .thenRun(() -> isAlarmRaised = true);
+  }
+
+  /** One comparison, which ends as soon as a majority agrees. */
+  private final class Round {
+    final Point own = hashes.latest();
+    final CompletableFuture<Void> decided = new CompletableFuture<>();
+    private final NodeStatus status = context.node().status();
+    private final Set<NodeId> voters = status.committedMembership().voters();
+    private final Map<NodeId, Integer> votes = new TreeMap<>(); // Guarded by this.
+
+    void start() {
+      CompletableFuture<?>[] answers =
+          voters.stream()
+              .map(
+                  voter ->
+                      hashOf(voter).thenAccept(hash -> hash.ifPresent(vote -> count(voter, vote))))
+              .toArray(CompletableFuture<?>[]::new);
+      var unused =
+          CompletableFuture.allOf(answers)
+              .whenComplete((all, unanswered) -> decided.complete(null));
+    }
+
+    private CompletableFuture<Optional<Integer>> hashOf(NodeId voter) {
+      if (voter.equals(status.self())) {
+        return CompletableFuture.completedFuture(Optional.of(own.hash()));
+      }
+      long start = context.runtime().nanoTime();
+      Duration timeout = context.electionTimeout().multipliedBy(RESPONSE_ELECTION_TIMEOUTS);
+      return peers
+          .call(voter, PeerMethod.STATE_HASH, Int64Value.of(own.index()), null, timeout)
+          .thenApply(
+              response -> {
+                roundTrips.accept(
+                    MemberId.of(voter), Duration.ofNanos(context.runtime().nanoTime() - start));
+                return response.hasHash() ? Optional.of(response.getHash()) : Optional.empty();
+              });
+    }
+
+    private synchronized void count(NodeId voter, int hash) {
+      votes.put(voter, hash);
+      if (HashVerdict.of(own.hash(), votes.values(), voters.size()) != HashVerdict.UNDECIDED) {
+        decided.complete(null);
+      }
+    }
+
+    /** A follower that reaches no majority relies on its leader, unless a voter differs. */
+    synchronized HashVerdict verdict() {
+      boolean agreesWithLeader =
+          !status.isLeader()
+              && status.leader().filter(votes::containsKey).isPresent()
+              && differing().isEmpty();
+      return agreesWithLeader
+          ? HashVerdict.CONFIRMED
+          : HashVerdict.of(own.hash(), votes.values(), voters.size());
+    }
+
+    synchronized String whyUndecided() {
+      List<NodeId> missing = voters.stream().filter(voter -> !votes.containsKey(voter)).toList();
+      return differing().isEmpty()
+          ? "the voters " + missing + " haven't confirmed this member's state"
+          : "this member's state differs from that of %s. Start the voters %s, so that a majority decides"
+              .formatted(differing(), missing);
+    }
+
+    private List<NodeId> differing() {
+      return votes.entrySet().stream()
+          .filter(vote -> vote.getValue() != own.hash())
+          .map(Map.Entry::getKey)
+          .toList();
+    }
   }
 }

@@ -17,11 +17,13 @@ import io.balsa.kv.state.history.HashKv;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -83,7 +85,7 @@ public final class InitialDataCheck {
         "revision " + own.hashRevision() + ", members that responded: " + others.keySet();
     boolean isVoter = voters.stream().anyMatch(voter -> voter.getID() == member.self().value());
     switch (compare(own, isVoter, List.copyOf(others.values()), voters.size())) {
-      case CONSISTENT ->
+      case CONFIRMED, UNDECIDED ->
           log.info("the comparison found no damage to this member's data; starting: {}", details);
       case OUTVOTED ->
           throw new DataCorruptionException(
@@ -124,22 +126,21 @@ public final class InitialDataCheck {
   }
 
   /** Compares this member's checksum with those of the other voters that responded. */
-  static StateHashComparison.Verdict compare(
-      HashKv own, boolean isVoter, List<HashKVResponse> others, int voters) {
+  static HashVerdict compare(HashKv own, boolean isVoter, List<HashKVResponse> others, int voters) {
     // Checksums are comparable only if the histories were compacted at the same revision.
-    List<Map<Long, Long>> otherHashes =
+    List<Integer> votes =
         others.stream()
-            .map(other -> Map.of(other.getCompactRevision(), (long) other.getHash()))
-            .toList();
-    Map<Long, Long> ownHash = Map.of(own.compactedRevision(), (long) own.hash());
-    StateHashComparison.Verdict verdict =
-        StateHashComparison.of(new TreeMap<>(ownHash), otherHashes, voters, isVoter).verdict();
+            .filter(other -> other.getCompactRevision() == own.compactedRevision())
+            .map(HashKVResponse::getHash)
+            .collect(Collectors.toCollection(ArrayList::new));
     // The periodic check can wait for the missing members. This one isn't repeated.
-    boolean isOnlyContradicted =
-        otherHashes.stream().anyMatch(other -> other.containsKey(own.compactedRevision()))
-            && !otherHashes.contains(ownHash);
-    return verdict == StateHashComparison.Verdict.CONSISTENT && isOnlyContradicted
-        ? StateHashComparison.Verdict.NO_MAJORITY
+    boolean isOnlyContradicted = !votes.isEmpty() && !votes.contains(own.hash());
+    if (isVoter) {
+      votes.add(own.hash());
+    }
+    HashVerdict verdict = HashVerdict.of(own.hash(), votes, voters);
+    return verdict == HashVerdict.UNDECIDED && isOnlyContradicted
+        ? HashVerdict.NO_MAJORITY
         : verdict;
   }
 }

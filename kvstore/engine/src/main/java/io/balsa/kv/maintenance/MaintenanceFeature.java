@@ -85,6 +85,11 @@ public final class MaintenanceFeature implements Feature {
     snapshots.releaseSpace(disk.isUnderPressure());
   }
 
+  /** Completes if the other members confirm this member's state. Otherwise, fails with the reason, and can be repeated. */
+  public CompletableFuture<Void> confirmState() {
+    return checker.compare();
+  }
+
   @Override
   public CompletableFuture<Void> failure() {
     return checker.outvoted();

@@ -15,7 +15,7 @@ import io.balsa.kv.proto.MoveLeaderResponse;
 import io.balsa.kv.proto.admin.MemberDetails;
 import io.balsa.kv.proto.peer.DiskReport;
 import io.balsa.kv.proto.peer.MemoryLimits;
-import io.balsa.kv.proto.peer.StateHashes;
+import io.balsa.kv.proto.peer.StateHashResponse;
 
 /**
  * A kind of request between members, with the types of its request and response. A method gets a new name when its
@@ -36,8 +36,9 @@ public record PeerMethod<Q extends Message, R extends Message>(
   public static final PeerMethod<MoveLeaderRequest, MoveLeaderResponse> MOVE_LEADER =
       new PeerMethod<>("MoveLeader", MoveLeaderRequest.parser(), MoveLeaderResponse.parser());
 
-  public static final PeerMethod<Empty, StateHashes> STATE_HASHES =
-      new PeerMethod<>("StateHashes", Empty.parser(), StateHashes.parser());
+  /** The state hash at a committed index. Waits until the member has applied it. */
+  public static final PeerMethod<Int64Value, StateHashResponse> STATE_HASH =
+      new PeerMethod<>("StateHash", Int64Value.parser(), StateHashResponse.parser());
 
   /** The checksum of all data through a revision. Fails if the revision is compacted or not reached yet. */
   public static final PeerMethod<HashKVRequest, HashKVResponse> DATA_HASH =

@@ -61,8 +61,6 @@ import io.balsa.raft.model.EntryId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
@@ -95,8 +93,6 @@ final class CommandBatch {
   /** The hash of the effects of all commands so far. */
   private long hash;
 
-  private final SortedMap<Long, Long> stateHashes = new TreeMap<>();
-
   private Alarms alarms;
 
   /** The users and roles against which the next command is authorized. */
@@ -107,7 +103,7 @@ final class CommandBatch {
   private final KeyCounter keyCounter;
 
   private final long eventBytesMax;
-  private final long hashInterval;
+
   private final ResultMemory responseMemory;
   private boolean isResponseDropped;
   private boolean mayChangeTimeline;
@@ -134,7 +130,7 @@ final class CommandBatch {
         new BatchKeyCounter(rows, KeyCounter.of(published.reader(), published.rangeCache()));
     this.responseMemory = responseMemory;
     this.eventBytesMax = limits.eventBytes();
-    this.hashInterval = limits.hashInterval();
+
     this.rows = rows;
     this.appliedBefore = before.applied();
     this.entry = before.applied();
@@ -155,7 +151,7 @@ final class CommandBatch {
         "entry %s can't be applied after entry %s",
         command.id(),
         entry);
-    recordHash(command.index());
+
     entry = command.id();
     rows.startCommand();
     isResponseDropped = false;
@@ -187,16 +183,8 @@ final class CommandBatch {
     }
   }
 
-  private void recordHash(long index) {
-    long mark = index - index % hashInterval;
-    if (mark > entry.index()) {
-      stateHashes.put(mark, hash);
-    }
-  }
-
-  /** The hashes that this batch adds to the {@link StateHashTrail}. */
-  SortedMap<Long, Long> stateHashes() {
-    return stateHashes;
+  long hash() {
+    return hash;
   }
 
   boolean isFull() {

@@ -43,7 +43,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -67,7 +66,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
   private final ApplyHooks hooks;
   private final EventSource events;
   private final LeaseView leases;
-  private final StateHashTrail stateHashes = new StateHashTrail();
+  private final StateHashTrail stateHashes;
 
   /** Held by the apply thread while the store may contain more than the published state. */
   private final Object unpublishedWrite = new Object();
@@ -100,6 +99,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
     this.publisher = publisher;
     this.config = config;
     this.hooks = hooks;
+    this.stateHashes = new StateHashTrail(config.limits().stateHashes());
     this.keyTotal = new KeyTotal(publisher, unpublishedWrite);
     this.events = new HistoryReader(publisher);
     this.leases = new LeaseView(publisher, () -> alarms.isStandby());
@@ -151,8 +151,10 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
       alarms = AlarmTable.all(snapshot);
       timeline = TimelineTable.load(snapshot);
       AppliedStateRow state = AppliedStateRow.decode(snapshot.get(Tables.STATE));
+      stateHashes.reset(state.applied().index(), state.hash());
       rangeCache = new RangeCache(config.rangeCacheBytes(), config.segmentKeys(), state.revision());
       versionCache = config.limits().newVersionCache();
+
       publish(snapshot, state, AuthTable.load(snapshot));
     } catch (RuntimeException e) {
       snapshot.close();
@@ -225,9 +227,8 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
     return keyTotal.get(scanner);
   }
 
-  /** The most recent state hashes by log index; see {@link StateHashTrail}. */
-  public NavigableMap<Long, Long> stateHashes() {
-    return stateHashes.hashes();
+  public StateHashTrail stateHashes() {
+    return stateHashes;
   }
 
   /** The latest timeline of this state; see {@link TimelineTable}. Never blocks or fails. */
@@ -372,7 +373,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
         publish(store.snapshot(), batch.newState(), batch.auth());
         keyTotal.add(batch.addedKeys());
       }
-      stateHashes.add(batch.stateHashes());
+      stateHashes.add(batch.entry().index(), batch.hash());
       Failpoints.at(KvFailpoint.STATE_AFTER_PUBLISH);
       notifyListeners(batch);
       // Set after the notifications, which restart the TTLs of leases when a standby is promoted.
@@ -398,6 +399,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
       int applied = 0;
       while (applied < commands.size() && !batch.isFull()) {
         batch.apply(commands.get(applied++));
+        stateHashes.add(batch.entry().index(), batch.hash());
       }
       StoreWrites lastStep = batch.finish(applied == commands.size() ? through : batch.entry());
       writer.commit(lastStep, batch.newState().revision());

@@ -1,34 +1,55 @@
 package io.balsa.kv.state;
 
-import java.util.Collections;
-import java.util.NavigableMap;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.Optional;
 
 /**
- * The most recent state hashes, one per {@link StateLimits#hashInterval}. If the states of two members diverge, all hashes that
- * these members compute after the divergence differ. Written by the apply thread, read by any thread.
+ * The state hash after each of the latest entries, in a ring. Once the states of two members diverge, all their later hashes differ.
+ * Thread-safe.
  */
-final class StateHashTrail {
-  private static final int HASHES_MAX = 64;
+public final class StateHashTrail {
+  /** The upper halves of the hashes, which the multiplication mixes best. */
+  private final int[] ring;
 
-  /** An immutable map, which the apply thread replaces when it adds hashes. */
-  private volatile NavigableMap<Long, Long> hashes = Collections.emptyNavigableMap();
+  private long firstIndex;
+  private long lastIndex;
 
-  void add(SortedMap<Long, Long> more) {
-    if (more.isEmpty()) {
-      return;
-    }
-    TreeMap<Long, Long> next = new TreeMap<>(hashes);
-    next.putAll(more);
-    while (next.size() > HASHES_MAX) {
-      next.pollFirstEntry();
-    }
-    hashes = Collections.unmodifiableNavigableMap(next);
+  StateHashTrail(int capacity) {
+    ring = new int[capacity];
   }
 
-  /** The most recent hashes by log index. Each hash covers all commands before its index. */
-  NavigableMap<Long, Long> hashes() {
-    return hashes;
+  /** Starts again with a state that was opened or restored. */
+  synchronized void reset(long index, long hash) {
+    firstIndex = index;
+    lastIndex = index;
+    add(index, hash);
+  }
+
+  /** Adds the hash after an entry. The skipped entries are no commands, and so keep the previous hash. */
+  synchronized void add(long index, long hash) {
+    int previous = ring[slot(lastIndex)];
+    firstIndex = Math.max(firstIndex, index - ring.length + 1);
+    for (long skipped = Math.max(firstIndex, lastIndex + 1); skipped < index; skipped++) {
+      ring[slot(skipped)] = previous;
+    }
+    ring[slot(index)] = (int) (hash >>> Integer.SIZE);
+    lastIndex = index;
+  }
+
+  /** The hash of all commands through an index. */
+  public record Point(long index, int hash) {}
+
+  public synchronized Point latest() {
+    return new Point(lastIndex, ring[slot(lastIndex)]);
+  }
+
+  /** Returns the hash after this entry; empty if it is too old, or not applied yet. */
+  public synchronized Optional<Integer> at(long index) {
+    return index < firstIndex || index > lastIndex
+        ? Optional.empty()
+        : Optional.of(ring[slot(index)]);
+  }
+
+  private int slot(long index) {
+    return (int) (index % ring.length);
   }
 }

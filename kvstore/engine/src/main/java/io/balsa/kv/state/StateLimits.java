@@ -10,15 +10,12 @@ import io.balsa.kv.state.rows.VersionCache;
  * @param batchBytes the memory for the writes and events of the commands that are applied together
  * @param responseBytes the memory for the responses of a batch, unless {@link ApplyHooks} provide it
  * @param versionSlots the number of keys in the version cache, a power of two
- * @param hashInterval the number of log entries between two state hashes; equal on all members
+ * @param stateHashes the number of latest entries whose state hashes other members can ask for
  */
 public record StateLimits(
-    long batchBytes,
-    long responseBytes,
-    int versionSlots,
-    long valueCacheBytes,
-    long hashInterval) {
-  private static final long HASH_INTERVAL = 1_000;
+    long batchBytes, long responseBytes, int versionSlots, long valueCacheBytes, int stateHashes) {
+  /** About a second of the heaviest load. */
+  private static final int STATE_HASHES = 1 << 16;
 
   /** Larger steps would survive collections of the young generation. */
   private static final long STEP_BYTES_MAX = 2 << 20;
@@ -29,7 +26,7 @@ public record StateLimits(
         memory.bytes(Part.RESPONSES),
         VersionCache.slotsFor(memory.bytes(Part.VERSION_CACHE)),
         memory.valueCacheBytes(),
-        HASH_INTERVAL);
+        STATE_HASHES);
   }
 
   /** The memory for the writes of one step. The events of a batch get the rest. */

@@ -36,7 +36,7 @@ final class StateConfigs {
             old.responseBytes(),
             old.versionSlots(),
             old.valueCacheBytes(),
-            old.hashInterval()));
+            old.stateHashes()));
   }
 
   private static KvStateConfig copy(

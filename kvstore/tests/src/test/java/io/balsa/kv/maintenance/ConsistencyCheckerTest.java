@@ -20,8 +20,6 @@ import io.balsa.raft.model.DataCorruptionException;
 import io.grpc.Channel;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
@@ -33,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @Tag("slow")
 final class ConsistencyCheckerTest {
-  private static final int COMMANDS = 1_100;
+  private static final int COMMANDS = 3;
 
   /** Too long for the version cache, so that each put reads the store, which returns wrong data. */
   private static final String COUNTER = "counter".repeat(50);
@@ -53,7 +51,7 @@ final class ConsistencyCheckerTest {
   }
 
   @Test
-  void outvotedMemberStopsAndIsReplacedAtItsNextStart() throws Exception {
+  void outvotedMemberStopsAndIsRepairedAtItsNextStart() throws Exception {
     try (Cluster cluster = TestClusters.stopped(dir, 3);
         KvServer faulty = KvServer.start(cluster.member(0).config(QUICK), environment(true));
         KvServer second = KvServer.start(cluster.member(1).config(QUICK), environment(false));
@@ -68,7 +66,7 @@ final class ConsistencyCheckerTest {
       assertThatThrownBy(() -> faulty.stopped().get(30, TimeUnit.SECONDS))
           .isInstanceOf(ExecutionException.class)
           .hasCauseInstanceOf(DataCorruptionException.class)
-          .hasMessageContaining("before entry 1000");
+          .hasMessageContaining("differs from the majority's");
       faulty.close();
       assertThat(second.stopped()).as("the majority continues").isNotDone();
       assertThat(third.stopped()).isNotDone();
@@ -94,7 +92,7 @@ final class ConsistencyCheckerTest {
       PutRequest put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(COUNTER)).build();
       assertThatThrownBy(
               () -> {
-                for (int i = 0; i < 5 * COMMANDS; i++) {
+                for (int i = 0; i < 5_000; i++) {
                   KVGrpc.newBlockingStub(root).put(put);
                 }
               })
@@ -104,29 +102,12 @@ final class ConsistencyCheckerTest {
 
   @Test
   void majorityDecidesWhichStateIsCorrect() {
-    TreeMap<Long, Long> own = new TreeMap<>(Map.of(1000L, 1L, 2000L, 2L));
-    Map<Long, Long> same = Map.of(1000L, 1L, 2000L, 2L);
-    Map<Long, Long> other = Map.of(1000L, 1L, 2000L, 9L);
-    Map<Long, Long> third = Map.of(2000L, 8L);
-    Map<Long, Long> behind = Map.of(1000L, 1L);
-    assertVerdict(StateHashComparison.Verdict.CONSISTENT, own, List.of(same, same), 3);
-    assertVerdict(StateHashComparison.Verdict.CONSISTENT, own, List.of(), 3);
-    assertVerdict(StateHashComparison.Verdict.CONSISTENT, own, List.of(behind), 3);
-    assertVerdict(StateHashComparison.Verdict.CONSISTENT, own, List.of(same, other), 3);
-    assertVerdict(StateHashComparison.Verdict.OUTVOTED, own, List.of(other, other), 3);
-    assertVerdict(StateHashComparison.Verdict.CONSISTENT, own, List.of(other, behind), 3);
-    assertVerdict(StateHashComparison.Verdict.NO_MAJORITY, own, List.of(other, third), 3);
-    assertVerdict(StateHashComparison.Verdict.NO_MAJORITY, own, List.of(other), 2);
-    assertThat(StateHashComparison.of(own, List.of(other, other), 2, false).verdict())
-        .as("a learner that differs from both voters")
-        .isEqualTo(StateHashComparison.Verdict.OUTVOTED);
-  }
-
-  private static void assertVerdict(
-      StateHashComparison.Verdict verdict,
-      TreeMap<Long, Long> own,
-      List<Map<Long, Long>> others,
-      int voters) {
-    assertThat(StateHashComparison.of(own, others, voters, true).verdict()).isEqualTo(verdict);
+    assertThat(HashVerdict.of(1, List.of(1, 1, 9), 3)).isEqualTo(HashVerdict.CONFIRMED);
+    assertThat(HashVerdict.of(1, List.of(1), 3)).isEqualTo(HashVerdict.UNDECIDED);
+    assertThat(HashVerdict.of(1, List.of(1, 9), 3)).isEqualTo(HashVerdict.UNDECIDED);
+    assertThat(HashVerdict.of(1, List.of(1, 9, 9), 3)).isEqualTo(HashVerdict.OUTVOTED);
+    assertThat(HashVerdict.of(1, List.of(1, 8, 9), 3)).isEqualTo(HashVerdict.NO_MAJORITY);
+    assertThat(HashVerdict.of(1, List.of(1, 9), 2)).isEqualTo(HashVerdict.NO_MAJORITY);
+    assertThat(HashVerdict.of(1, List.of(9, 9), 2)).as("a learner").isEqualTo(HashVerdict.OUTVOTED);
   }
 }

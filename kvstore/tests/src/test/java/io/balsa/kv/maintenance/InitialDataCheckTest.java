@@ -37,7 +37,7 @@ final class InitialDataCheckTest {
       ServerConfig config = cluster.member(0).config();
       changeLastByte(config, Tables.log(revision, 0));
       cluster.member(0).start("--feature-gates=InitialCorruptCheck=true");
-      assertThat(DataDirectory.filesIn(config.dataDir()).resolve("repairs")).exists();
+      assertThat(DataDirectory.filesIn(config.dataDir()).resolve("log.damaged-1")).exists();
       assertThat(client.get("key")).isEqualTo("right");
     }
   }
@@ -62,28 +62,27 @@ final class InitialDataCheckTest {
 
   @Test
   void majorityOfComparableMembersDecides() {
-    assertVerdict(StateHashComparison.Verdict.CONSISTENT, 3);
-    assertVerdict(StateHashComparison.Verdict.CONSISTENT, 3, 1, 1);
-    assertVerdict(StateHashComparison.Verdict.CONSISTENT, 3, 1, 2);
-    assertVerdict(StateHashComparison.Verdict.OUTVOTED, 3, 2, 2);
-    assertVerdict(StateHashComparison.Verdict.NO_MAJORITY, 3, 2, 3);
-    assertVerdict(StateHashComparison.Verdict.NO_MAJORITY, 2, 2);
+    assertVerdict(HashVerdict.UNDECIDED, 3);
+    assertVerdict(HashVerdict.CONFIRMED, 3, 1, 1);
+    assertVerdict(HashVerdict.CONFIRMED, 3, 1, 2);
+    assertVerdict(HashVerdict.OUTVOTED, 3, 2, 2);
+    assertVerdict(HashVerdict.NO_MAJORITY, 3, 2, 3);
+    assertVerdict(HashVerdict.NO_MAJORITY, 2, 2);
     HashKVResponse compacted = HashKVResponse.newBuilder().setHash(2).setCompactRevision(9).build();
     assertThat(
             InitialDataCheck.compare(new HashKv(1, 10, 5), true, List.of(compacted, compacted), 3))
-        .isEqualTo(StateHashComparison.Verdict.CONSISTENT);
+        .isEqualTo(HashVerdict.UNDECIDED);
   }
 
   @Test
   void dataThatNoRespondingMemberConfirmsIsRefused() {
-    assertVerdict(StateHashComparison.Verdict.NO_MAJORITY, 3, 2);
-    assertVerdict(StateHashComparison.Verdict.NO_MAJORITY, 4, 2, 2);
-    assertVerdict(StateHashComparison.Verdict.CONSISTENT, 5, 1, 2);
+    assertVerdict(HashVerdict.NO_MAJORITY, 3, 2);
+    assertVerdict(HashVerdict.NO_MAJORITY, 4, 2, 2);
+    assertVerdict(HashVerdict.UNDECIDED, 5, 1, 2);
   }
 
   /** Compares a voter with the hash 1 with voters that have the given hashes. */
-  private static void assertVerdict(
-      StateHashComparison.Verdict verdict, int voters, int... hashes) {
+  private static void assertVerdict(HashVerdict verdict, int voters, int... hashes) {
     List<HashKVResponse> others =
         Arrays.stream(hashes)
             .mapToObj(

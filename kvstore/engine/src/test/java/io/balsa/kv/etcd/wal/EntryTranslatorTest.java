@@ -182,7 +182,7 @@ class EntryTranslatorTest {
               new EntryId(3, index),
               CommandCodec.encode(AuthCommandBuilders.grantRole("bob", "root")));
         }
-        hashes.add(machine.stateHashes().lastEntry());
+        hashes.add(machine.stateHashes().latest());
       }
     }
     assertThat(hashes.get(0)).isNotNull().isEqualTo(hashes.get(1));

@@ -175,7 +175,7 @@ final class SeededLimits {
             usual.responseBytes(),
             (int) choose("version slots", usual.versionSlots(), 8, 32),
             choose("value cache", usual.valueCacheBytes(), 0, 64 * KIB),
-            choose("hash interval", usual.hashInterval(), 2, 5, 20)),
+            (int) choose("state hashes", usual.stateHashes(), 200, 500, 2000)),
         config.openFilesMax(),
         stores);
   }
