@@ -64,7 +64,7 @@ final class PeerMessages {
           new Message.HeartbeatRequest(5, ID, 6, Optional.empty(), false, true, -8),
           new Message.HeartbeatResponse(5, 6, true, false, Message.HeartbeatResponse.NO_VERSION, 0),
           new Message.HeartbeatResponse(5, 6, false, true, 7, 0),
-          new Message.TimeoutNow(5),
+          new Message.TimeoutNow(5, 100),
           new Message.Contradiction(5),
           new Message.Outvoted(5, -6, List.copyOf(MEMBERS.voters())),
           new Message.ProposeRequest(5, 6, List.of(PAYLOAD, Bytes.EMPTY)),

@@ -144,8 +144,12 @@ public sealed interface Message {
     }
   }
 
-  /** Asks the receiver to start an election immediately (thesis §3.10). */
-  record TimeoutNow(long term) implements Message {}
+  /**
+   * Asks the receiver to start an election immediately (thesis §3.10).
+   *
+   * @param lastIndex the end of the leader's log. A later entry shows that the leader has given up the transfer
+   */
+  record TimeoutNow(long term, long lastIndex) implements Message {}
 
   /**
    * Proposals that a follower forwards to the leader of {@code term}. Their ids are consecutive. The follower never

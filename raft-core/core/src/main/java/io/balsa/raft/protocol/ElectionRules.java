@@ -196,6 +196,9 @@ final class ElectionRules {
     boolean fromOwnLeader =
         state.role instanceof FollowerState follower && follower.leader().equals(Optional.of(from));
     boolean mayLead = state.isVoter() && !state.isWitness() && state.hasRecoveredLog();
+    if (state.log.last().compareTo(new EntryId(request.term(), request.lastIndex())) > 0) {
+      return; // The leader has given up this transfer.
+    }
     if (fromOwnLeader && mayLead && !state.health.isHung(state.now)) {
       roles.becomeCandidate(true);
     }

@@ -61,7 +61,7 @@ final class LeadershipTransfer {
         || !new Successors(state, leader).isEligible(transfer.target())) {
       leader.transfer = Optional.empty();
     } else if (!transfer.timeoutNowSent() && isUpToDate(leader, transfer.target())) {
-      state.outbox.send(transfer.target(), new TimeoutNow(state.term()));
+      state.outbox.send(transfer.target(), new TimeoutNow(state.term(), state.log.lastIndex()));
       leader.lease.revoke();
       leader.transfer = Optional.of(new Transfer(transfer.target(), transfer.deadline(), true));
       if (state.health.isLogHung(state.now)) {
@@ -103,7 +103,7 @@ final class LeadershipTransfer {
 
   /** Steps down at once, because a leader that can't read its log couldn't bring the target of a transfer up to date. */
   private void stepDownFor(NodeId successor) {
-    state.outbox.send(successor, new TimeoutNow(state.term()));
+    state.outbox.send(successor, new TimeoutNow(state.term(), state.log.lastIndex()));
     roles.becomeFollower(state.term(), Optional.empty());
   }
 

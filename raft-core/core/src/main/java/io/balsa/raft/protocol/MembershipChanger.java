@@ -320,7 +320,7 @@ final class MembershipChanger {
    * steps down, the leader asks {@code successor} to start an election, so that the group soon has a new leader.
    */
   private void transferTo(NodeId successor) {
-    state.outbox.sendAfterPersist(successor, new TimeoutNow(state.term()));
+    state.outbox.sendAfterPersist(successor, new TimeoutNow(state.term(), state.log.lastIndex()));
     roles.becomeFollower(state.term(), Optional.empty());
     state.removal.onExcluded(state.memberships.current().id(), false);
   }

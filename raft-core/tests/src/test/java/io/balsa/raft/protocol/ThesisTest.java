@@ -65,7 +65,7 @@ class ThesisTest {
   void transferTargetStartsElectionImmediately() {
     CoreUnderTest target = follower(1);
     target.receive(B, heartbeat(1, 0, 0));
-    assertThat(target.receive(B, new TimeoutNow(1)))
+    assertThat(target.receive(B, new TimeoutNow(1, 100)))
         .containsExactly(
             "persist #1 t2 vote=a",
             "after #1: send b VoteRequest t2 last=0@t0 transfer",
@@ -85,7 +85,7 @@ class ThesisTest {
   void strayTimeoutNowIsIgnored(long term, String from, String why) {
     CoreUnderTest node = follower(2);
     node.receive(B, heartbeat(2, 0, 0));
-    node.receive(NodeId.of(from), new TimeoutNow(term));
+    node.receive(NodeId.of(from), new TimeoutNow(term, 100));
     assertThat(node.role()).as(why).isEqualTo(Role.FOLLOWER);
     assertThat(node.term()).isEqualTo(2);
   }

@@ -249,7 +249,7 @@ final class HandshakeTest {
 
   private static WireBatch batch() {
     GroupMessage message =
-        new GroupMessage(GroupId.DEFAULT, new Message.TimeoutNow(1), HostIdentity.NONE);
+        new GroupMessage(GroupId.DEFAULT, new Message.TimeoutNow(1, 0), HostIdentity.NONE);
     return WireBatch.newBuilder().addMessages(MessageCodec.encode(message)).build();
   }
 }

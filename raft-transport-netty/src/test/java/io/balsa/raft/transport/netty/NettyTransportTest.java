@@ -298,10 +298,12 @@ final class NettyTransportTest {
     sendUntilHeard(a, heard);
     a.send(
         B,
-        List.of(new GroupMessage(GroupId.DEFAULT, new Message.TimeoutNow(13), HostIdentity.NONE)));
+        List.of(
+            new GroupMessage(GroupId.DEFAULT, new Message.TimeoutNow(13, 0), HostIdentity.NONE)));
     a.send(
         B,
-        List.of(new GroupMessage(GroupId.DEFAULT, new Message.TimeoutNow(14), HostIdentity.NONE)));
+        List.of(
+            new GroupMessage(GroupId.DEFAULT, new Message.TimeoutNow(14, 0), HostIdentity.NONE)));
     sendUntilHeard(a, heard);
     assertThat(a.stats().peer(B).orElseThrow().connectionsOpened()).isEqualTo(1);
   }

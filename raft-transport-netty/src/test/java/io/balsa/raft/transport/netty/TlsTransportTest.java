@@ -241,7 +241,8 @@ final class TlsTransportTest {
     for (int i = 0; i < count; i++) {
       a.send(
           B,
-          List.of(new GroupMessage(GroupId.DEFAULT, new Message.TimeoutNow(i), HostIdentity.NONE)));
+          List.of(
+              new GroupMessage(GroupId.DEFAULT, new Message.TimeoutNow(i, 0), HostIdentity.NONE)));
     }
     await(() -> heard.received().size() == before + count);
   }

@@ -74,7 +74,7 @@ public final class RandomMessages {
       case 8 ->
           new Message.HeartbeatResponse(
               number(), number(), false, random.nextBoolean(), random.nextInt(-1, 3), number());
-      case 9 -> new Message.TimeoutNow(number());
+      case 9 -> new Message.TimeoutNow(number(), 0);
       case 10 -> new Message.ProposeRequest(number(), number(), commands());
       case 11 -> new Message.ProposeAccepted(number(), number(), entryId(), count());
       case 12 -> new Message.ProposeRejected(number(), number(), count(), reason());

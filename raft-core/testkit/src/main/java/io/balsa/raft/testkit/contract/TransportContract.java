@@ -147,7 +147,8 @@ public abstract class TransportContract {
           () -> {
             for (int i = 0; i < 500; i++) {
               a.send(
-                  B, List.of(new GroupMessage(id, new Message.TimeoutNow(i), HostIdentity.NONE)));
+                  B,
+                  List.of(new GroupMessage(id, new Message.TimeoutNow(i, 0), HostIdentity.NONE)));
             }
           };
       senders.add(new Thread(sending, "sender-" + group));
@@ -278,7 +279,7 @@ public abstract class TransportContract {
       from.send(
           to,
           List.of(
-              new GroupMessage(PROBES, new Message.TimeoutNow(nextProbe++), HostIdentity.NONE)));
+              new GroupMessage(PROBES, new Message.TimeoutNow(nextProbe++, 0), HostIdentity.NONE)));
       if (received.awaitMessage(isProbe, PROBE_INTERVAL_MILLIS)) {
         return;
       }
@@ -310,7 +311,8 @@ public abstract class TransportContract {
   protected static List<GroupMessage> numbered(int first, int count) {
     List<GroupMessage> messages = new ArrayList<>();
     for (int i = first; i < first + count; i++) {
-      messages.add(new GroupMessage(GroupId.DEFAULT, new Message.TimeoutNow(i), HostIdentity.NONE));
+      messages.add(
+          new GroupMessage(GroupId.DEFAULT, new Message.TimeoutNow(i, 0), HostIdentity.NONE));
     }
     return messages;
   }

@@ -179,7 +179,7 @@ final class MessageDecoder {
   }
 
   private static Message timeoutNow(WireTimeoutNow w) throws WireFormatException {
-    return new Message.TimeoutNow(term(w.getTerm()));
+    return new Message.TimeoutNow(term(w.getTerm()), atLeast0(w.getLastIndex(), "last index"));
   }
 
   private static Message proposeRequest(WireProposeRequest w) throws WireFormatException {

@@ -73,7 +73,8 @@ final class MessageEncoder {
     } else if (message instanceof Message.Outvoted m) {
       return wire.setOutvoted(outvoted(m));
     } else if (message instanceof Message.TimeoutNow m) {
-      return wire.setTimeoutNow(WireTimeoutNow.newBuilder().setTerm(m.term()));
+      return wire.setTimeoutNow(
+          WireTimeoutNow.newBuilder().setTerm(m.term()).setLastIndex(m.lastIndex()));
     } else if (message instanceof Message.ProposeRequest m) {
       return wire.setProposeRequest(proposal(m));
     } else if (message instanceof Message.ProposeAccepted m) {
