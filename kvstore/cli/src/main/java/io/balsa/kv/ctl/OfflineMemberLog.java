@@ -42,7 +42,7 @@ final class OfflineMemberLog implements AutoCloseable {
           member != null
               ? "the log of this member is missing in "
                   + log
-                  + ". At its next start, the member tries to replace itself"
+                  + ". At its next start, the member tries to repair itself"
               : dir + " is neither the data directory of a member nor a log directory");
     }
     return member != null

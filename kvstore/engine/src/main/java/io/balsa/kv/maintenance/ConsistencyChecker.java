@@ -104,8 +104,12 @@ public final class ConsistencyChecker {
         yield outvoted;
       }
       case NO_MAJORITY -> raiseCorrupt(index);
-      case UNDECIDED ->
-          CompletableFuture.failedFuture(new IllegalStateException(round.whyUndecided()));
+      case UNDECIDED -> {
+        if (!round.differing().isEmpty()) {
+          log.error("{}", round.whyUndecided());
+        }
+        yield CompletableFuture.failedFuture(new IllegalStateException(round.whyUndecided()));
+      }
     };
   }
 
@@ -191,7 +195,7 @@ public final class ConsistencyChecker {
               .formatted(differing(), missing);
     }
 
-    private List<NodeId> differing() {
+    synchronized List<NodeId> differing() {
       return votes.entrySet().stream()
           .filter(vote -> vote.getValue() != own.hash())
           .map(Map.Entry::getKey)

@@ -224,11 +224,9 @@ public final class LocalMember {
     VersionFile version = directory.versionFile();
     node.addListener(status -> version.raise(status.committedMembership().version()));
     // Only now, because a blank log that has replaced a lost one may have joined another cluster.
-    node.addListener(
-        status -> {
-          known.recordCluster(node.identity().cluster());
-          known.update(status);
-        });
+    node.addListener(status -> known.recordCluster(node.identity().cluster()));
+    // A member that is being refilled passes through earlier member lists.
+    var unused = created.ready().thenRun(() -> node.addListener(known::update));
     return created;
   }
 

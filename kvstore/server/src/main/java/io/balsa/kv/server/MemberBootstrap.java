@@ -92,9 +92,8 @@ final class MemberBootstrap {
   private MemberIdentity bootstrap() {
     MemberId self = initialCluster.memberId(config.name());
     for (MembersResponse answer : queryOthers(false, BOOTSTRAP_TIMEOUT)) {
-      Optional<Member> refilled = findForRefill(answer);
-      if (refilled.isPresent()) {
-        return joining(answer, refilled.get());
+      if (findForRefill(answer).isPresent()) {
+        return join();
       }
       answer.getMembersList().stream()
           .filter(member -> member.getID() == self.value())

@@ -25,6 +25,10 @@ public final class QuorumProbe implements Transport.Inbound {
   private final Transport transport;
   private final HostIdentity identity;
   private final Set<GroupId> unconfirmed;
+
+  /** The groups whose leader has called this node a learner. A leader also responds to a node that it has just removed. */
+  private final Set<GroupId> demoted = new ConcurrentSkipListSet<>();
+
   private final CompletableFuture<Void> confirmed = new CompletableFuture<>();
 
   /** Negative like that of each blank node, and unique to this probe, so that no earlier response counts. */
@@ -73,11 +77,13 @@ public final class QuorumProbe implements Transport.Inbound {
     if (message instanceof Message.HostHeartbeat) {
       // A new start id wakes the quiescent groups.
       reply(from, received, new Message.HostHeartbeat(identity.directory(), false));
-    } else if (message instanceof Message.HeartbeatRequest
+    } else if (message instanceof Message.HeartbeatRequest heartbeat
         && unconfirmed.contains(received.group())) {
+      heartbeat.learnerSince().ifPresent(since -> demoted.add(received.group()));
       reply(from, received, new Message.ReadIndexRequest(message.term(), readId));
     } else if (message instanceof Message.ReadIndexResponse response
-        && response.readId() == readId) {
+        && response.readId() == readId
+        && demoted.contains(received.group())) {
       unconfirmed.remove(received.group());
       if (unconfirmed.isEmpty()) {
         confirmed.complete(null);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.engine.Engine;
+import io.balsa.kv.members.MemberList;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.PutRequest;
@@ -13,6 +14,7 @@ import io.balsa.kv.server.Frontend;
 import io.balsa.kv.server.LocalMember;
 import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.config.ServerConfig;
+import io.balsa.kv.server.directory.MembersFile;
 import io.balsa.kv.state.ApplyHooks;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.raft.spi.RaftMetrics;
@@ -26,6 +28,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
@@ -133,6 +136,36 @@ final class SimMemberTest {
 
     assertThat(world.await(first::isReady, MINUTE)).isTrue();
     assertThat(revision(first)).isEqualTo(2);
+  }
+
+  /** The log begins with earlier member lists, which also contain this member. With one of them, it might not find its leader again. */
+  @Test
+  void refillNeverStoresAnEarlierMemberList() {
+    members
+        .subList(0, 2)
+        .forEach(member -> member.start(List.of(SimMembers.initialCluster(members))));
+    assertThat(world.await(first::isReady, MINUTE)).isTrue();
+    for (int i = 0; i < 8; i++) {
+      propose(
+          KvCommand.newBuilder()
+              .setPut(
+                  PutRequest.newBuilder()
+                      .setKey(ByteString.copyFromUtf8("large"))
+                      .setValue(ByteString.copyFrom(new byte[600_000]))));
+    }
+    members.get(2).start(List.of(SimMembers.initialCluster(members)));
+    assertThat(world.await(members.get(2)::isReady, MINUTE)).isTrue();
+    stopAndDamage();
+    BooleanSupplier knowsAll =
+        () ->
+            new MembersFile(
+                    first.disk().files(), SimMember.FILES_DIR, first.identity().orElseThrow())
+                .list().members().stream().allMatch(MemberList::isStarted);
+
+    first.restart();
+
+    assertThat(world.await(() -> first.isReady() || !knowsAll.getAsBoolean(), MINUTE)).isTrue();
+    assertThat(first.isReady()).isTrue();
   }
 
   @Test
