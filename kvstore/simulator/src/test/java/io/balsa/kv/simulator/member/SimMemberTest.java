@@ -140,12 +140,13 @@ final class SimMemberTest {
 
   /** The log begins with earlier member lists, which also contain this member. With one of them, it might not find its leader again. */
   @Test
+  @Tag("slow")
   void refillNeverStoresAnEarlierMemberList() {
     members
         .subList(0, 2)
         .forEach(member -> member.start(List.of(SimMembers.initialCluster(members))));
     assertThat(world.await(first::isReady, MINUTE)).isTrue();
-    for (int i = 0; i < 8; i++) {
+    for (int i = 0; i < 30; i++) {
       propose(
           KvCommand.newBuilder()
               .setPut(
@@ -161,6 +162,7 @@ final class SimMemberTest {
             new MembersFile(
                     first.disk().files(), SimMember.FILES_DIR, first.identity().orElseThrow())
                 .list().members().stream().allMatch(MemberList::isStarted);
+    first.disk().slowDown(20 * World.MILLI, 20 * World.MILLI);
 
     first.restart();
 
