@@ -24,7 +24,6 @@ import java.util.function.Consumer;
 
 /** Executes the requests of {@link RaftAdmin} on a host. Thread-safe; no method blocks. */
 final class AdminService {
-  private static final int REPLICAS_MAX = 9;
 
   /** After this time, the administrator may have given up, and the lost hosts may have returned. */
   private static final long REPORT_AGE_NANOS_MAX = TimeUnit.SECONDS.toNanos(15);
@@ -134,11 +133,11 @@ final class AdminService {
                       .setDirectory(identity.directory())
                       .setNanos(server.runtime().nanoTime())
                       .setMetadata(server.metadata().state().toReport());
-              report.addAllConfiguredGroups(server.settings().machines.keySet());
+              report.addAllConfiguredGroups(server.settings().machines().keySet());
               server.settings().factoryVersion().ifPresent(report::setFactoryVersion);
               server
                   .settings()
-                  .wantedHosts
+                  .wantedHosts()
                   .keySet()
                   .forEach(host -> report.addWantedHosts(host.value()));
               reports.forEach(replica -> report.addReplicas(replica.join()));
@@ -150,12 +149,12 @@ final class AdminService {
   }
 
   private CompletableFuture<Bytes> bootstrap() {
-    RaftServer.Builder settings = server.settings();
+    ServerSettings settings = server.settings();
     Set<NodeId> first =
-        (settings.wantedHosts.isEmpty() ? settings.seeds : settings.wantedHosts).keySet();
+        (settings.wantedHosts().isEmpty() ? settings.seeds() : settings.wantedHosts()).keySet();
     if (server.host().identity().cluster() != 0) {
       return CompletableFuture.completedFuture(Bytes.EMPTY);
-    } else if (!first.contains(settings.self)) {
+    } else if (!first.contains(settings.self())) {
       return CompletableFuture.completedFuture(
           Bytes.utf8("it isn't one of the first hosts " + first));
     }
@@ -229,7 +228,7 @@ final class AdminService {
   /** Returns "" or the reason to repeat the request. */
   private CompletableFuture<String> commit(RaftNode<Boolean> node, MetadataChange.Builder change) {
     int groups = change.getGroupsCount();
-    Metadata.truncate(change, server.settings().config.commandBytesMax());
+    Metadata.truncate(change, server.settings().config().commandBytesMax());
     int remaining = groups - change.getGroupsCount();
     String rest = remaining == 0 ? "" : remaining + " groups remain";
     return node.propose(Protobuf.encode(change))
@@ -242,7 +241,7 @@ final class AdminService {
 
   private String addHost(Metadata metadata, MetadataChange.Builder change, HostRecord host) {
     requireFreeHosts();
-    server.settings().transport().checkEndpoint(host.getEndpoint());
+    server.transport().checkEndpoint(host.getEndpoint());
     HostRecord old = metadata.host(NodeId.of(host.getName()).value());
     for (HostRecord other : metadata.hosts().values()) {
       if (other.getEndpoint().equals(host.getEndpoint())
@@ -277,29 +276,21 @@ final class AdminService {
   }
 
   private void requireFreeHosts() {
-    if (!server.settings().wantedHosts.isEmpty()) {
+    if (!server.settings().wantedHosts().isEmpty()) {
       throw new IllegalStateException(
           "the configuration determines the hosts of this cluster; see RaftServer.Builder.hosts");
     }
   }
 
   private static String setReplicas(MetadataChange.Builder change, int count) {
-    change.setReplicas(checkReplicas(count));
+    change.setReplicas(Metadata.checkReplicas(count));
     return "";
-  }
-
-  static int checkReplicas(int count) {
-    if (count < 1 || count > REPLICAS_MAX) {
-      throw new IllegalArgumentException(
-          "the number of replicas must be 1 to " + REPLICAS_MAX + ", but is " + count);
-    }
-    return count;
   }
 
   private String createGroup(
       Metadata metadata, MetadataChange.Builder change, AdminRequest.Create request) {
-    String name = Metadata.checkName(request.getName());
-    boolean isDeclared = server.settings().machines.containsKey(name);
+    String name = GroupNames.check(request.getName());
+    boolean isDeclared = server.settings().machines().containsKey(name);
     boolean exists = metadata.named(name).anyMatch(group -> group.getState() == State.LIVE);
     if (metadata.groups().containsKey(request.getId()) || (exists && !request.hasRestoreMillis())) {
       return "";
@@ -319,7 +310,7 @@ final class AdminService {
         request.hasRestoreMillis()
             ? OptionalLong.of(request.getRestoreMillis())
             : OptionalLong.empty();
-    boolean isEmptyLocks = name.equals(ReplicatedLocks.GROUP) && restoreMillis.isEmpty();
+    boolean isEmptyLocks = name.equals(GroupNames.LOCKS) && restoreMillis.isEmpty();
     return groups
         .obstacle(name)
         .or(() -> isEmptyLocks ? formerHolds(metadata) : Optional.empty())
@@ -336,7 +327,7 @@ final class AdminService {
 
   /** Returns the reason to wait while a process may trust a hold of deleted locks. An empty group would grant it again. */
   private Optional<String> formerHolds(Metadata metadata) {
-    List<GroupRecord> former = metadata.named(ReplicatedLocks.GROUP).toList();
+    List<GroupRecord> former = metadata.named(GroupNames.LOCKS).toList();
     long now = server.runtime().nanoTime();
     if (!former.equals(formerLocks)) {
       formerLocks = former;
@@ -350,7 +341,7 @@ final class AdminService {
   private NewGroups newGroups(Metadata metadata) {
     NodeStatus status = replicas.metadataNode().orElseThrow().status();
     return new NewGroups(
-        metadata, Controller.epochOf(status), Controller.placement(metadata, status));
+        metadata, Metadata.epochOf(status), Controller.placement(metadata, status));
   }
 
   private String deleteGroup(Metadata metadata, MetadataChange.Builder change, long id) {
@@ -372,7 +363,7 @@ final class AdminService {
       throw new IllegalStateException("the data of the group is gone. Restore it from an archive");
     } else if (group.getState() == State.LIVE) {
       return "";
-    } else if (group.getName().equals(ReplicatedLocks.GROUP)
+    } else if (group.getName().equals(GroupNames.LOCKS)
         && metadata.named(group.getName()).count() > 1) {
       throw new IllegalStateException(
           "the locks have had another group, whose holds and tokens this one may lack. Restore or create them instead");

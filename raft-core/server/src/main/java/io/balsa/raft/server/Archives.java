@@ -52,7 +52,7 @@ final class Archives {
   }
 
   private Optional<Archive> of(String group) {
-    return server.settings().archives.map(archives -> archives.apply(group));
+    return server.settings().archives().map(archives -> archives.apply(group));
   }
 
   /** Archives a replica while it leads, until it stops. */
@@ -64,7 +64,7 @@ final class Archives {
                   Archiver.start(
                       node,
                       archive,
-                      server.settings().archiverConfig,
+                      server.settings().archiverConfig(),
                       () -> GroupTags.target(node),
                       () -> Bytes.EMPTY);
               archivers.put(name, archiver);

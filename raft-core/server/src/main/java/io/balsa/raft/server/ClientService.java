@@ -28,7 +28,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /** Serves a host's groups and its administration to clients. Thread-safe; no method blocks. */
-final class ClientService implements ClientHandler {
+final class ClientService implements ClientHandler, LocalServer {
   private static final SessionLimits LIMITS =
       SessionLimits.DEFAULT.withCommandsMax(1024).withResultBytesMax(1 << 20);
 
@@ -41,16 +41,18 @@ final class ClientService implements ClientHandler {
     this.admin = admin;
   }
 
-  String endpoint() {
+  @Override
+  public String endpoint() {
     return server.settings().endpoint();
   }
 
-  long cluster() {
+  @Override
+  public long cluster() {
     return server.host().identity().cluster();
   }
 
   private SessionLimits limits() {
-    return LIMITS.withTtl(server.settings().sessionTtl);
+    return LIMITS.withTtl(server.settings().sessionTtl());
   }
 
   /** Serves a replica until it stops. Refuses the commands that are reserved for members. */
@@ -74,7 +76,8 @@ final class ClientService implements ClientHandler {
     return Optional.ofNullable(groups.get(group)).map(Served::node);
   }
 
-  Rank rank(String group) {
+  @Override
+  public Rank rank(String group) {
     Served served = groups.get(group);
     return served == null ? Rank.ABSENT : served.rank();
   }
@@ -88,14 +91,15 @@ final class ClientService implements ClientHandler {
           new Response(Rank.ABSENT, own, Response.rejected(RejectReason.NOT_A_MEMBER)).encode());
     }
     boolean isAdministrator =
-        wire.getKind() == Kind.ADMINISTER && server.settings().isAdministrator.test(client);
+        wire.getKind() == Kind.ADMINISTER && server.settings().isAdministrator().test(client);
     return execute(Request.of(wire), isAdministrator).thenApply(Response::encode);
   }
 
-  CompletableFuture<Response> execute(Request request, boolean isAdministrator) {
+  @Override
+  public CompletableFuture<Response> execute(Request request, boolean isAdministrator) {
     return CompletableFuture.completedFuture(request)
         .thenCompose(received -> dispatch(received, isAdministrator))
-        .exceptionally(failure -> outcomeOf(request, Hosts.unwrap(failure)))
+        .exceptionally(failure -> outcomeOf(request, Failures.unwrap(failure)))
         .thenApply(outcome -> new Response(rank(request.group()), cluster(), outcome));
   }
 

@@ -2,6 +2,9 @@ package io.balsa.raft.server;
 
 import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.Membership.Versions;
+import io.balsa.raft.server.ClusterView.Copy;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,6 +44,34 @@ public record ClusterStatus(
     public boolean isDeleted() {
       return deletedAt.isPresent();
     }
+  }
+
+  static ClusterStatus of(ClusterView view) {
+    Metadata metadata = view.metadata();
+    return new ClusterStatus(
+        view.cluster(),
+        metadata.replicas(),
+        metadata.hosts().values().stream().map(host -> hostOf(view, host)).toList(),
+        metadata.unpurged().stream().map(group -> groupOf(view, group)).toList(),
+        view.pending());
+  }
+
+  private static Host hostOf(ClusterView view, HostRecord host) {
+    boolean answers = view.reports().containsKey(host.getName());
+    return new Host(
+        host.getName(), host.getEndpoint(), answers, host.getWitness(), host.getLeaving());
+  }
+
+  private static Group groupOf(ClusterView view, GroupRecord group) {
+    return new Group(
+        group.getName(),
+        group.getPlacesList(),
+        view.ready(group.getId()).stream().map(Copy::host).toList(),
+        view.leader(group.getId()).map(Copy::host),
+        group.getState() == GroupRecord.State.DELETED
+            ? Optional.of(Instant.ofEpochMilli(group.getDeletedMillis()))
+            : Optional.empty(),
+        view.membership(group.getId()).versions());
   }
 
   /** Returns whether all hosts have joined, and all groups have caught up at their places. */

@@ -8,7 +8,6 @@ import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
 import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import io.balsa.raft.server.wire.ClusterWire.HostReport;
 import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -23,6 +22,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * What the hosts that answer report, at about the same time. Immutable.
@@ -145,7 +145,19 @@ record ClusterView(
                 Collectors.mapping(HostReport::getName, Collectors.toList())));
   }
 
-  ClusterStatus toStatus() {
+  long cluster() {
+    return reports.values().stream().mapToLong(HostReport::getCluster).findAny().orElse(0);
+  }
+
+  /** Returns the replica that leads the group, if a linearizable read has confirmed it. */
+  Optional<Copy> leader(long group) {
+    return ready(group).stream()
+        .filter(copy -> copy.report().getLeader().equals(copy.host()))
+        .findAny();
+  }
+
+  /** Returns what keeps the cluster from being ready, in sentences for operators. */
+  List<String> pending() {
     Metadata metadata = metadata();
     List<String> pending = new ArrayList<>();
     if (metadata.version() == 0) {
@@ -176,14 +188,8 @@ record ClusterView(
           sides.stream().map(List::toString).collect(Collectors.joining(" and "))
               + " follow different recoveries. Keep one side, and start the other hosts with empty directories");
     }
-    List<ClusterStatus.Host> hosts =
-        metadata.hosts().values().stream().map(host -> status(metadata, host, pending)).toList();
-    List<ClusterStatus.Group> groups =
-        metadata.groups().values().stream()
-            .filter(group -> group.getState() != State.PURGED)
-            .sorted(Comparator.comparing(GroupRecord::getName))
-            .map(group -> status(metadata, group, pending))
-            .toList();
+    metadata.hosts().values().forEach(host -> addPending(metadata, host, pending));
+    metadata.unpurged().forEach(group -> addPending(metadata, group, pending));
     for (GroupRecord group : metadata.groups().values()) {
       if (group.getState() != State.LIVE && group.getHoldersCount() > 0) {
         pending.add(
@@ -201,8 +207,7 @@ record ClusterView(
     if (metadata.version() > 0) {
       addConfiguredChanges(metadata, pending);
     }
-    long cluster = reports.values().stream().mapToLong(HostReport::getCluster).findAny().orElse(0);
-    return new ClusterStatus(cluster, metadata.replicas(), hosts, groups, pending);
+    return pending;
   }
 
   /** Adds what the configurations of all hosts ask for. A rolling update can therefore wait for readiness between its restarts. */
@@ -211,7 +216,7 @@ record ClusterView(
         reports.values().stream()
             .filter(host -> !metadata.host(host.getName()).getLeaving())
             .toList();
-    Controller.common(
+    common(
             staying.stream()
                 .filter(host -> !metadata.host(host.getName()).getWitness())
                 .map(HostReport::getConfiguredGroupsList))
@@ -221,7 +226,7 @@ record ClusterView(
             name ->
                 pending.add(
                     "the group " + name + " doesn't exist yet; if it is archived, restore it"));
-    Controller.common(staying.stream().map(HostReport::getWantedHostsList)).stream()
+    common(staying.stream().map(HostReport::getWantedHostsList)).stream()
         .filter(name -> metadata.host(name).getLeaving())
         .forEach(name -> pending.add(name + " isn't a host yet"));
     for (HostReport host : staying) {
@@ -233,7 +238,7 @@ record ClusterView(
     }
   }
 
-  private ClusterStatus.Host status(Metadata metadata, HostRecord host, List<String> pending) {
+  private void addPending(Metadata metadata, HostRecord host, List<String> pending) {
     HostReport report = reports.get(host.getName());
     if (host.getLeaving()) {
       pending.add(host.getName() + " is leaving" + whyItStays(metadata, host.getName()));
@@ -258,8 +263,6 @@ record ClusterView(
     } else if (host.getReplaced()) {
       pending.add(host.getName() + " has a new directory, which not all groups have admitted yet");
     }
-    return new ClusterStatus.Host(
-        host.getName(), host.getEndpoint(), report != null, host.getWitness(), host.getLeaving());
   }
 
   private static String whyItStays(Metadata metadata, String host) {
@@ -355,15 +358,9 @@ record ClusterView(
     }
   }
 
-  private ClusterStatus.Group status(Metadata metadata, GroupRecord group, List<String> pending) {
+  private void addPending(Metadata metadata, GroupRecord group, List<String> pending) {
     List<Copy> copies = copies(group.getId());
-    List<String> ready =
-        copies.stream().filter(copy -> copy.report().getReady()).map(Copy::host).toList();
-    Optional<Copy> leader =
-        copies.stream()
-            .filter(
-                copy -> copy.report().getReady() && copy.report().getLeader().equals(copy.host()))
-            .findAny();
+    Optional<Copy> leader = leader(group.getId());
     boolean isDeleted = group.getState() == State.DELETED;
     for (Copy copy : copies) {
       String replica = "the replica of " + group.getName() + " on " + copy.host();
@@ -407,12 +404,17 @@ record ClusterView(
         pending.add(behind + " haven't caught up with " + group.getName());
       }
     }
-    return new ClusterStatus.Group(
-        group.getName(),
-        group.getPlacesList(),
-        ready,
-        leader.map(Copy::host),
-        isDeleted ? Optional.of(Instant.ofEpochMilli(group.getDeletedMillis())) : Optional.empty(),
-        newestMembership(copies).versions());
+  }
+
+  /** Returns the names that all lists contain; none if there is no list. */
+  private static SortedSet<String> common(Stream<List<String>> lists) {
+    return lists
+        .map(TreeSet::new)
+        .reduce(
+            (all, next) -> {
+              all.retainAll(next);
+              return all;
+            })
+        .orElseGet(TreeSet::new);
   }
 }

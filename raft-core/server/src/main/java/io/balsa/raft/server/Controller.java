@@ -1,13 +1,13 @@
 package io.balsa.raft.server;
 
 import io.balsa.raft.NodeStatus;
-import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.Membership.Versions;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
 import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
+import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -15,11 +15,9 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,8 +28,9 @@ import org.slf4j.LoggerFactory;
 final class Controller {
   private static final Logger log = LoggerFactory.getLogger(Controller.class);
 
-  private final ServerContext server;
-  private final Archives archives;
+  private final ServerSettings settings;
+  private final RaftRuntime runtime;
+  private final Predicate<String> allowsNewGroup;
 
   /** When this process first saw each deleted group. A jump of the wall clock must not end the retention. */
   private final Map<Long, Long> deletionSeenAt = new HashMap<>();
@@ -39,9 +38,11 @@ final class Controller {
   /** The last logged groups that only some hosts declare, with the other hosts. */
   private Map<String, List<String>> lastUndeclared = Map.of();
 
-  Controller(ServerContext server, Archives archives) {
-    this.server = server;
-    this.archives = archives;
+  /** @param allowsNewGroup whether a declared group may begin empty */
+  Controller(ServerSettings settings, RaftRuntime runtime, Predicate<String> allowsNewGroup) {
+    this.settings = settings;
+    this.runtime = runtime;
+    this.allowsNewGroup = allowsNewGroup;
   }
 
   /** Returns the next change, which is empty if nothing is left to do. */
@@ -54,7 +55,8 @@ final class Controller {
             () -> followWantedHosts(metadata, change),
             () -> repairPlaces(metadata, placement, change),
             () ->
-                createGroups(metadata, new NewGroups(metadata, epochOf(leader), placement), change),
+                createGroups(
+                    metadata, new NewGroups(metadata, Metadata.epochOf(leader), placement), change),
             () -> removeDrainedHosts(metadata, change),
             () -> purgeGroups(metadata, change),
             () -> balance(metadata, placement, change));
@@ -62,10 +64,6 @@ final class Controller {
       steps.get(i).run();
     }
     return change;
-  }
-
-  static long epochOf(NodeStatus status) {
-    return new EntryId(status.term(), 0).epoch();
   }
 
   /** A host is responsive if it has stored the metadata up to the last few entries. Only the leader knows. */
@@ -85,12 +83,12 @@ final class Controller {
     List<String> voters = leader.membership().voters().stream().map(NodeId::value).toList();
     leader
         .membership()
-        .withEndpoints(server.settings().seeds)
+        .withEndpoints(settings.seeds())
         .endpoints()
         .forEach(
             (id, endpoint) -> change.addHostsBuilder().setName(id.value()).setEndpoint(endpoint));
     change
-        .setReplicas(server.settings().replicas)
+        .setReplicas(settings.replicas())
         .addGroups(
             Placement.withPlaces(
                 GroupRecord.newBuilder().setId(Metadata.GROUP).setName(Metadata.NAME).build(),
@@ -98,7 +96,7 @@ final class Controller {
   }
 
   private void followWantedHosts(Metadata metadata, MetadataChange.Builder change) {
-    SortedMap<NodeId, String> wanted = server.settings().wantedHosts;
+    SortedMap<NodeId, String> wanted = settings.wantedHosts();
     wanted.forEach(
         (id, endpoint) -> {
           HostRecord host = metadata.host(id.value());
@@ -149,35 +147,19 @@ final class Controller {
               .toList();
       if (!lacking.isEmpty()) {
         undeclared.put(name, lacking);
-      } else if (groups.obstacle(name).isEmpty() && archives.allowsNewGroup(name)) {
+      } else if (groups.obstacle(name).isEmpty() && allowsNewGroup.test(name)) {
         groups
-            .create(
-                name,
-                ServerContext.newGroupId(server.runtime()),
-                Versions.NONE,
-                OptionalLong.empty())
+            .create(name, NewGroups.newId(runtime), Versions.NONE, OptionalLong.empty())
             .ifPresent(change::addGroups);
       }
     }
     if (!undeclared.isEmpty() && !undeclared.equals(lastUndeclared)) {
       log.warn(
           "{}: not creating these groups until the listed hosts declare them, too: {}",
-          server.name(),
+          settings.self(),
           undeclared);
     }
     lastUndeclared = undeclared;
-  }
-
-  /** Returns the names that all lists contain; none if there is no list. */
-  static SortedSet<String> common(Stream<List<String>> lists) {
-    return lists
-        .map(TreeSet::new)
-        .reduce(
-            (all, next) -> {
-              all.retainAll(next);
-              return all;
-            })
-        .orElseGet(TreeSet::new);
   }
 
   private static void removeDrainedHosts(Metadata metadata, MetadataChange.Builder change) {
@@ -203,14 +185,14 @@ final class Controller {
     deletionSeenAt
         .keySet()
         .retainAll(deleted.stream().map(GroupRecord::getId).collect(Collectors.toSet()));
-    long now = server.runtime().nanoTime();
-    Duration retention = server.settings().retention;
+    long now = runtime.nanoTime();
+    Duration retention = settings.retention();
     for (GroupRecord group : deleted) {
       long seenFor = now - deletionSeenAt.computeIfAbsent(group.getId(), id -> now);
       if (seenFor >= retention.toNanos() / 24
-          && server.runtime().currentTimeMillis() - group.getDeletedMillis()
-              >= retention.toMillis()) {
-        log.info("{}: deleting the data of the group {} for good", server.name(), group.getName());
+          && runtime.currentTimeMillis() - group.getDeletedMillis() >= retention.toMillis()) {
+        log.info(
+            "{}: deleting the data of the group {} for good", settings.self(), group.getName());
         change.addGroups(group.toBuilder().setState(State.PURGED).clearFirstMembership());
       }
     }

@@ -45,12 +45,12 @@ public final class FencedLock implements Lock {
 
   @Override
   public void lock() {
-    count(request(LockHold.NO_TIMEOUT).join().orElseThrow(), 1);
+    count(request(Hold.NO_TIMEOUT).join().orElseThrow(), 1);
   }
 
   @Override
   public void lockInterruptibly() throws InterruptedException {
-    count(await(LockHold.NO_TIMEOUT).orElseThrow(), 1);
+    count(await(Hold.NO_TIMEOUT).orElseThrow(), 1);
   }
 
   @Override

@@ -94,9 +94,9 @@ record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader) {
   GroupRecord report() {
     if (!isCommitted()) {
       return group;
-    } else if (Controller.epochOf(leader) > group.getEpoch()) {
+    } else if (Metadata.epochOf(leader) > group.getEpoch()) {
       return Placement.withPlaces(group, group.getPlacesList()).toBuilder()
-          .setEpoch(Controller.epochOf(leader))
+          .setEpoch(Metadata.epochOf(leader))
           .setTimeline(tag().getTimeline())
           .build();
     } else if (!countsAsHistory()) {
@@ -143,7 +143,7 @@ record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader) {
 
   /** Returns false for a leader that a recovery has replaced, and for a recovery that isn't recorded yet. */
   private boolean countsAsHistory() {
-    return Controller.epochOf(leader) == group.getEpoch()
+    return Metadata.epochOf(leader) == group.getEpoch()
         && tag().getTimeline().equals(group.getTimeline());
   }
 

@@ -113,14 +113,14 @@ final class HostAgent {
       register(metadata, status, change);
     }
     if (!Metadata.isEmpty(change) && status.leader().isPresent()) {
-      Metadata.truncate(change, server.settings().config.commandBytesMax());
+      Metadata.truncate(change, server.settings().config().commandBytesMax());
       proposal = node.propose(Protobuf.encode(change)).thenAccept(this::wakeIfCommitted);
     }
   }
 
   /** A host that has lost its disk must not open replicas of the wrong kind. */
   private void requireRecordedKind(HostRecord record) {
-    if (record.hasWitness() && record.getWitness() != server.settings().isWitness) {
+    if (record.hasWitness() && record.getWitness() != server.settings().isWitness()) {
       throw new InvalidConfigException(
           "a host can't become or stop being a witness. Start "
               + server.name()
@@ -192,15 +192,15 @@ final class HostAgent {
     if (old == null || change.getHostsCount() + change.getRemovedHostsCount() > 0) {
       return;
     }
-    boolean isWitness = server.settings().isWitness;
+    boolean isWitness = server.settings().isWitness();
     HostRecord own =
         old.toBuilder()
             .setDirectory(server.host().identity().directory())
             .setReplaced(isReplaced(metadata))
-            .setEpoch(Controller.epochOf(status))
+            .setEpoch(Metadata.epochOf(status))
             .setWitness(isWitness)
             .clearDeclaredGroups()
-            .addAllDeclaredGroups(server.settings().machines.keySet())
+            .addAllDeclaredGroups(server.settings().machines().keySet())
             .build();
     if (!own.equals(old)) {
       change.addHosts(own);
@@ -231,7 +231,7 @@ final class HostAgent {
       Replica replica = replicas.open.get(group.getKey());
       Membership members =
           replica == null
-              ? Membership.ofVoters(List.of(server.settings().self))
+              ? Membership.ofVoters(List.of(server.settings().self()))
               : replica.status().membership();
       if (!members.voters().isEmpty()) {
         change.addGroups(

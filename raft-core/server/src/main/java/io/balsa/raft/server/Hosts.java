@@ -45,7 +45,7 @@ final class Hosts {
   private final Dialer dialer;
   private final RaftRuntime runtime;
   private final List<String> seeds;
-  private final Optional<ClientService> local;
+  private final Optional<LocalServer> local;
   private final AtomicLong cluster = new AtomicLong();
   private final Set<String> foreign = ConcurrentHashMap.newKeySet();
   private final Map<String, Long> namedAt = new HashMap<>();
@@ -54,17 +54,11 @@ final class Hosts {
   private volatile List<String> namedByLeader = List.of();
 
   /** @param local the server in this process, which is called without the network */
-  Hosts(Dialer dialer, RaftRuntime runtime, List<String> seeds, Optional<ClientService> local) {
+  Hosts(Dialer dialer, RaftRuntime runtime, List<String> seeds, Optional<LocalServer> local) {
     this.dialer = dialer;
     this.runtime = runtime;
     this.seeds = seeds;
     this.local = local;
-  }
-
-  static Throwable unwrap(Throwable failure) {
-    return failure instanceof CompletionException && failure.getCause() != null
-        ? failure.getCause()
-        : failure;
   }
 
   /** Returns the id of the client's cluster; 0 until it has met one. */
@@ -96,7 +90,7 @@ final class Hosts {
   Optional<String> localReplicaOf(String group) {
     return local
         .filter(service -> service.rank(group).compareTo(Rank.FOLLOWER) >= 0)
-        .map(ClientService::endpoint);
+        .map(LocalServer::endpoint);
   }
 
   /** Returns whether this process has a server that belongs to a cluster, and the endpoint is another host's. */
@@ -108,7 +102,7 @@ final class Hosts {
 
   /** The future fails like that of {@link Dialer#request}. A host of another cluster counts as unreachable. */
   CompletableFuture<Response> send(String host, Request request, Duration timeout) {
-    local.map(ClientService::cluster).filter(own -> own != 0).ifPresent(cluster::set);
+    local.map(LocalServer::cluster).filter(own -> own != 0).ifPresent(cluster::set);
     long expected = cluster.get();
     CompletableFuture<Response> response =
         local.isPresent() && local.get().endpoint().equals(host)
@@ -119,7 +113,7 @@ final class Hosts {
 
   private CompletableFuture<Bytes> dial(
       String host, Request request, long expected, Duration timeout) {
-    if (request.group().equals(ReplicatedLocks.GROUP)) {
+    if (request.group().equals(GroupNames.LOCKS)) {
       return dialer.request(host, request.encode(expected), timeout);
     }
     long size = OVERHEAD_BYTES + request.body().size() + request.known().size();

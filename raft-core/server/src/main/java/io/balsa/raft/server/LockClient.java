@@ -1,5 +1,9 @@
 package io.balsa.raft.server;
 
+import io.balsa.raft.ReadMode;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.server.wire.LocksWire;
+import io.balsa.raft.server.wire.LocksWire.Leader;
 import io.balsa.raft.server.wire.LocksWire.Request;
 import io.balsa.raft.session.SessionException;
 import io.balsa.raft.spi.RaftRuntime;
@@ -9,21 +13,21 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** The holds and leases of one process, on a server or a client. Thread-safe; no method blocks. */
 final class LockClient {
   private static final int HOLDS_MAX = 120_000;
 
-  final RaftGroup group;
   final LockClock clock;
-  final Map<FencedLock.Owner, FencedLock.Entry> entries = new ConcurrentHashMap<>();
+  private final GroupClient group;
+  private final Duration queryTimeout;
 
   /** The holds that aren't released yet, in any state. */
-  private final Set<LockHold> holds = Collections.synchronizedSet(new LinkedHashSet<>());
+  private final Set<Hold> holds = Collections.synchronizedSet(new LinkedHashSet<>());
 
   /** By TTL. Used only on the lane of the clock. */
   private final Map<Duration, LockLease> leases = new HashMap<>();
@@ -31,20 +35,33 @@ final class LockClient {
   private final AtomicLong lastNumber = new AtomicLong();
   private volatile boolean isClosed;
 
-  LockClient(RaftGroup group) {
-    this.group = group;
-    this.clock = new LockClock(group.client().runtime());
+  LockClient(ClusterClient cluster) {
+    this.group = cluster.group(GroupNames.LOCKS);
+    this.queryTimeout = cluster.timeout();
+    this.clock = new LockClock(cluster.runtime());
   }
 
   boolean isClosed() {
     return isClosed;
   }
 
-  /** Asks for a permit. If the timeout passes, {@link LockHold#acquired} is cancelled. */
-  LockHold request(Request.Builder request, Duration ttl, Duration timeout) {
+  /** Returns the candidate that has won an election, by a linearizable read. */
+  CompletableFuture<Optional<String>> leader(String name) {
+    Bytes query = Protobuf.encode(LocksWire.Query.newBuilder().setElection(name));
+    return group
+        .query(ReadMode.LINEARIZABLE, query, queryTimeout)
+        .thenApply(
+            answer ->
+                Optional.of(LockMachine.decode(Leader.parser(), answer))
+                    .filter(Leader::hasCandidate)
+                    .map(Leader::getCandidate));
+  }
 
-    LockHold hold =
-        new LockHold(this, request.setNumber(lastNumber.incrementAndGet()).build(), ttl, timeout);
+  /** Asks for a permit. If the timeout passes, {@link Hold#acquired} is cancelled. */
+  Hold request(Request.Builder request, Duration ttl, Duration timeout) {
+
+    Hold hold =
+        new Hold(this, request.setNumber(lastNumber.incrementAndGet()).build(), ttl, timeout);
     holds.add(hold);
     var unusedRemoval = hold.released.thenRun(() -> holds.remove(hold));
     if (isClosed || holds.size() > HOLDS_MAX) {
@@ -68,12 +85,12 @@ final class LockClient {
     return hold;
   }
 
-  private void start(LockHold hold) {
+  private void start(Hold hold) {
     if (hold.isEnded()) { // Its release may have come first.
       return;
     }
     leaseOf(hold).request(hold);
-    if (!hold.timeout.equals(LockHold.NO_TIMEOUT)) {
+    if (!hold.timeout.equals(Hold.NO_TIMEOUT)) {
       long remaining = hold.remainingNanos();
       long answerNanos = LockLease.trustNanos(hold.ttl) / 4;
       if (remaining > 0 && remaining < answerNanos) {
@@ -86,7 +103,7 @@ final class LockClient {
     }
   }
 
-  private LockLease leaseOf(LockHold hold) {
+  private LockLease leaseOf(Hold hold) {
     return leases.computeIfAbsent(
         hold.ttl,
         ttl ->
@@ -101,7 +118,7 @@ final class LockClient {
   }
 
   /** Releases a hold after a TTL, in case a callback of its loss blocks or the group doesn't answer. */
-  void limitRelease(LockHold hold) {
+  void limitRelease(Hold hold) {
     if (isClosed) { // All holds end, so nothing renews the lease for long.
       return;
     }
@@ -114,7 +131,7 @@ final class LockClient {
         });
   }
 
-  void release(LockHold hold) {
+  void release(Hold hold) {
     clock.execute(() -> leaseOf(hold).release(hold));
   }
 
@@ -131,7 +148,7 @@ final class LockClient {
   /** Ends all holds, and refuses new ones. The future completes when the holds are released. */
   CompletableFuture<Void> close() {
     isClosed = true;
-    List<LockHold> all = List.copyOf(holds);
+    List<Hold> all = List.copyOf(holds);
     SessionException cause = closed();
     all.forEach(hold -> hold.end(cause));
     return CompletableFuture.allOf(

@@ -20,6 +20,10 @@ final class LockClock {
     this.callbacks = runtime.pool("balsa-lock", CALLBACK_THREADS_MAX);
   }
 
+  long randomId() {
+    return runtime.secureRandom().nextLong();
+  }
+
   long nanoTime() {
     return runtime.nanoTime();
   }

@@ -1,65 +1,29 @@
 package io.balsa.raft.server;
 
-import io.balsa.raft.server.wire.LocksWire.Request;
-import java.time.Duration;
-import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The possession of a lock, a permit or a leadership of {@link ReplicatedLocks}. Its lease is renewed in the background
  * until it is released. Thread-safe; no method blocks.
  */
 public final class LockHold implements AutoCloseable {
-  static final Duration NO_TIMEOUT = Duration.ofDays(36_500);
+  private final Hold hold;
 
-  final Request request;
-  final Duration ttl;
-  final Duration timeout;
-  final CompletableFuture<LockHold> acquired = new CompletableFuture<>();
-  final CompletableFuture<Void> released = new CompletableFuture<>();
-
-  private final CompletableFuture<Void> lost = new CompletableFuture<>();
-  private final LockClient client;
-  private final long requestedAt;
-
-  // The following fields are guarded by the monitor of this object.
-  private State state = new Waiting();
-  private long token;
-
-  /** A hold goes through these states in this order, and may skip the second. */
-  private sealed interface State {}
-
-  private record Waiting() implements State {}
-
-  private record Held(LeaseValidity validity) implements State {}
-
-  private record Ended() implements State {}
-
-  LockHold(LockClient client, Request request, Duration ttl, Duration timeout) {
-    this.client = client;
-    this.request = request;
-    this.ttl = ttl;
-    this.timeout = timeout;
-    this.requestedAt = client.clock.nanoTime();
-  }
-
-  /** Returns how long the application still waits for the hold. */
-  long remainingNanos() {
-    return timeout.toNanos() - (client.clock.nanoTime() - requestedAt);
+  LockHold(Hold hold) {
+    this.hold = hold;
   }
 
   /**
    * Returns the fencing token. It is unique, higher than that of every earlier holder of a lock or leadership, and below
    * 2<sup>53</sup>.
    */
-  public synchronized long token() {
-    return token;
+  public long token() {
+    return hold.token();
   }
 
   /** Returns whether the lease is still certain. Reads the clock, so the answer is also right after a pause. */
-  public synchronized boolean isValid() {
-    return state instanceof Held held && held.validity().isValid();
+  public boolean isValid() {
+    return hold.isValid();
   }
 
   /**
@@ -67,65 +31,17 @@ public final class LockHold implements AutoCloseable {
    * service or the election is closing. Unless this process is paused, that happens before another one can acquire.
    */
   public CompletableFuture<Void> lost() {
-    return lost.copy();
+    return hold.lost();
   }
 
   /** Ends the hold. The future completes when the group knows it, but after a TTL or a minute at the latest. Idempotent. */
   public CompletableFuture<Void> release() {
-    close();
-    return lost.isDone() ? lost() : released.copy();
+    return hold.release();
   }
 
   /** Like {@link #release}. */
   @Override
   public void close() {
-    end(null);
-  }
-
-  long number() {
-    return request.getNumber();
-  }
-
-  synchronized boolean isEnded() {
-    return state instanceof Ended;
-  }
-
-  synchronized void grant(long granted, LeaseValidity validity) {
-    if (state instanceof Waiting) {
-      state = new Held(validity);
-      token = granted;
-    }
-  }
-
-  /** Passes a granted hold to the application. */
-  void deliver() {
-    if (token() != 0) {
-      acquired.complete(this);
-    }
-  }
-
-  /** Ends the hold against the will of its holder. */
-  void lose() {
-    deliver(); // After a pause, the loss can overtake the delivery.
-    end(new CancellationException("the lease of " + request.getName() + " has ended"));
-  }
-
-  /** @param cause null if the application has released the hold, or has given up waiting */
-  void end(@Nullable Throwable cause) {
-    synchronized (this) {
-      if (state instanceof Ended) {
-        return;
-      }
-      state = new Ended();
-    }
-    client.limitRelease(this);
-    if (cause != null) {
-      lost.complete(null); // The holder stops working before another one starts.
-    }
-    client.release(this);
-    if (cause != null) {
-      acquired.completeExceptionally(
-          cause); // last, because a continuation may ask for the lock again
-    }
+    hold.close();
   }
 }

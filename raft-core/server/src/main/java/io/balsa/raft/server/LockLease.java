@@ -48,20 +48,20 @@ final class LockLease {
     ENDED
   }
 
-  private final RaftGroup group;
+  private final GroupClient group;
   private final LockClock clock;
   private final Executor callbacks;
   private final long trustNanos;
-  private final Consumer<List<LockHold>> onEnded;
+  private final Consumer<List<Hold>> onEnded;
 
   /** The fields that all updates share, as they were last sent or received. */
   private final Update.Builder header;
 
   // The holds by the numbers of their requests. The unsent ones are also waiting.
-  private final TreeMap<Long, LockHold> unsent = new TreeMap<>();
-  private final TreeMap<Long, LockHold> waiting = new TreeMap<>();
-  private final TreeMap<Long, LockHold> held = new TreeMap<>();
-  private final TreeMap<Long, LockHold> releasing = new TreeMap<>();
+  private final TreeMap<Long, Hold> unsent = new TreeMap<>();
+  private final TreeMap<Long, Hold> waiting = new TreeMap<>();
+  private final TreeMap<Long, Hold> held = new TreeMap<>();
+  private final TreeMap<Long, Hold> releasing = new TreeMap<>();
 
   private State state = State.IDLE;
   private LeaseValidity validity;
@@ -76,14 +76,14 @@ final class LockLease {
   private RaftRuntime.Timer expiry = () -> {};
 
   /** @param onEnded receives the waiters that need a new lease */
-  LockLease(RaftGroup group, LockClock clock, Duration ttl, Consumer<List<LockHold>> onEnded) {
+  LockLease(GroupClient group, LockClock clock, Duration ttl, Consumer<List<Hold>> onEnded) {
     this.group = group;
     this.clock = clock;
     this.callbacks = clock.callbacks;
     this.trustNanos = trustNanos(ttl);
     this.onEnded = onEnded;
     this.validity = new LeaseValidity(clock, Long.MIN_VALUE);
-    long id = group.client().runtime().secureRandom().nextLong();
+    long id = clock.randomId();
     this.header = Update.newBuilder().setLease(id).setTtlNanos(ttl.toNanos());
   }
 
@@ -91,26 +91,26 @@ final class LockLease {
     return Math.min(ttl.toNanos(), LockMachine.TRUST_MAX.toNanos());
   }
 
-  void request(LockHold hold) {
+  void request(Hold hold) {
     waiting.put(hold.number(), hold);
     repeat(hold.number());
     maybeUpdate();
   }
 
   /** Lets the group decide on a waiter whose time is up. */
-  void onTimeout(LockHold hold) {
+  void onTimeout(Hold hold) {
     repeat(hold.number());
     maybeUpdate();
   }
 
   private void repeat(long number) {
-    LockHold hold = waiting.get(number);
+    Hold hold = waiting.get(number);
     if (hold != null) {
       unsent.put(number, hold);
     }
   }
 
-  void release(LockHold hold) {
+  void release(Hold hold) {
     long number = hold.number();
     if ((stopWaiting(number) != null || held.remove(number) != null)
         && number <= highestSentNumber) {
@@ -121,12 +121,12 @@ final class LockLease {
     maybeUpdate();
   }
 
-  private @Nullable LockHold stopWaiting(long number) {
+  private @Nullable Hold stopWaiting(long number) {
     unsent.remove(number);
     return waiting.remove(number);
   }
 
-  private void onReleased(LockHold hold) {
+  private void onReleased(Hold hold) {
     callbacks.execute(() -> hold.released.complete(null));
   }
 
@@ -172,7 +172,7 @@ final class LockLease {
     }
     // A request that overtook a release could find the lock still taken.
     for (int bytes = 0; !releases.hasNext() && !unsent.isEmpty() && bytes < UPDATE_BYTES_TARGET; ) {
-      LockHold hold = unsent.firstEntry().getValue();
+      Hold hold = unsent.firstEntry().getValue();
       unsent.remove(hold.number());
       Request request = hold.request.toBuilder().setMayWait(hold.remainingNanos() > 0).build();
       update.addRequests(request);
@@ -183,7 +183,7 @@ final class LockLease {
   }
 
   private void onFailure(Update update, Throwable failure) {
-    if (Hosts.unwrap(failure) instanceof SessionException ended
+    if (Failures.unwrap(failure) instanceof SessionException ended
         && TEMPORARY_FAILURES.contains(ended.reason())) {
       if (ended.reason() == Reason.TIMED_OUT && !isOutageLogged) {
         isOutageLogged = true;
@@ -194,7 +194,7 @@ final class LockLease {
       update.getRequestsList().forEach(request -> repeat(request.getNumber()));
       clock.retry(this::update);
     } else {
-      end(Hosts.unwrap(failure));
+      end(Failures.unwrap(failure));
     }
   }
 
@@ -208,7 +208,7 @@ final class LockLease {
     header.setOpenedAt(result.getOpenedAt());
     extendValidity(sentAt + trustNanos / 5 * 4);
     for (long number : update.getReleasesList()) {
-      LockHold hold = releasing.remove(number);
+      Hold hold = releasing.remove(number);
       if (hold != null) {
         onReleased(hold);
       }
@@ -241,7 +241,7 @@ final class LockLease {
 
   private void onGrant(Grant grant) {
     header.setSeenToken(grant.getToken());
-    LockHold hold = stopWaiting(grant.getNumber());
+    Hold hold = stopWaiting(grant.getNumber());
     if (hold != null) {
       held.put(hold.number(), hold);
       hold.grant(grant.getToken(), validity);
@@ -250,7 +250,7 @@ final class LockLease {
   }
 
   private void onRefusal(Refusal refusal) {
-    LockHold hold = stopWaiting(refusal.getNumber());
+    Hold hold = stopWaiting(refusal.getNumber());
     if (hold == null) {
       return;
     }

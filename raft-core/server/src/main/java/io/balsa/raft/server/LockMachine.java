@@ -17,6 +17,7 @@ import io.balsa.raft.server.wire.LocksWire.Update;
 import io.balsa.raft.server.wire.LocksWire.UpdateResult;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
+import io.balsa.raft.spi.StateMachine.CommandRefusedException;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -27,7 +28,7 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 
 /** The state machine of {@link ReplicatedLocks}; see {@code locks.proto} and decision 74. */
-final class LockMachine implements StateMachine.Timed<Bytes>, RaftServer.SelectiveWakeUp {
+final class LockMachine implements StateMachine.Timed<Bytes>, SelectiveWakeUp {
   /*
    * A recovery or a restore starts a new epoch, and loses the last entries of the old one. These may have granted any lock, so
    * the first command of an epoch ends all leases and opens a barrier: a lease without an owner, which outlasts every hold of

@@ -16,7 +16,6 @@ import java.util.concurrent.CompletableFuture;
 
 /** The queries that wait for a change of one state machine. Thread-safe; queries run on the apply thread. */
 final class LongPolls {
-  static final Duration PATIENCE_MAX = Duration.ofSeconds(5);
 
   private final StateMachine<Bytes> machine;
   private final RaftRuntime.Lane timers;
@@ -40,7 +39,7 @@ final class LongPolls {
     synchronized (this) {
       polls.computeIfAbsent(query, key -> new LinkedHashSet<>()).add(poll);
     }
-    Duration patience = Collections.min(List.of(request.patience(), PATIENCE_MAX));
+    Duration patience = Collections.min(List.of(request.patience(), Request.PATIENCE_MAX));
     RaftRuntime.Timer timer = timers.schedule(patience, () -> poll.answer().complete(result));
     return poll.answer()
         .whenComplete(
@@ -57,9 +56,7 @@ final class LongPolls {
   /** Repeats the queries whose results may have changed. Called on the apply thread. */
   void onChange() {
     Collection<Bytes> queries =
-        machine instanceof RaftServer.SelectiveWakeUp selective
-            ? selective.takeChangedQueries()
-            : queries();
+        machine instanceof SelectiveWakeUp selective ? selective.takeChangedQueries() : queries();
     for (Bytes query : queries) {
       List<Poll> waiting = waitingFor(query);
       try {

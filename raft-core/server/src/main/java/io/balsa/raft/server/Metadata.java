@@ -1,17 +1,19 @@
 package io.balsa.raft.server;
 
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
 import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -38,16 +40,18 @@ record Metadata(
 
   static final String NAME = "balsa.metadata";
 
-  private static final Pattern NAMES = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9._-]{0,63}");
+  private static final int REPLICAS_MAX = 9;
 
-  static String checkName(String name) {
-    if (!NAMES.matcher(name).matches()) {
+  static int checkReplicas(int count) {
+    if (count < 1 || count > REPLICAS_MAX) {
       throw new IllegalArgumentException(
-          "the name of a group must have 1 to 64 ASCII letters, digits, '_', '.' and '-', and begin with none of the last two, but is '"
-              + name
-              + "'");
+          "the number of replicas must be 1 to " + REPLICAS_MAX + ", but is " + count);
     }
-    return name;
+    return count;
+  }
+
+  static long epochOf(NodeStatus status) {
+    return new EntryId(status.term(), 0).epoch();
   }
 
   static Metadata of(MetadataChange snapshot) {
@@ -139,6 +143,14 @@ record Metadata(
 
   List<GroupRecord> live() {
     return groups.values().stream().filter(group -> group.getState() == State.LIVE).toList();
+  }
+
+  /** Returns the live and the deleted groups, sorted by name. */
+  List<GroupRecord> unpurged() {
+    return groups.values().stream()
+        .filter(group -> group.getState() != State.PURGED)
+        .sorted(Comparator.comparing(GroupRecord::getName))
+        .toList();
   }
 
   /** Returns the groups that have or had this name. */

@@ -6,6 +6,7 @@ import io.balsa.raft.model.NodeId;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupTag;
 import io.balsa.raft.server.wire.ClusterWire.HostRecord;
+import io.balsa.raft.spi.RaftRuntime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -126,5 +127,10 @@ final class NewGroups {
                 .max()
             : metadata.factoryVersion();
     return finalized.isPresent() ? Versions.ofNewGroup(finalized.getAsInt()) : Versions.NONE;
+  }
+
+  /** Returns a random id for a group, which is short enough for logs. */
+  static long newId(RaftRuntime runtime) {
+    return runtime.secureRandom().nextLong(1, 1_000_000_000_000L);
   }
 }

@@ -1,15 +1,11 @@
 package io.balsa.raft.server;
 
-import io.balsa.raft.Outcome;
-import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.Membership;
-import io.balsa.raft.server.wire.ClientWire.Kind;
 import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
 import io.balsa.raft.server.wire.ClusterWire.HostRecord;
-import io.balsa.raft.server.wire.ClusterWire.HostReport;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.time.Instant;
@@ -17,24 +13,12 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
-import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -52,16 +36,15 @@ import org.slf4j.LoggerFactory;
  */
 public final class RaftAdmin {
   private static final Logger log = LoggerFactory.getLogger(RaftAdmin.class);
-  private static final Duration PAUSE = Duration.ofMillis(100);
-  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
-  private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  private final RaftClient client;
+  private final ClusterClient client;
   private final RaftRuntime runtime;
+  private final AdminCalls calls;
 
-  RaftAdmin(RaftClient client) {
+  RaftAdmin(ClusterClient client) {
     this.client = client;
     this.runtime = client.runtime();
+    this.calls = new AdminCalls(client);
   }
 
   /**
@@ -70,51 +53,52 @@ public final class RaftAdmin {
    * effect if a host that answers, or this client, already belongs to a cluster.
    */
   public void bootstrap() {
-    repeat(client.timeout(), () -> observe(false).reports().isEmpty() ? bootstrapOnce() : "");
+    calls.repeat(
+        client.timeout(), () -> calls.observe(false).reports().isEmpty() ? bootstrapOnce() : "");
   }
 
   private String bootstrapOnce() {
-    return client.hosts.cluster() == 0
-        ? sendToAny(client.hosts.known(), AdminRequest.newBuilder().setBootstrap(true))
+    return client.hosts().cluster() == 0
+        ? calls.sendToAny(client.hosts().known(), AdminRequest.newBuilder().setBootstrap(true))
         : "no host of this client's cluster "
-            + HostIdentity.format(client.hosts.cluster())
+            + HostIdentity.format(client.hosts().cluster())
             + " answers. To replace that cluster, use a new client";
   }
 
   /** Returns the state of the cluster, even without a leader. Costs a linearizable read on each replica. */
   public ClusterStatus status() {
-    return observe(true).toStatus();
+    return ClusterStatus.of(calls.observe(true));
   }
 
   /** Waits until the cluster {@linkplain ClusterStatus#isReady is ready}, for example between two restarts. Logs its progress. */
   public void awaitReady(Duration timeout) {
-    repeat(timeout, () -> String.join("; ", status().pending()));
+    calls.repeat(timeout, () -> String.join("; ", status().pending()));
   }
 
   /** Adds a host with an empty directory, which then receives its share of the replicas. For a known host, sets its endpoint. */
   public void addHost(String name, String endpoint) {
-    execute(
+    calls.execute(
         AdminRequest.newBuilder()
             .setAddHost(HostRecord.newBuilder().setName(name).setEndpoint(endpoint)));
   }
 
   /** Moves the replicas of a host, which may be down, to the others, and then removes it. Stop it once the cluster is ready. */
   public void removeHost(String name) {
-    if (!current().hosts().containsKey(name)) {
+    if (!calls.current().hosts().containsKey(name)) {
       throw new IllegalStateException(
           name + " isn't a host of the cluster, or was already removed. Nothing was changed");
     }
-    execute(AdminRequest.newBuilder().setRemoveHost(name));
+    calls.execute(AdminRequest.newBuilder().setRemoveHost(name));
   }
 
   /** Sets the number of voters in each group, from 1 to 9. While there are fewer hosts, each host has a replica. */
   public void setReplicas(int count) {
-    execute(AdminRequest.newBuilder().setSetReplicas(AdminService.checkReplicas(count)));
+    calls.execute(AdminRequest.newBuilder().setSetReplicas(Metadata.checkReplicas(count)));
   }
 
   /** Creates an empty group, unless it exists. The servers need a state machine for it; see {@link RaftServer.Builder#groups}. */
   public void createGroup(String name) {
-    execute(AdminRequest.newBuilder().setCreateGroup(create(name)));
+    calls.execute(AdminRequest.newBuilder().setCreateGroup(create(name)));
   }
 
   /**
@@ -137,15 +121,15 @@ public final class RaftAdmin {
         moment.isAfter(Instant.ofEpochMilli(Long.MAX_VALUE))
             ? Long.MAX_VALUE
             : moment.toEpochMilli();
-    execute(
+    calls.execute(
         AdminRequest.newBuilder()
             .setCreateGroup(create(name).setRestoreMillis(millis).setRestoreTimeline(timeline)));
   }
 
   private AdminRequest.Create.Builder create(String name) {
     return AdminRequest.Create.newBuilder()
-        .setName(Metadata.checkName(name))
-        .setId(ServerContext.newGroupId(runtime));
+        .setName(GroupNames.check(name))
+        .setId(NewGroups.newId(runtime));
   }
 
   /**
@@ -156,11 +140,11 @@ public final class RaftAdmin {
    */
   public void finalizeUpgrade() {
     long start = runtime.nanoTime();
-    repeat(client.timeout(), () -> finalizeOnce(observe(true), start));
+    calls.repeat(client.timeout(), () -> finalizeOnce(calls.observe(true), start));
   }
 
   private String finalizeOnce(ClusterView view, long start) {
-    List<String> obstacles = new ArrayList<>(view.toStatus().pending());
+    List<String> obstacles = new ArrayList<>(view.pending());
     List<AdminRequest.Finalize> requests = new ArrayList<>();
     for (GroupRecord group : view.metadata().live()) {
       Membership members = view.membership(group.getId());
@@ -190,14 +174,14 @@ public final class RaftAdmin {
       // The next attempt sees all groups that were created with the old version.
       AdminRequest.Builder request =
           AdminRequest.newBuilder().setFinalizeFactory(factories.lastKey());
-      obstacle = sendToAny(view.current(), request.setVersion(view.metadata().version()));
+      obstacle = calls.sendToAny(view.current(), request.setVersion(view.metadata().version()));
       return obstacle.isEmpty() ? "the factory is finalized, but its groups aren't yet" : obstacle;
     }
     for (int i = 0; i < requests.size() && obstacle.isEmpty(); i++) {
       obstacle =
           runtime.nanoTime() - start >= client.timeout().toNanos()
               ? requests.size() - i + " groups remain"
-              : sendToAny(
+              : calls.sendToAny(
                   view.readyEndpoints(requests.get(i).getGroup()),
                   AdminRequest.newBuilder().setFinalizeUpgrade(requests.get(i)));
     }
@@ -208,7 +192,7 @@ public final class RaftAdmin {
   public void deleteGroup(String name) {
     for (GroupRecord group : known(name)) {
       if (group.getState() == State.LIVE) {
-        execute(AdminRequest.newBuilder().setDeleteGroup(group.getId()));
+        calls.execute(AdminRequest.newBuilder().setDeleteGroup(group.getId()));
       }
     }
   }
@@ -217,7 +201,7 @@ public final class RaftAdmin {
   public void undeleteGroup(String name) {
     GroupRecord last =
         Collections.max(known(name), Comparator.comparing(GroupRecord::getDeletedMillis));
-    execute(AdminRequest.newBuilder().setUndeleteGroup(last.getId()));
+    calls.execute(AdminRequest.newBuilder().setUndeleteGroup(last.getId()));
   }
 
   /** Like {@link #undeleteGroup(String)}, for the first group with this name that was deleted at or after this moment. */
@@ -230,7 +214,7 @@ public final class RaftAdmin {
                 () ->
                     new IllegalStateException(
                         name + " wasn't deleted since then. Nothing was changed"));
-    execute(AdminRequest.newBuilder().setUndeleteGroup(first.getId()));
+    calls.execute(AdminRequest.newBuilder().setUndeleteGroup(first.getId()));
   }
 
   /**
@@ -239,11 +223,11 @@ public final class RaftAdmin {
    * serve the deleted group beside the new one, and its commands would be lost.
    */
   public void releaseName(String name) {
-    execute(AdminRequest.newBuilder().setReleaseName(name));
+    calls.execute(AdminRequest.newBuilder().setReleaseName(name));
   }
 
   private List<GroupRecord> known(String name) {
-    List<GroupRecord> groups = current().named(name).toList();
+    List<GroupRecord> groups = calls.current().named(name).toList();
     if (groups.isEmpty()) {
       throw new IllegalStateException(
           "there is no group " + name + ", or its data is gone. Nothing was changed");
@@ -265,10 +249,10 @@ public final class RaftAdmin {
    */
   public SortedSet<String> recover(Collection<String> lost) {
     SortedSet<String> recovered = new TreeSet<>();
-    repeat(
+    calls.repeat(
         client.timeout(),
-        () -> recoverOnce(new Recovery(observe(true), Set.copyOf(lost)), recovered));
-    execute(
+        () -> recoverOnce(new Recovery(calls.observe(true), Set.copyOf(lost)), recovered));
+    calls.execute(
         AdminRequest.newBuilder()
             .setDeclareLost(AdminRequest.Names.newBuilder().addAllNames(lost)));
     return recovered;
@@ -306,7 +290,7 @@ public final class RaftAdmin {
     Recovery.Step step = recovery.next(id, name);
     if (step instanceof Recovery.Send send) {
       String obstacle =
-          send(
+          calls.send(
               Objects.requireNonNull(recovery.view().endpoints().get(send.host())), send.request());
       if (obstacle.isEmpty() && send.request().hasRecover()) {
         log.warn("{} is now the only voter of {}", send.host(), name);
@@ -315,159 +299,5 @@ public final class RaftAdmin {
       return obstacle.isEmpty() ? name + " has no leader yet" : obstacle;
     }
     return step instanceof Recovery.Wait wait ? wait.reason() : "";
-  }
-
-  /** Returns the metadata after a linearizable read. */
-  private Metadata current() {
-    AtomicReference<Metadata> metadata = new AtomicReference<>(Metadata.EMPTY);
-    repeatOnCurrent(
-        view -> {
-          metadata.set(view.metadata());
-          return "";
-        });
-    return Objects.requireNonNull(metadata.get());
-  }
-
-  /** The report also tells the client its cluster, so that no other one executes a request. */
-  private void repeatOnCurrent(Function<ClusterView, String> attempt) {
-    repeat(
-        client.timeout(),
-        () -> {
-          ClusterView view = observe(false);
-          return view.current().isEmpty()
-              ? "the metadata group has no leader that answers: " + view.problems()
-              : attempt.apply(view);
-        });
-  }
-
-  /** Asks all known hosts, and then those that their metadata names. An incomplete view has only the metadata group. */
-  private ClusterView observe(boolean isComplete) {
-    Calls.requireMayBlock();
-    ClusterView view =
-        new ClusterView(new TreeMap<>(), new HashMap<>(), new TreeMap<>(), new TreeSet<>());
-    Set<String> asked = new HashSet<>();
-    Set<String> next = client.hosts.known();
-    while (!next.isEmpty()) {
-      Map<String, CompletableFuture<Outcome<Bytes>>> answers = new LinkedHashMap<>();
-      next.forEach(
-          endpoint ->
-              answers.put(
-                  endpoint, ask(endpoint, AdminRequest.newBuilder().setReport(isComplete))));
-      answers.forEach((endpoint, answer) -> collect(view, endpoint, answer));
-      asked.addAll(next);
-      next = new TreeSet<>(view.metadata().endpoints());
-      next.removeAll(asked);
-    }
-    if (!view.current().isEmpty()) {
-      client.hosts.learn(view.metadata().endpoints());
-    }
-    return view;
-  }
-
-  private void collect(
-      ClusterView view, String endpoint, CompletableFuture<Outcome<Bytes>> answer) {
-    try {
-      if (await(answer) instanceof Outcome.Committed<Bytes> committed) {
-        HostReport report = Protobuf.decode(HostReport.parser(), committed.result());
-        if (report.getCluster() == 0) {
-          view.problems()
-              .put(
-                  endpoint,
-                  "belongs to no cluster yet. To join one, its seeds must name a running host");
-        } else {
-          view.reports().put(report.getName(), report);
-          view.endpoints().put(report.getName(), endpoint);
-        }
-      } else {
-        view.problems().put(endpoint, "is starting or stopping");
-      }
-    } catch (CompletionException e) {
-      view.problems().put(endpoint, String.valueOf(Hosts.unwrap(e).getMessage()));
-      if (client.hosts.isForeign(endpoint)) {
-        view.foreign().add(endpoint);
-      }
-    }
-  }
-
-  private void execute(AdminRequest.Builder request) {
-    repeatOnCurrent(
-        view -> sendToAny(view.current(), request.setVersion(view.metadata().version())));
-  }
-
-  private String sendToAny(Collection<String> endpoints, AdminRequest.Builder request) {
-    List<String> obstacles = new ArrayList<>();
-    for (String endpoint : endpoints) {
-      String obstacle = send(endpoint, request);
-      if (obstacle.isEmpty()) {
-        return "";
-      }
-      obstacles.add(obstacle);
-    }
-    return String.join("; ", obstacles);
-  }
-
-  /** Returns "" if the host has executed the request, and otherwise the reason to repeat it. */
-  private String send(String endpoint, AdminRequest.Builder request) {
-    Outcome<Bytes> outcome;
-    try {
-      outcome = await(ask(endpoint, request));
-    } catch (CompletionException e) {
-      return endpoint + ": " + Hosts.unwrap(e).getMessage();
-    }
-    if (outcome instanceof Outcome.Refused<Bytes> refused) {
-      if (client.hosts.isPeerOfLocalServer(endpoint)) {
-        return endpoint
-            + ": "
-            + refused.reason(); // The local server needs no permission, so it decides.
-      }
-      throw new IllegalStateException(refused.reason());
-    } else if (outcome instanceof Outcome.Committed<Bytes> answer) {
-      return answer.result().isEmpty() ? "" : endpoint + ": " + answer.result().toUtf8();
-    }
-    return endpoint + ": it knows no leader of the metadata group";
-  }
-
-  /** Like {@link CompletableFuture#join}, but in limited time: no dialer ends a request to the server in this process. */
-  private Outcome<Bytes> await(CompletableFuture<Outcome<Bytes>> answer) {
-    try {
-      if (runtime.await(answer, REQUEST_TIMEOUT)) {
-        return answer.join();
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-    throw new CompletionException(new TimeoutException("no response in time"));
-  }
-
-  private CompletableFuture<Outcome<Bytes>> ask(String endpoint, AdminRequest.Builder request) {
-    return client
-        .hosts
-        .send(endpoint, new Request(Kind.ADMINISTER, "", Protobuf.encode(request)), REQUEST_TIMEOUT)
-        .thenApply(Response::outcome);
-  }
-
-  /** Repeats an attempt until it returns "" instead of an obstacle. */
-  private void repeat(Duration timeout, Supplier<String> attempt) {
-    long start = runtime.nanoTime();
-    long loggedAt = start;
-    for (String obstacle = attempt.get(); !obstacle.isEmpty(); obstacle = attempt.get()) {
-      long now = runtime.nanoTime();
-      if (Duration.ofNanos(now - start).compareTo(timeout) >= 0 || !pause()) {
-        throw new IllegalStateException(
-            "not finished: " + obstacle + ". Repeat the call to continue");
-      } else if (now - loggedAt >= PROGRESS_NANOS) {
-        log.info("waiting: {}", obstacle);
-        loggedAt = now;
-      }
-    }
-  }
-
-  private boolean pause() {
-    try {
-      return !runtime.await(new CompletableFuture<>(), PAUSE);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return false;
-    }
   }
 }

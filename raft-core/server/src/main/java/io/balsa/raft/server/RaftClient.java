@@ -1,7 +1,6 @@
 package io.balsa.raft.server;
 
 import io.balsa.raft.runtime.ThreadRuntime;
-import io.balsa.raft.session.RaftSession;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.Transport.Dialer;
 import io.balsa.raft.spi.Transport.Network;
@@ -10,11 +9,9 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,42 +30,22 @@ public final class RaftClient implements RaftService {
   private static final Logger log = LoggerFactory.getLogger(RaftClient.class);
   static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  /** An idle client also learns of new hosts, before all that it knows are replaced. */
-  private static final Duration DISCOVERY_PAUSE = Duration.ofSeconds(5);
-
   private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(2);
 
-  final Hosts hosts;
-  final Calls calls;
-  final RaftSession.Timer timer;
-  private final Dialer dialer;
-  private final Duration timeout;
-  private final RaftRuntime runtime;
+  private final ClusterClient cluster;
   private final Runnable closeRuntime;
-  private final RaftRuntime.Lane lane;
   private final Map<String, RaftGroup> groups = new ConcurrentHashMap<>();
-  private final Queue<RaftSession<?>> sessions = new ConcurrentLinkedQueue<>();
+
   private final Deque<Runnable> closingTasks = new ConcurrentLinkedDeque<>();
   private final CompletableFuture<Void> closing = new CompletableFuture<>();
+  private final LockClient holds;
   private final ReplicatedLocks locks;
 
-  RaftClient(
-      Dialer dialer,
-      List<String> seeds,
-      Optional<ClientService> local,
-      Duration timeout,
-      RaftRuntime runtime,
-      Runnable closeRuntime) {
-    this.dialer = dialer;
-    this.timeout = timeout;
-    this.runtime = runtime;
+  RaftClient(ClusterClient cluster, Runnable closeRuntime) {
+    this.cluster = cluster;
     this.closeRuntime = closeRuntime;
-    lane = runtime.lane("balsa-client");
-    calls = new Calls(lane);
-    timer = RaftSession.Timer.on(runtime, lane);
-    hosts = new Hosts(dialer, runtime, seeds, local);
-    locks = new ReplicatedLocks(group(ReplicatedLocks.GROUP));
-    lane.execute(this::discover);
+    holds = new LockClient(cluster);
+    locks = new ReplicatedLocks(holds);
   }
 
   /** Creates a client with the default settings; see {@link #builder}. */
@@ -87,8 +64,7 @@ public final class RaftClient implements RaftService {
 
   @Override
   public RaftGroup group(String name) {
-    return groups.computeIfAbsent(
-        Metadata.checkName(name), key -> new RaftGroup(this, name, new Route(name, hosts, lane)));
+    return groups.computeIfAbsent(name, key -> new RaftGroup(this, name, cluster.group(name)));
   }
 
   @Override
@@ -98,22 +74,12 @@ public final class RaftClient implements RaftService {
 
   @Override
   public RaftAdmin admin() {
-    return new RaftAdmin(this);
-  }
-
-  private void discover() {
-    for (String host : hosts.known()) {
-      if (hosts.isForeign(host)) {
-        dialer.disconnect(host); // Its name may have had a stale address.
-      }
-      var unused = hosts.locate(host, ReplicatedLocks.GROUP);
-    }
-    lane.schedule(DISCOVERY_PAUSE, this::discover);
+    return new RaftAdmin(cluster);
   }
 
   /** Returns the client's source of time and threads. */
   public RaftRuntime runtime() {
-    return runtime;
+    return cluster.runtime();
   }
 
   /** For methods that wait for a call: throws an {@link IllegalStateException} in the continuation of a command or query. */
@@ -123,7 +89,7 @@ public final class RaftClient implements RaftService {
 
   /** Returns the default timeout of commands and queries. */
   public Duration timeout() {
-    return timeout;
+    return cluster.timeout();
   }
 
   /** Returns a future that completes when {@link #close} begins, before the tasks of {@link #beforeClose} run. */
@@ -134,11 +100,6 @@ public final class RaftClient implements RaftService {
   /** Registers a task that {@link #close} runs first, while the client still works. The latest task runs first. */
   public void beforeClose(Runnable task) {
     closingTasks.push(task);
-  }
-
-  void own(RaftSession<?> session) {
-    sessions.add(session);
-    var unused = session.ended().whenComplete((done, failure) -> sessions.remove(session));
   }
 
   /** Fails all pending calls, and waits up to two seconds until the groups have released the client's locks and sessions. Idempotent. */
@@ -152,20 +113,11 @@ public final class RaftClient implements RaftService {
         log.error("a task of beforeClose has failed", e);
       }
     }
-    long deadline = runtime.nanoTime() + CLOSE_PATIENCE.toNanos();
-    await(locks.client.close(), deadline);
-    locks.client.abandon();
-    calls.close();
-    var closed = sessions.stream().map(RaftSession::close).toArray(CompletableFuture<?>[]::new);
-    await(CompletableFuture.allOf(closed), deadline);
-    sessions.forEach(RaftSession::abandon);
-    lane.shutdown();
-    dialer.close();
+    long deadline = runtime().nanoTime() + CLOSE_PATIENCE.toNanos();
+    runtime().awaitQuietly(holds.close(), CLOSE_PATIENCE);
+    holds.abandon();
+    cluster.close(deadline);
     closeRuntime.run();
-  }
-
-  private void await(CompletableFuture<?> event, long deadline) {
-    runtime.awaitQuietly(event, Duration.ofNanos(Math.max(0, deadline - runtime.nanoTime())));
   }
 
   /** Configures a client. Not thread-safe. */
@@ -211,10 +163,12 @@ public final class RaftClient implements RaftService {
         throw e;
       }
       if (runtime != null) {
-        return new RaftClient(dialer, seeds, Optional.empty(), timeout, runtime, () -> {});
+        return new RaftClient(
+            new ClusterClient(dialer, seeds, Optional.empty(), timeout, runtime), () -> {});
       }
       ThreadRuntime own = new ThreadRuntime();
-      return new RaftClient(dialer, seeds, Optional.empty(), timeout, own, own::close);
+      return new RaftClient(
+          new ClusterClient(dialer, seeds, Optional.empty(), timeout, own), own::close);
     }
   }
 }

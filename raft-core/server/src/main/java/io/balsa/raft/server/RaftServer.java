@@ -1,44 +1,33 @@
 package io.balsa.raft.server;
 
-import io.balsa.raft.RaftHost;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.Archiver;
 import io.balsa.raft.archive.ArchiverConfig;
 import io.balsa.raft.archive.ObjectStore;
 import io.balsa.raft.file.FileLogStore;
-import io.balsa.raft.file.FileSnapshotStore;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.NodeId;
-import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.RaftConfig;
-import io.balsa.raft.model.RaftException;
 import io.balsa.raft.runtime.ThreadRuntime;
 import io.balsa.raft.session.SessionLimits;
-import io.balsa.raft.session.SessionResult;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.StateMachine;
-import io.balsa.raft.spi.Transport;
 import io.balsa.raft.spi.Transport.Dialer;
 import io.balsa.raft.spi.Transport.Network;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.Collection;
-import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
@@ -62,48 +51,20 @@ import org.jspecify.annotations.Nullable;
  * <p>New hosts wait for {@link RaftAdmin#bootstrap} or {@link RaftAdmin#addHost}, so no configuration can create a cluster twice.
  */
 public final class RaftServer implements RaftService {
-  private static final Duration ARCHIVE_PATIENCE = Duration.ofSeconds(5);
-
-  private final ServerContext context;
-  private final RaftRuntime.Lane lane;
-  private final RaftRuntime.Lane timers;
-  private final Archives archives;
-  private final Replicas replicas;
-  private final HostAgent agent;
-  private final ClientService service;
+  private final ServerSettings settings;
+  private final Host host;
+  private final ClusterClient cluster;
   private final RaftClient client;
-  private final CompletableFuture<Void> stopped = new CompletableFuture<>();
   private final AtomicBoolean isClosing = new AtomicBoolean();
   private final Runnable closeRuntime;
 
-  /** After the start, only {@link #lane} uses it. */
-  private BiConsumer<String, RaftNode<?>> onOpen;
-
-  /** A state machine that knows which {@linkplain RaftGroup#awaitChange long polls} its changes concern. */
-  public interface SelectiveWakeUp {
-    /** Returns the queries whose results may have changed since the last call. Called on the apply thread, also after a restore. */
-    Collection<Bytes> takeChangedQueries();
-  }
-
-  private RaftServer(Builder settings, RaftHost host, Dialer dialer, Runnable closeRuntime) {
+  private RaftServer(
+      ServerSettings settings, Host host, ClusterClient cluster, Runnable closeRuntime) {
+    this.settings = settings;
+    this.host = host;
+    this.cluster = cluster;
+    this.client = new RaftClient(cluster, () -> {});
     this.closeRuntime = closeRuntime;
-    onOpen = settings.onOpen;
-    context = new ServerContext(settings, host, new MetadataMachine());
-    lane = host.runtime().lane("balsa-agent");
-    timers = host.runtime().lane("balsa-server-timer");
-    archives = new Archives(context);
-    replicas = new Replicas(context, archives, lane, timers, new ReplicaListener());
-    agent = new HostAgent(context, replicas, new Controller(context, archives), lane);
-    service =
-        new ClientService(context, new AdminService(context, replicas, archives, lane, timers));
-    client =
-        new RaftClient(
-            dialer,
-            List.copyOf(settings.seeds.values()),
-            Optional.of(service),
-            settings.timeout,
-            host.runtime(),
-            () -> {});
   }
 
   /**
@@ -117,31 +78,6 @@ public final class RaftServer implements RaftService {
    */
   public static Builder builder(String name, Path directory, String seeds) {
     return new Builder(NodeId.of(name), directory, Seeds.parseNamed(seeds));
-  }
-
-  private void start() {
-    context.metadata().onChange(agent::wake);
-    replicas.openStored();
-    CompletableFuture<Void> opened =
-        context.host().cluster().thenAcceptAsync(replicas::openMetadata, lane);
-    if (identity().cluster() != 0) {
-      try {
-        context.runtime().join(opened);
-      } catch (CompletionException e) {
-        throw e.getCause() instanceof RaftException failure ? failure : e;
-      }
-    }
-    var unused = opened.exceptionally(this::fail);
-    // Only now: an administrator must not act on an incomplete list of replicas.
-    context.settings().transport().serveClients(service);
-    timers.repeat(context.electionTimeouts(1).dividedBy(2), agent::wake);
-  }
-
-  private @Nullable Void fail(Throwable failure) {
-    if (!isClosing.get()) {
-      stopped.completeExceptionally(Hosts.unwrap(failure));
-    }
-    return null;
   }
 
   @Override
@@ -165,22 +101,12 @@ public final class RaftServer implements RaftService {
    * and with each later one. The callback runs on a thread of the server, and must not block.
    */
   public void onOpen(String group, Consumer<RaftNode<?>> callback) {
-    lane.execute(
-        () -> {
-          onOpen =
-              onOpen.andThen(
-                  (name, node) -> {
-                    if (name.equals(group)) {
-                      callback.accept(node);
-                    }
-                  });
-          service.node(group).ifPresent(callback);
-        });
+    host.onOpen(group, callback);
   }
 
   /** Returns the ids of this host's directory and cluster. */
   public HostIdentity identity() {
-    return context.host().identity();
+    return host.identity();
   }
 
   /**
@@ -188,21 +114,21 @@ public final class RaftServer implements RaftService {
    * For a readiness probe. Doesn't block.
    */
   public Optional<String> whyNotReady() {
-    if (stopped.isDone()) {
+    if (host.stopped().isDone()) {
       return Optional.of("the server has stopped");
     }
-    Builder settings = context.settings();
+
     // Only the leader's list counts: a rolling update that adds this host must go on, and one that
     // removes it must wait for its voters.
-    if (!settings.wantedHosts.isEmpty() && client.hosts.isOutside(settings.endpoint())) {
+    if (!settings.wantedHosts().isEmpty() && cluster.hosts().isOutside(settings.endpoint())) {
       return Optional.empty(); // It only acts as a client.
     }
-    return replicas.whyNotReady(context.metadata().state());
+    return host.whyNotReady();
   }
 
   /** Returns the archivers of this host's replicas by group, to monitor them; see {@link Builder#archive}. */
   public SortedMap<String, Archiver> archivers() {
-    return archives.archivers();
+    return host.archivers();
   }
 
   /**
@@ -210,7 +136,7 @@ public final class RaftServer implements RaftService {
    * applications then end their process. A failed state machine stops only its replica; see {@link Builder#onOpen}.
    */
   public CompletableFuture<Void> stopped() {
-    return stopped.copy();
+    return host.stopped().copy();
   }
 
   /** Closes the client within this server, transfers its leaderships, and closes the state machines. Blocks; idempotent. In a callback of a replica, it throws an {@link IllegalStateException}; repeat it on another thread. */
@@ -221,85 +147,37 @@ public final class RaftServer implements RaftService {
     }
     try {
       client.close();
-      archives.reads.close();
-      flushArchives();
-      lane.shutdown();
-      context.host().close();
-      lane.close();
-      replicas.closeAll();
+      host.close();
     } catch (RuntimeException | Error e) {
       isClosing.set(false); // Each step can be repeated.
       throw e;
     }
-    timers.close();
-    stopped.complete(null);
+
     closeRuntime.run();
   }
 
-  /** If the whole cluster stops, no later leader uploads the last commands. */
-  private void flushArchives() {
-    var flushes =
-        archives.archivers().values().stream()
-            .map(Archiver::flush)
-            .toArray(CompletableFuture<?>[]::new);
-    context.runtime().awaitQuietly(CompletableFuture.allOf(flushes), ARCHIVE_PATIENCE);
-  }
-
-  private final class ReplicaListener implements Replicas.Listener {
-    @Override
-    public void onOpen(
-        String name,
-        RaftNode<SessionResult<Bytes>> node,
-        StateMachine<Bytes> machine,
-        LongPolls polls) {
-      Predicate<Bytes> isReserved = command -> false;
-      if (machine instanceof LockMachine locks) {
-        LockExpiry.start(node, locks);
-        isReserved = LockMachine::isExpiry;
-      } else if (machine instanceof JobLeaseMachine jobs) {
-        JobLeaseAging.start(node, jobs);
-        isReserved = JobLeaseMachine::isAging;
-      }
-      onOpen.accept(name, node);
-      service.add(name, node, polls, isReserved);
-    }
-
-    @Override
-    public void onStatusChange() {
-      agent.wake();
-    }
-
-    @Override
-    public void onFailure(NodeStoppedException failure) {
-      var unused = fail(failure);
-    }
-  }
-
-  /** Configures one server. Not thread-safe; don't change it after {@link #start}. */
+  /** Configures a server. Not thread-safe. Changes after {@link #start} don't affect the running server. */
   public static final class Builder {
-    final NodeId self;
-    final Path directory;
-    final SortedMap<NodeId, String> seeds;
-    final SortedMap<String, Function<Path, StateMachine<Bytes>>> machines = new TreeMap<>();
-    SortedMap<NodeId, String> wantedHosts = new TreeMap<>();
-    int replicas = 3;
-    boolean isWitness;
-    RaftConfig config = RaftConfig.DEFAULT;
-    Duration timeout = RaftClient.TIMEOUT;
-    Duration sessionTtl = SessionLimits.DEFAULT.ttl();
-    Duration retention = Duration.ofDays(1);
-    Disk disk = Disk.ofSystem();
-    Optional<Function<String, Archive>> archives = Optional.empty();
-    ArchiverConfig archiverConfig = ArchiverConfig.DEFAULT;
-    Predicate<Optional<X509Certificate>> isAdministrator = certificate -> false;
-    BiConsumer<String, RaftNode<?>> onOpen = (name, node) -> {};
-    private @Nullable BiFunction<String, Path, StateMachine<Bytes>> otherMachines;
-    private int otherMachinesVersion;
-    private Function<Path, LogStore> logStores =
-        path -> FileLogStore.on(disk, path, FileLogStore.SEGMENT_BYTES);
+    private final NodeId self;
+    private final Path directory;
+    private final SortedMap<NodeId, String> seeds;
+    private final SortedMap<String, Function<Path, StateMachine<Bytes>>> machines = new TreeMap<>();
+    private SortedMap<NodeId, String> wantedHosts = new TreeMap<>();
+    private int replicas = 3;
+    private boolean isWitness;
+    private RaftConfig config = RaftConfig.DEFAULT;
+    private Duration timeout = RaftClient.TIMEOUT;
+    private Duration sessionTtl = SessionLimits.DEFAULT.ttl();
+    private Duration retention = Duration.ofDays(1);
+    private Disk disk = Disk.ofSystem();
+    private Optional<Function<String, Archive>> archives = Optional.empty();
+    private ArchiverConfig archiverConfig = ArchiverConfig.DEFAULT;
+    private Predicate<Optional<X509Certificate>> isAdministrator = certificate -> false;
+    private BiConsumer<String, RaftNode<?>> onOpen = (name, node) -> {};
+    private Optional<ServerSettings.Factory> otherMachines = Optional.empty();
+    private @Nullable Function<Path, LogStore> logStores;
     private @Nullable Network network;
     private @Nullable RaftRuntime runtime;
-    private @Nullable Transport transport;
 
     private Builder(NodeId self, Path directory, SortedMap<NodeId, String> seeds) {
       if (!seeds.containsKey(self)) {
@@ -309,7 +187,7 @@ public final class RaftServer implements RaftService {
       this.self = self;
       this.directory = directory;
       this.seeds = seeds;
-      machines.put(ReplicatedLocks.GROUP, path -> new LockMachine(LockMachine.BYTES_MAX));
+      machines.put(GroupNames.LOCKS, path -> new LockMachine(LockMachine.BYTES_MAX));
     }
 
     /**
@@ -320,7 +198,8 @@ public final class RaftServer implements RaftService {
      * @throws IllegalArgumentException if the name is invalid or already declared. Names that begin with {@code balsa.} are reserved
      */
     public Builder group(String name, Function<Path, StateMachine<Bytes>> machine) {
-      if (isReserved(name) || machines.putIfAbsent(Metadata.checkName(name), machine) != null) {
+      if (GroupNames.isReserved(name)
+          || machines.putIfAbsent(GroupNames.check(name), machine) != null) {
         throw new IllegalArgumentException("the name " + name + " is reserved or already declared");
       }
       return this;
@@ -341,34 +220,8 @@ public final class RaftServer implements RaftService {
       if (version < 0) {
         throw new IllegalArgumentException("the version must be at least 0, but is " + version);
       }
-      otherMachines = factory;
-      otherMachinesVersion = version;
+      otherMachines = Optional.of(new ServerSettings.Factory(factory, version));
       return this;
-    }
-
-    /** Returns the version of the factory, unless this host runs no state machines from one. */
-    OptionalInt factoryVersion() {
-      return otherMachines == null || isWitness
-          ? OptionalInt.empty()
-          : OptionalInt.of(otherMachinesVersion);
-    }
-
-    private static boolean isReserved(String name) {
-      return name.startsWith("balsa.");
-    }
-
-    boolean hasMachine(String name) {
-      return machines.containsKey(name) || (otherMachines != null && !isReserved(name));
-    }
-
-    StateMachine<Bytes> newMachine(String name, Path state) {
-      if (!hasMachine(name)) {
-        throw new InvalidConfigException(
-            "this host declares no group " + name + ". Upgrade it, or delete the group");
-      }
-      return machines
-          .getOrDefault(name, path -> Objects.requireNonNull(otherMachines).apply(name, path))
-          .apply(state);
     }
 
     /**
@@ -386,7 +239,7 @@ public final class RaftServer implements RaftService {
 
     /** Sets the number of voters in each group of a new cluster. Default: 3. Later, use {@link RaftAdmin#setReplicas}. */
     public Builder replicas(int count) {
-      replicas = AdminService.checkReplicas(count);
+      replicas = Metadata.checkReplicas(count);
       return this;
     }
 
@@ -474,14 +327,6 @@ public final class RaftServer implements RaftService {
       return this;
     }
 
-    String endpoint() {
-      return Objects.requireNonNull(seeds.get(self));
-    }
-
-    Transport transport() {
-      return Objects.requireNonNull(transport);
-    }
-
     /**
      * Starts the server, and blocks until it has opened its replicas. Doesn't wait for other hosts. Closes everything on failure.
      * A replica that can't be opened is logged, and shown by {@link RaftAdmin#status}.
@@ -490,46 +335,45 @@ public final class RaftServer implements RaftService {
      * @throws io.balsa.raft.model.StorageException if the directory is in use or damaged
      */
     public RaftServer start() {
-      Deque<AutoCloseable> opened = new ArrayDeque<>();
-      try {
-        Network chosen = network == null ? Network.byDefault() : network;
-        Dialer dialer = open(opened, chosen.dialer());
-        seeds.values().forEach(dialer::checkEndpoint);
-        ThreadRuntime own = runtime == null ? open(opened, new ThreadRuntime()) : null;
-        Transport peers = open(opened, chosen.transport(self, endpoint()));
-        transport = peers;
-        RaftHost.Builder host =
-            RaftHost.builder(self)
-                .runtime(Objects.requireNonNullElse(runtime, own))
-                .config(config)
-                .transport(peers)
-                .logStore(open(opened, logStores.apply(directory.resolve("log"))))
-                .snapshotStore(FileSnapshotStore.on(disk, directory.resolve("snapshots")));
-        opened.removeIf(
-            part -> part != dialer && part != own); // The host closes the others, even if it fails.
-        seeds.forEach(peers::setEndpoint);
-        RaftServer server =
-            open(
-                opened,
-                new RaftServer(
-                    this, open(opened, host.start()), dialer, own == null ? () -> {} : own::close));
-        server.start();
-        return server;
-      } catch (RuntimeException | LinkageError e) {
-        for (AutoCloseable part : opened) {
-          try {
-            part.close();
-          } catch (Exception suppressed) {
-            e.addSuppressed(suppressed);
-          }
-        }
-        throw e;
-      }
+      return Startup.run(this::startServer);
     }
 
-    private static <T extends AutoCloseable> T open(Deque<AutoCloseable> opened, T part) {
-      opened.push(part);
-      return part;
+    private RaftServer startServer(Startup startup) {
+      ServerSettings settings = toSettings();
+      Dialer dialer = startup.add(settings.network().dialer());
+      seeds.values().forEach(dialer::checkEndpoint);
+      ThreadRuntime own = runtime == null ? startup.add(new ThreadRuntime()) : null;
+      RaftRuntime threads = Objects.requireNonNullElse(runtime, own);
+      Host host = startup.add(Host.open(settings, threads));
+      ClusterClient cluster =
+          new ClusterClient(
+              dialer, List.copyOf(seeds.values()), Optional.of(host.service()), timeout, threads);
+      return new RaftServer(settings, host, cluster, own == null ? () -> {} : own::close);
+    }
+
+    private ServerSettings toSettings() {
+      Disk files = disk;
+      return new ServerSettings(
+          self,
+          directory,
+          seeds,
+          wantedHosts,
+          machines,
+          otherMachines,
+          replicas,
+          isWitness,
+          config,
+          sessionTtl,
+          retention,
+          network == null ? Network.byDefault() : network,
+          files,
+          logStores == null
+              ? path -> FileLogStore.on(files, path, FileLogStore.SEGMENT_BYTES)
+              : logStores,
+          archives,
+          archiverConfig,
+          isAdministrator,
+          onOpen);
     }
   }
 }

@@ -71,7 +71,7 @@ record Replica(
   }
 
   long epoch() {
-    return Controller.epochOf(status());
+    return Metadata.epochOf(status());
   }
 
   /** Returns whether a recovery has replaced this replica's history. */
@@ -95,7 +95,7 @@ record Replica(
                   .setFailure(
                       failure == null
                           ? "it is being opened again"
-                          : String.valueOf(Hosts.unwrap(failure).getMessage()))
+                          : String.valueOf(Failures.unwrap(failure).getMessage()))
                   .build());
     }
     CompletableFuture<Boolean> read =

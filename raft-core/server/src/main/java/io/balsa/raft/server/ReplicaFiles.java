@@ -44,13 +44,13 @@ final class ReplicaFiles {
   }
 
   ReplicaFiles(ServerContext server, RaftRuntime.Lane lane, Predicate<GroupRecord> isHealthy) {
-    this.disk = server.settings().disk;
-    this.root = server.settings().directory;
+    this.disk = server.settings().disk();
+    this.root = server.settings().directory();
     this.superseded = onDisk(() -> SupersededReplicas.open(server, lane, isHealthy));
     this.running = onDisk(() -> list(root.resolve(RUNNING)));
     this.deleted = onDisk(() -> list(root.resolve(DELETED)));
     running.keySet().forEach(group -> unmark(DELETED, deleted, group)); // A crash can leave both.
-    String kind = server.settings().isWitness ? "witness" : "data host";
+    String kind = server.settings().isWitness() ? "witness" : "data host";
     String stored = onDisk(() -> storedKind(kind));
     if (!stored.equals(
         kind)) { // A witness in the place of a data host would acknowledge commands, and discard

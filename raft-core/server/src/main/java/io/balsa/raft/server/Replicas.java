@@ -219,7 +219,7 @@ final class Replicas {
   }
 
   private void open(GroupId id, String name, Membership initial) {
-    if (server.settings().isWitness) {
+    if (server.settings().isWitness()) {
       RaftWitness witness = host.openWitness(id, initial);
       register(
           id,
@@ -295,7 +295,7 @@ final class Replicas {
       boolean stillVotes =
           replica != null
               && group.getHoldersList().contains(server.name())
-              && replica.status().committedMembership().isVoter(server.settings().self);
+              && replica.status().committedMembership().isVoter(server.settings().self());
       if (!isReady(group) && (stillVotes || group.getPlacesList().contains(server.name()))) {
         return Optional.of(
             "its replica of " + group.getName() + " has no leader, or hasn't caught up");
@@ -315,7 +315,7 @@ final class Replicas {
   }
 
   private boolean isOwnVoter(Membership members) {
-    NodeId self = server.settings().self;
+    NodeId self = server.settings().self();
     return members.isVoter(self)
         && members.directories().getOrDefault(self, 0L) == host.identity().directory();
   }
@@ -432,7 +432,7 @@ final class Replicas {
         server.name(),
         name);
     close(group);
-    String timeline = "g" + ServerContext.newGroupId(server.runtime());
+    String timeline = "g" + NewGroups.newId(server.runtime());
     Function<Membership, Membership.Data> data =
         old ->
             GroupTags.data(
@@ -450,7 +450,7 @@ final class Replicas {
                       store,
                       snapshots,
                       replica.id(),
-                      server.settings().self,
+                      server.settings().self(),
                       applied,
                       data,
                       knownEpoch));
@@ -514,10 +514,10 @@ final class Replicas {
   }
 
   private StateMachine<Bytes> newMachine(long group, String name) {
-    RaftServer.Builder settings = server.settings();
+    ServerSettings settings = server.settings();
     StateMachine<Bytes> machine = settings.newMachine(name, files.state(group));
     int version = machine.version();
-    if (!settings.machines.containsKey(name)
+    if (!settings.machines().containsKey(name)
         && version != settings.factoryVersion().orElse(version)) {
       closeMachine(machine);
       throw new InvalidConfigException(

@@ -1,15 +1,16 @@
 package io.balsa.raft.server;
 
-import io.balsa.raft.ReadMode;
 import io.balsa.raft.model.InvalidConfigException;
-import io.balsa.raft.server.wire.LocksWire;
-import io.balsa.raft.server.wire.LocksWire.Leader;
 import io.balsa.raft.server.wire.LocksWire.Request;
 import io.balsa.raft.session.SessionException;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Fair locks, semaphores and elections, which share one space of names; see {@link RaftService#locks}. A name
@@ -27,23 +28,24 @@ import java.util.function.Consumer;
  * up waiting, cancel the future.
  */
 public final class ReplicatedLocks {
-  static final String GROUP = "balsa.locks";
+
   private static final Duration DEFAULT_TTL = Duration.ofSeconds(15);
 
-  final LockClient client;
-
+  private final LockClient client;
+  private final Map<FencedLock.Owner, FencedLock.Entry> entries;
   private final Duration ttl;
 
-  ReplicatedLocks(RaftGroup group) {
-    this(new LockClient(group), DEFAULT_TTL);
+  ReplicatedLocks(LockClient client) {
+    this(client, new ConcurrentHashMap<>(), DEFAULT_TTL);
   }
 
-  private ReplicatedLocks(LockClient client, Duration ttl) {
+  private ReplicatedLocks(
+      LockClient client, Map<FencedLock.Owner, FencedLock.Entry> entries, Duration ttl) {
     if (ttl.compareTo(LockMachine.TTL_MIN) < 0 || ttl.compareTo(LockMachine.TTL_MAX) > 0) {
       throw new InvalidConfigException("the TTL of locks must be 100 ms to 1 day, but was " + ttl);
     }
     this.client = client;
-
+    this.entries = entries;
     this.ttl = ttl;
   }
 
@@ -56,12 +58,12 @@ public final class ReplicatedLocks {
    * @throws InvalidConfigException unless the TTL is between 100 ms and a day
    */
   public ReplicatedLocks withTtl(Duration value) {
-    return new ReplicatedLocks(client, value);
+    return new ReplicatedLocks(client, entries, value);
   }
 
   /** Returns a lock for blocking calls, which belongs to a thread and is reentrant. There is no need to cache it. */
   public FencedLock get(String name) {
-    return new FencedLock(this, name, client.entries);
+    return new FencedLock(this, name, entries);
   }
 
   /** Waits for a lock without a time limit. Not reentrant: each call is another contender. */
@@ -84,23 +86,35 @@ public final class ReplicatedLocks {
    *     is in use with another number
    */
   public CompletableFuture<LockHold> acquirePermit(String name, int permits) {
-    return request(name, permits, "", LockHold.NO_TIMEOUT).acquired;
+    return deliver(request(name, permits, "", Hold.NO_TIMEOUT), hold -> hold, null);
   }
 
   /** Like {@link #acquirePermit}, with a timeout like that of {@link #tryAcquire}. */
   public CompletableFuture<Optional<LockHold>> tryAcquirePermit(
       String name, int permits, Duration timeout) {
-    Duration limited = timeout.compareTo(LockHold.NO_TIMEOUT) < 0 ? timeout : LockHold.NO_TIMEOUT;
-    CompletableFuture<LockHold> acquired =
-        request(name, permits, "", timeout.isNegative() ? Duration.ZERO : limited).acquired;
-    CompletableFuture<Optional<LockHold>> result = new CompletableFuture<>();
+    Duration limited = timeout.compareTo(Hold.NO_TIMEOUT) < 0 ? timeout : Hold.NO_TIMEOUT;
+    Hold hold = request(name, permits, "", timeout.isNegative() ? Duration.ZERO : limited);
+    return deliver(hold, Optional::of, Optional.empty());
+  }
+
+  /**
+   * Returns the application's future for a request. If the application completes it first, the hold is withdrawn or released.
+   *
+   * @param ifCancelled the result after the timeout; null to pass the cancellation on
+   */
+  private static <T> CompletableFuture<T> deliver(
+      Hold request, Function<LockHold, T> toResult, @Nullable T ifCancelled) {
+    CompletableFuture<Hold> acquired = request.acquired();
+    CompletableFuture<T> result = new CompletableFuture<>();
     var unused = result.whenComplete((hold, failure) -> acquired.cancel(false));
     var unusedResult =
         acquired.whenComplete(
             (hold, failure) -> {
-              if (failure != null && !acquired.isCancelled()) {
+              if (acquired.isCancelled() && ifCancelled != null) {
+                result.complete(ifCancelled);
+              } else if (failure != null) {
                 result.completeExceptionally(failure);
-              } else if (!result.complete(Optional.ofNullable(hold)) && hold != null) {
+              } else if (!result.complete(toResult.apply(new LockHold(hold)))) {
                 hold.close();
               }
             });
@@ -115,27 +129,22 @@ public final class ReplicatedLocks {
    *     throws an exception, the leadership is lost
    */
   public LeaderElection elect(String name, String candidate, Consumer<LockHold> onElected) {
-    LeaderElection election =
-        new LeaderElection(
-            name, client, () -> request(name, 1, candidate, LockHold.NO_TIMEOUT), onElected);
+    Candidate election =
+        new Candidate(
+            name,
+            client,
+            () -> request(name, 1, candidate, Hold.NO_TIMEOUT),
+            hold -> onElected.accept(new LockHold(hold)));
     election.campaign();
-    return election;
+    return new LeaderElection(election);
   }
 
   /** Returns the candidate that has won an election. Linearizable, but a crashed leader remains until its lease expires. */
   public CompletableFuture<Optional<String>> leader(String name) {
-    var query = LocksWire.Query.newBuilder().setElection(name);
-    return client
-        .group
-        .query(ReadMode.LINEARIZABLE, Protobuf.encode(query))
-        .thenApply(
-            answer ->
-                Optional.of(LockMachine.decode(Leader.parser(), answer))
-                    .filter(Leader::hasCandidate)
-                    .map(Leader::getCandidate));
+    return client.leader(name);
   }
 
-  private LockHold request(String name, int permits, String candidate, Duration timeout) {
+  private Hold request(String name, int permits, String candidate, Duration timeout) {
     if (permits < 1) {
       throw new IllegalArgumentException("permits must be at least 1, but was " + permits);
     }

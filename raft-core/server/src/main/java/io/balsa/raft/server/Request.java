@@ -18,6 +18,8 @@ record Request(
   /** Leaves room for the other fields of a request or a response. */
   static final int BODY_BYTES_MAX = ClientHandler.BYTES_MAX - 256;
 
+  static final Duration PATIENCE_MAX = Duration.ofSeconds(5);
+
   Request(Kind kind, String group, Bytes body) {
     this(kind, group, 0, body, Duration.ZERO, Bytes.EMPTY);
   }

@@ -73,7 +73,7 @@ final class Route {
                 (response, failure) ->
                     failure == null
                         ? onResponse(host, response)
-                        : onFailure(host, Hosts.unwrap(failure)));
+                        : onFailure(host, Failures.unwrap(failure)));
     if (kind == Kind.PROPOSE) { // A query may be a long poll.
       var timer = lane.repeat(SILENCE, () -> onSilence(host, attempt));
       var unused = attempt.whenComplete((outcome, failure) -> timer.cancel());
@@ -163,7 +163,7 @@ final class Route {
     asking.remove(host);
     rate(host, failure == null ? response.rank() : Rank.ABSENT);
     if (failure != null) {
-      problems.put(host, String.valueOf(Hosts.unwrap(failure).getMessage()));
+      problems.put(host, String.valueOf(Failures.unwrap(failure).getMessage()));
     } else if (response.rank().compareTo(Rank.FOLLOWER) < 0) {
       problems.put(host, describe(response));
     }

@@ -42,8 +42,8 @@ final class SupersededReplicas {
     this.server = server;
     this.lane = lane;
     this.isHealthy = isHealthy;
-    this.disk = server.settings().disk;
-    this.root = server.settings().directory.resolve("superseded");
+    this.disk = server.settings().disk();
+    this.root = server.settings().directory().resolve("superseded");
   }
 
   /** Starts the retention of the existing copies again. A wrong wall clock therefore can't shorten it. */
@@ -90,7 +90,7 @@ final class SupersededReplicas {
         server.name(),
         group,
         finished,
-        server.settings().retention);
+        server.settings().retention());
     deleteLater(finished);
   }
 
@@ -140,7 +140,7 @@ final class SupersededReplicas {
   /** While its group isn't healthy, a copy may be the last one, so its retention begins again. */
   private void deleteLater(Path copy) {
     lane.schedule(
-        server.settings().retention,
+        server.settings().retention(),
         () -> {
           try {
             if (server.metadata().state().groups().values().stream()
