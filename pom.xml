@@ -69,6 +69,7 @@
       io/balsa/raft/spi/*.java,
       io/balsa/raft/archive/*.java,
       io/balsa/raft/server/*.java,
+      io/balsa/raft/server/spi/*.java,
       io/balsa/raft/objects/*.java,
       io/balsa/raft/testkit/checker/*.java,
       io/balsa/raft/testkit/contract/*.java,

@@ -2,7 +2,9 @@ package io.balsa.raft.server;
 
 import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.Membership.Versions;
-import io.balsa.raft.server.ClusterView.Copy;
+import io.balsa.raft.server.admin.ClusterView;
+import io.balsa.raft.server.admin.ClusterView.Copy;
+import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import java.time.Instant;

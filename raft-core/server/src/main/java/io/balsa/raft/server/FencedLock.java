@@ -1,5 +1,7 @@
 package io.balsa.raft.server;
 
+import io.balsa.raft.server.client.Calls;
+import io.balsa.raft.server.locks.Hold;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;

@@ -1,6 +1,7 @@
 package io.balsa.raft.server;
 
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.server.locks.JobLeaseMachine;
 import io.balsa.raft.server.wire.JobLeasesWire.JobCommand;
 import io.balsa.raft.server.wire.JobLeasesWire.JobCommand.Action;
 import io.balsa.raft.spi.StateMachine;

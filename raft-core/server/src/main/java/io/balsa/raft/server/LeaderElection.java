@@ -1,5 +1,6 @@
 package io.balsa.raft.server;
 
+import io.balsa.raft.server.locks.Candidate;
 
 /** The candidacy of this process; see {@link ReplicatedLocks#elect}. Independent of Raft's leader. Thread-safe. */
 public final class LeaderElection implements AutoCloseable {

@@ -1,5 +1,6 @@
 package io.balsa.raft.server;
 
+import io.balsa.raft.server.locks.Hold;
 import java.util.concurrent.CompletableFuture;
 
 /**

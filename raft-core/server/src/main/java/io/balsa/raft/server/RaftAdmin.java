@@ -2,6 +2,13 @@ package io.balsa.raft.server;
 
 import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.Membership;
+import io.balsa.raft.server.admin.AdminCalls;
+import io.balsa.raft.server.admin.ClusterView;
+import io.balsa.raft.server.admin.Recovery;
+import io.balsa.raft.server.client.ClusterClient;
+import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.metadata.NewGroups;
+import io.balsa.raft.server.rpc.GroupNames;
 import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;

@@ -1,6 +1,10 @@
 package io.balsa.raft.server;
 
 import io.balsa.raft.runtime.ThreadRuntime;
+import io.balsa.raft.server.client.Calls;
+import io.balsa.raft.server.client.ClusterClient;
+import io.balsa.raft.server.locks.LockClient;
+import io.balsa.raft.server.settings.Seeds;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.Transport.Dialer;
 import io.balsa.raft.spi.Transport.Network;

@@ -3,6 +3,8 @@ package io.balsa.raft.server;
 import io.balsa.raft.ReadMode;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.ReadFailedException;
+import io.balsa.raft.server.client.GroupClient;
+import io.balsa.raft.server.spi.SelectiveWakeUp;
 import io.balsa.raft.session.RaftSession;
 import io.balsa.raft.session.SessionException;
 import io.balsa.raft.session.SessionStateMachine.SessionListener;

@@ -1,6 +1,10 @@
 package io.balsa.raft.server;
 
 import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.server.locks.Candidate;
+import io.balsa.raft.server.locks.Hold;
+import io.balsa.raft.server.locks.LockClient;
+import io.balsa.raft.server.locks.LockMachine;
 import io.balsa.raft.server.wire.LocksWire.Request;
 import io.balsa.raft.session.SessionException;
 import java.time.Duration;

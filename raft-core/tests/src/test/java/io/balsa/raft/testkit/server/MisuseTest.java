@@ -110,7 +110,7 @@ final class MisuseTest {
     cluster.install(builder -> {}, "a", "b", "c");
     assertThat(
             warnings(
-                "Controller",
+                "controller.Controller",
                 () ->
                     cluster.start(
                         "a",
@@ -125,7 +125,7 @@ final class MisuseTest {
     var locks = cluster.start("a", builder -> {}).locks().withTtl(ofSeconds(4));
     assertThat(
             warnings(
-                "LockLease",
+                "locks.LockLease",
                 () -> {
                   var unused = locks.acquire("printer");
                 }))

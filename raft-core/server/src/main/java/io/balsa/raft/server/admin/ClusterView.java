@@ -1,0 +1,424 @@
+package io.balsa.raft.server.admin;
+
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.server.metadata.GroupTags;
+import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.metadata.Placement;
+import io.balsa.raft.server.rpc.Protobuf;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
+import io.balsa.raft.server.wire.ClusterWire.HostRecord;
+import io.balsa.raft.server.wire.ClusterWire.HostReport;
+import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * What the hosts that answer report, at about the same time. Immutable.
+ *
+ * @param reports the reports of the hosts of the client's cluster, by name
+ * @param endpoints the endpoint at which each of them has answered
+ * @param problems why other endpoints haven't contributed
+ * @param foreign those of them at which another cluster has answered last
+ */
+public record ClusterView(
+    SortedMap<String, HostReport> reports,
+    Map<String, String> endpoints,
+    SortedMap<String, String> problems,
+    SortedSet<String> foreign) {
+  /** Terms that are further apart come from different recoveries (decision 75). */
+  private static final long ELECTIONS_MAX = 100_000_000;
+
+  /** A host's report about one replica. */
+  public record Copy(HostReport source, ReplicaReport report) {
+    public String host() {
+      return source.getName();
+    }
+
+    /** Returns whether this is the directory with which the host votes in these members, or may do so. */
+    boolean isVoterIn(Membership members) {
+      NodeId id = NodeId.of(host());
+      return members.isVoter(id)
+          && members.directories().getOrDefault(id, source.getDirectory()) == source.getDirectory();
+    }
+
+    String timeline() {
+      return GroupTags.of(membership()).getTimeline();
+    }
+
+    /** Returns whether this replica was emptied, but still has a term that the other's recovery never reaches. */
+    boolean hasKeptTermBeyond(Copy other) {
+      return report.getLastIndex() == 0
+          && report.getTerm() - other.report.getTerm() > ELECTIONS_MAX;
+    }
+
+    boolean hasData() {
+      return report.getFailure().isEmpty() && !report.getBlank();
+    }
+
+    Membership membership() {
+      return Membership.decode(Protobuf.unwrap(report.getMembership()));
+    }
+
+    EntryId lastForVoting() {
+      return new EntryId(report.getVotingTerm(), report.getVotingIndex());
+    }
+
+    EntryId last() {
+      return new EntryId(report.getLastTerm(), report.getLastIndex());
+    }
+  }
+
+  /** Returns the newest copy of the metadata. */
+  public Metadata metadata() {
+    return copies(Metadata.GROUP).stream()
+        .max(
+            Comparator.comparing((Copy copy) -> copy.report().getReady())
+                .thenComparing(copy -> copy.report().getEpoch())
+                .thenComparing(copy -> copy.source().getMetadata().getVersion()))
+        .map(copy -> Metadata.of(copy.source().getMetadata()))
+        .orElse(Metadata.EMPTY);
+  }
+
+  /** Returns the endpoints of the hosts whose metadata a linearizable read has confirmed. */
+  public List<String> current() {
+    return readyEndpoints(Metadata.GROUP);
+  }
+
+  public List<String> readyEndpoints(long group) {
+    return ready(group).stream()
+        .map(copy -> Objects.requireNonNull(endpoints.get(copy.host())))
+        .toList();
+  }
+
+  public List<Copy> ready(long group) {
+    return copies(group).stream().filter(copy -> copy.report().getReady()).toList();
+  }
+
+  /** Returns the replicas of the metadata group that can't follow its leader, because a recovery has replaced their history. */
+  List<Copy> leftBehind() {
+    List<Copy> ready = ready(Metadata.GROUP);
+    return copies(Metadata.GROUP).stream()
+        .filter(copy -> copy.hasData() && copy.report().getLeader().isEmpty())
+        .filter(
+            copy ->
+                !ready.isEmpty()
+                    && ready.stream()
+                        .allMatch(
+                            other ->
+                                other.report().getEpoch() >= copy.report().getEpoch()
+                                    && !other.timeline().equals(copy.timeline())
+                                    && !copy.hasKeptTermBeyond(other)))
+        .toList();
+  }
+
+  public List<Copy> copies(long group) {
+    return reports.values().stream()
+        .flatMap(
+            host ->
+                host.getReplicasList().stream()
+                    .filter(replica -> replica.getGroup() == group)
+                    .map(replica -> new Copy(host, replica)))
+        .toList();
+  }
+
+  /** Returns the hosts that have a factory and aren't leaving, by its version. */
+  public SortedMap<Integer, List<String>> hostsByFactoryVersion() {
+    Metadata metadata = metadata();
+    return reports.values().stream()
+        .filter(host -> host.hasFactoryVersion() && !metadata.host(host.getName()).getLeaving())
+        .collect(
+            Collectors.groupingBy(
+                HostReport::getFactoryVersion,
+                TreeMap::new,
+                Collectors.mapping(HostReport::getName, Collectors.toList())));
+  }
+
+  public long cluster() {
+    return reports.values().stream().mapToLong(HostReport::getCluster).findAny().orElse(0);
+  }
+
+  /** Returns the replica that leads the group, if a linearizable read has confirmed it. */
+  public Optional<Copy> leader(long group) {
+    return ready(group).stream()
+        .filter(copy -> copy.report().getLeader().equals(copy.host()))
+        .findAny();
+  }
+
+  /** Returns what keeps the cluster from being ready, in sentences for operators. */
+  public List<String> pending() {
+    Metadata metadata = metadata();
+    List<String> pending = new ArrayList<>();
+    if (metadata.version() == 0) {
+      pending.add(
+          reports.isEmpty()
+              ? "no host of a cluster answers. If this is a new installation, call bootstrap: "
+                  + problems
+              : "the cluster is starting");
+      copies(Metadata.GROUP).stream()
+          .filter(copy -> copy.report().getLastIndex() == 0)
+          .map(Copy::host)
+          .forEach(
+              host ->
+                  pending.add(
+                      host
+                          + " has no metadata. Unless the cluster is new, its seeds must name a running host with data"));
+    }
+    Collection<List<String>> sides =
+        ready(Metadata.GROUP).stream()
+            .collect(
+                Collectors.groupingBy(
+                    Copy::timeline,
+                    LinkedHashMap::new,
+                    Collectors.mapping(Copy::host, Collectors.toList())))
+            .values();
+    if (sides.size() > 1) {
+      pending.add(
+          sides.stream().map(List::toString).collect(Collectors.joining(" and "))
+              + " follow different recoveries. Keep one side, and start the other hosts with empty directories");
+    }
+    metadata.hosts().values().forEach(host -> addPending(metadata, host, pending));
+    metadata.unpurged().forEach(group -> addPending(metadata, group, pending));
+    for (GroupRecord group : metadata.groups().values()) {
+      if (group.getState() != State.LIVE && group.getHoldersCount() > 0) {
+        pending.add(
+            group.getHoldersList() + " haven't stopped the deleted group " + group.getName());
+      }
+    }
+    // The leader of the metadata group is about to make these changes.
+    Placement placement = new Placement(metadata, host -> true);
+    if (pending.isEmpty()
+        && (metadata.live().stream()
+                .anyMatch(group -> !placement.repaired(group).equals(group.getPlacesList()))
+            || placement.nextBalancingStep().isPresent())) {
+      pending.add("the groups aren't spread evenly yet");
+    }
+    if (metadata.version() > 0) {
+      addConfiguredChanges(metadata, pending);
+    }
+    return pending;
+  }
+
+  /** Adds what the configurations of all hosts ask for. A rolling update can therefore wait for readiness between its restarts. */
+  private void addConfiguredChanges(Metadata metadata, List<String> pending) {
+    List<HostReport> staying =
+        reports.values().stream()
+            .filter(host -> !metadata.host(host.getName()).getLeaving())
+            .toList();
+    common(
+            staying.stream()
+                .filter(host -> !metadata.host(host.getName()).getWitness())
+                .map(HostReport::getConfiguredGroupsList))
+        .stream()
+        .filter(name -> metadata.named(name).findAny().isEmpty())
+        .forEach(
+            name ->
+                pending.add(
+                    "the group " + name + " doesn't exist yet; if it is archived, restore it"));
+    common(staying.stream().map(HostReport::getWantedHostsList)).stream()
+        .filter(name -> metadata.host(name).getLeaving())
+        .forEach(name -> pending.add(name + " isn't a host yet"));
+    for (HostReport host : staying) {
+      if (staying.stream()
+          .map(HostReport::getWantedHostsList)
+          .noneMatch(wanted -> wanted.isEmpty() || wanted.contains(host.getName()))) {
+        pending.add(host.getName() + " isn't leaving yet");
+      }
+    }
+  }
+
+  private void addPending(Metadata metadata, HostRecord host, List<String> pending) {
+    HostReport report = reports.get(host.getName());
+    if (host.getLeaving()) {
+      pending.add(host.getName() + " is leaving" + whyItStays(metadata, host.getName()));
+    }
+    if (report == null) {
+      pending.add(
+          host.getName()
+              + " at "
+              + host.getEndpoint()
+              + ": "
+              + problems.getOrDefault(host.getEndpoint(), "another host answers there")
+              + (foreign.contains(host.getEndpoint()) ? adviceOnForeignHosts() : ""));
+    } else if (leftBehind().stream().anyMatch(copy -> copy.source().equals(report))) {
+      pending.add(host.getName() + " has missed a recovery; call recover again");
+    } else if (current().isEmpty()) {
+      addUnknownVoters(report, pending);
+    } else if (report.getDirectory() != host.getDirectory()
+        || !current().contains(endpoints.get(host.getName()))) {
+      pending.add(
+          host.getName()
+              + " hasn't caught up with the metadata. With an empty directory, its seeds must name a running host");
+    } else if (host.getReplaced()) {
+      pending.add(host.getName() + " has a new directory, which not all groups have admitted yet");
+    }
+  }
+
+  private static String whyItStays(Metadata metadata, String host) {
+    for (GroupRecord group : metadata.groupsThatNeed(host)) {
+      if (group.getState() != State.LIVE) {
+        return ", but may still serve the deleted group "
+            + group.getName()
+            + ". If it stays down for good, name it as lost in recover";
+      } else if (group.getPlacesList().contains(host)) {
+        return ", but no host can take its replicas. Add one, or lower the number of replicas";
+      }
+    }
+    return "";
+  }
+
+  /** Returns the membership of the group's newest replica. */
+  public Membership membership(long group) {
+    return newestMembership(copies(group));
+  }
+
+  private static Membership newestMembership(List<Copy> copies) {
+    return copies.stream()
+        .filter(Copy::hasData)
+        .max(Comparator.comparing(Copy::last))
+        .map(Copy::membership)
+        .orElse(Membership.NONE);
+  }
+
+  /** Names the voters that a host can't tell from clients, and refuses, unless its seeds or a running peer name them. */
+  private void addUnknownVoters(HostReport host, List<String> pending) {
+    List<Copy> copies = copies(Metadata.GROUP);
+    for (Copy own : copies) {
+      if (own.source().equals(host) && own.hasData()) {
+        Set<NodeId> unknown = new TreeSet<>(newestMembership(copies).voters());
+        unknown.removeAll(own.membership().members());
+        if (!unknown.isEmpty()) {
+          pending.add(
+              "%s has missed the addition of %s. Its seeds must name them"
+                  .formatted(own.host(), unknown));
+        }
+      }
+    }
+  }
+
+  /** Names the voters of the newest replica that answer with another directory. */
+  private String adviceOnLostVoters(List<Copy> copies) {
+    List<NodeId> lost = new ArrayList<>();
+    newestMembership(copies)
+        .directories()
+        .forEach(
+            (voter, directory) -> {
+              HostReport report = reports.get(voter.value());
+              if (report != null && report.getDirectory() != directory) {
+                lost.add(voter);
+              }
+            });
+    for (NodeId voter : lost) {
+      if (copies.stream()
+          .anyMatch(
+              copy ->
+                  copy.report().getLeader().equals(voter.value())
+                      && !copy.host().equals(voter.value()))) {
+        return " that answers. The directory of "
+            + voter
+            + " leads it at another address; move it back";
+      }
+    }
+    return lost.isEmpty()
+        ? ""
+        : ". " + lost + " have lost their data. If no majority with data can return, call recover";
+  }
+
+  /** An emptied host can join the other cluster again through any of its seeds, also one that was removed from this cluster. */
+  private String adviceOnForeignHosts() {
+    return ". Correct the address. If the other cluster's data isn't needed, stop all of "
+        + foreign
+        + ", and start them with empty directories";
+  }
+
+  /** Names the places that a lost or abandoned recovery still binds: by a fence, which a restart ends, or by a term, which never falls. */
+  private void addLostRecoveries(GroupRecord group, Copy leader, List<String> pending) {
+    for (Copy copy : copies(group.getId())) {
+      ReplicaReport report = copy.report();
+      if (copy.hasKeptTermBeyond(leader)) {
+        pending.add(
+            "%s has followed another recovery of %s. Start it with an empty directory"
+                .formatted(copy.host(), group.getName()));
+      } else if (report.getRemoved() && report.getReady() && copy.isVoterIn(leader.membership())) {
+        pending.add(
+            "%s was fenced by a lost recovery of %s. Restart it"
+                .formatted(copy.host(), group.getName()));
+      }
+    }
+  }
+
+  private void addPending(Metadata metadata, GroupRecord group, List<String> pending) {
+    List<Copy> copies = copies(group.getId());
+    Optional<Copy> leader = leader(group.getId());
+    boolean isDeleted = group.getState() == State.DELETED;
+    for (Copy copy : copies) {
+      String replica = "the replica of " + group.getName() + " on " + copy.host();
+      if (!isDeleted && !copy.report().getFailure().isEmpty()) {
+        pending.add(replica + " has stopped: " + copy.report().getFailure());
+      } else if (!copy.report().getStall().isEmpty()) {
+        pending.add(replica + " is stalled: " + copy.report().getStall());
+      }
+    }
+    copies.stream()
+        .map(copy -> copy.report().getLeader())
+        .distinct()
+        .filter(host -> !host.isEmpty() && !metadata.hosts().containsKey(host))
+        .forEach(
+            host ->
+                pending.add(
+                    "%s leads %s, but isn't a host. Add it".formatted(host, group.getName())));
+    leader.ifPresent(current -> addLostRecoveries(group, current, pending));
+    // An undeletion or a recovery can bring back the place of a host that was removed meanwhile.
+    List<String> removed =
+        group.getPlacesList().stream().filter(host -> !metadata.hosts().containsKey(host)).toList();
+    if (!isDeleted && leader.isEmpty()) {
+      pending.add(group.getName() + " has no leader" + adviceOnLostVoters(copies));
+    } else if (!isDeleted && !removed.isEmpty()) {
+      pending.add(
+          "%s still has places on the removed hosts %s. If no host can take them, add one, or lower the number of replicas"
+              .formatted(group.getName(), removed));
+    } else if (!isDeleted && !Metadata.isSettled(group)) {
+      pending.add(group.getName() + " is moving to " + group.getPlacesList());
+    } else if (!isDeleted) {
+      Membership members = leader.get().membership();
+      List<String> behind = new ArrayList<>(group.getPlacesList());
+      copies.stream()
+          .filter(
+              copy ->
+                  copy.report().getReady()
+                      && copy.isVoterIn(members)
+                      && members.directories().containsKey(NodeId.of(copy.host())))
+          .forEach(copy -> behind.remove(copy.host()));
+      if (!behind.isEmpty()) {
+        pending.add(behind + " haven't caught up with " + group.getName());
+      }
+    }
+  }
+
+  /** Returns the names that all lists contain; none if there is no list. */
+  private static SortedSet<String> common(Stream<List<String>> lists) {
+    return lists
+        .map(TreeSet::new)
+        .reduce(
+            (all, next) -> {
+              all.retainAll(next);
+              return all;
+            })
+        .orElseGet(TreeSet::new);
+  }
+}

@@ -1,0 +1,151 @@
+package io.balsa.raft.server.admin;
+
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.server.admin.ClusterView.Copy;
+import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Decides from the hosts' reports how to recover the groups that have lost their majority. A silent host counts as lost only if
+ * the operator has named it.
+ */
+public record Recovery(ClusterView view, Set<String> lost) {
+  /** The next thing to do for a group. */
+  public sealed interface Step {}
+
+  /** The group has a leader. */
+  record Done() implements Step {}
+
+  public record Wait(String reason) implements Step {}
+
+  public record Send(String host, AdminRequest.Builder request) implements Step {}
+
+  /** Returns a host that may have newer data than all that answer. */
+  public Optional<String> unexcusedSilence() {
+    return view.metadata().hosts().values().stream()
+        .filter(
+            host -> !view.reports().containsKey(host.getName()) && !lost.contains(host.getName()))
+        .findFirst()
+        .map(host -> host.getName() + " doesn't answer. Start it, or name it as lost");
+  }
+
+  public Step next(long group, String name) {
+    List<Copy> all = view.copies(group).stream().filter(Copy::hasData).toList();
+    long epoch = all.stream().mapToLong(copy -> copy.report().getEpoch()).max().orElse(0);
+    List<Copy> current = all.stream().filter(copy -> copy.report().getEpoch() == epoch).toList();
+    if (current.stream().anyMatch(copy -> copy.report().getReady())) {
+      // The metadata tells all other replicas when they are left behind.
+      return view.leftBehind().stream()
+          .filter(copy -> group == Metadata.GROUP)
+          .findFirst()
+          .<Step>map(
+              old -> new Send(old.host(), AdminRequest.newBuilder().setDiscard(replica(old))))
+          .orElseGet(Done::new);
+    } else if (current.stream().anyMatch(copy -> !copy.report().getLeader().isEmpty())) {
+      return new Wait("a replica of " + name + " still hears a leader");
+    }
+    Optional<Copy> newest =
+        current.stream().filter(copy -> !isWitness(copy)).max(Comparator.comparing(Copy::last));
+    return newest.isEmpty()
+        ? new Wait(
+            "no host that answers has data of "
+                + name
+                + (group == Metadata.GROUP
+                    ? ". Name such a host as a seed, or restore the groups in a new cluster"
+                    : ". Delete the group, repeat this call, and restore the group from an archive"))
+        : recoverFrom(newest.get(), current, name);
+  }
+
+  private Step recoverFrom(Copy survivor, List<Copy> copies, String name) {
+    Membership members = survivor.membership();
+    Set<String> withData =
+        copies.stream()
+            .filter(copy -> copy.isVoterIn(members))
+            .map(Copy::host)
+            .collect(Collectors.toSet());
+    // A replica that can't run may be a voter that the survivor doesn't know of.
+    Stream<String> failed =
+        view.copies(survivor.report().getGroup()).stream()
+            .filter(copy -> !copy.report().getFailure().isEmpty())
+            .map(Copy::host);
+    Stream<String> listed =
+        members.members().stream()
+            .filter(id -> members.isVoter(id) || !view.reports().containsKey(id.value()))
+            .map(NodeId::value);
+    List<String> unexcused =
+        Stream.concat(listed, failed)
+            .distinct()
+            .filter(host -> !withData.contains(host) && !lost.contains(host))
+            .toList();
+    if (!unexcused.isEmpty()) {
+      return new Wait(
+          unexcused
+              + " show no data of "
+              + name
+              + ". Start them with their data, or name them as lost");
+    }
+    if (copies.stream().anyMatch(candidate -> canBeElected(candidate, copies))) {
+      return new Wait(
+          "a majority of "
+              + name
+              + " has its data, but elects no leader. See the logs of "
+              + members.voters());
+    }
+    return new Send(
+        survivor.host(),
+        AdminRequest.newBuilder()
+            .setRecover(replica(survivor).setKnownEpoch(knownEpoch(survivor.report().getGroup()))));
+  }
+
+  /** The survivor may have missed a recovery. If it repeated that epoch, the metadata would take it for a rival, and replace it. */
+  private long knownEpoch(long group) {
+    long recorded =
+        view.metadata().groups().getOrDefault(group, GroupRecord.getDefaultInstance()).getEpoch();
+    return view.copies(group).stream()
+        .mapToLong(copy -> copy.report().getEpoch())
+        .reduce(recorded, Math::max);
+  }
+
+  /** A replica that has, or has had, a longer log denies its vote, also if it is a witness. */
+  private static boolean canBeElected(Copy candidate, List<Copy> copies) {
+    Membership members = candidate.membership();
+    Predicate<NodeId> votes =
+        id ->
+            copies.stream()
+                .anyMatch(
+                    copy ->
+                        copy.host().equals(id.value())
+                            && copy.isVoterIn(members)
+                            && copy.lastForVoting().compareTo(candidate.last()) <= 0);
+    return !isWitness(candidate)
+        && !candidate.report().getRemoved()
+        && votes.test(NodeId.of(candidate.host()))
+        && isMajority(members.voters(), votes)
+        && (!members.isJoint() || isMajority(members.outgoingVoters(), votes));
+  }
+
+  private static boolean isWitness(Copy copy) {
+    return copy.report().getWitness() || copy.membership().voters().isEmpty();
+  }
+
+  private static boolean isMajority(Set<NodeId> voters, Predicate<NodeId> condition) {
+    return 2 * voters.stream().filter(condition).count() > voters.size();
+  }
+
+  private static AdminRequest.Replica.Builder replica(Copy copy) {
+    return AdminRequest.Replica.newBuilder()
+        .setHost(copy.host())
+        .setGroup(copy.report().getGroup())
+        .setEpoch(copy.report().getEpoch())
+        .setReportedNanos(copy.source().getNanos());
+  }
+}

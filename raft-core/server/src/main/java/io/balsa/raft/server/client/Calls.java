@@ -1,0 +1,146 @@
+package io.balsa.raft.server.client;
+
+import io.balsa.raft.session.SessionException;
+import io.balsa.raft.spi.RaftRuntime;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/** The pending commands and queries of a client, with their deadlines, retries and memory. Thread-safe. */
+public final class Calls {
+  private static final long BYTES_MAX = 64L << 20;
+  static final long OVERHEAD_BYTES = 512;
+
+  /** Whether this thread completes a call, and so runs its continuations. */
+  private static final ThreadLocal<Boolean> IS_COMPLETING = ThreadLocal.withInitial(() -> false);
+
+  private final RaftRuntime.Lane lane;
+  private final Set<Call<?>> pending = new LinkedHashSet<>();
+  private long bytes;
+  private boolean isClosed;
+
+  /** Creates the exception of a call that ends without an outcome. */
+  interface Failure {
+    Throwable of(SessionException.Reason reason, boolean mayBeApplied);
+  }
+
+  Calls(RaftRuntime.Lane lane) {
+    this.lane = lane;
+  }
+
+  /** Returns a pause that doubles from 4 ms to 256 ms. */
+  static Duration backoff(int attempts) {
+    return Duration.ofMillis(4L << Math.min(attempts, 6));
+  }
+
+  /** @param size the call's memory; 0 for a call that other calls need, which is never refused */
+  <T> CompletableFuture<T> start(
+      long size, Duration timeout, Failure failure, Consumer<Call<T>> attempt) {
+    Call<T> call = new Call<>(failure, attempt);
+    synchronized (this) {
+      if (isClosed || (size > 0 && bytes > 0 && bytes + size > BYTES_MAX)) {
+        call.abort(
+            isClosed ? SessionException.Reason.CLOSED : SessionException.Reason.TOO_MANY_PENDING);
+        return call.result;
+      }
+      bytes += size;
+      pending.add(call);
+    }
+    var timer = lane.schedule(timeout, () -> call.abort(SessionException.Reason.TIMED_OUT));
+    var unused =
+        call.result.whenComplete(
+            (result, thrown) -> {
+              timer.cancel();
+              synchronized (this) {
+                bytes -= size;
+                pending.remove(call);
+              }
+            });
+    attempt.accept(call);
+    return call.result;
+  }
+
+  void close() {
+    List<Call<?>> aborted;
+    synchronized (this) {
+      isClosed = true;
+      aborted = List.copyOf(pending);
+    }
+    aborted.forEach(call -> call.abort(SessionException.Reason.CLOSED));
+  }
+
+  /** See {@code RaftClient.requireMayBlock}. */
+  public static void requireMayBlock() {
+    if (IS_COMPLETING.get()) {
+      throw new IllegalStateException(
+          "a continuation must not block, because its thread delivers the responses. Use an executor, as in thenApplyAsync. Nothing was changed");
+    }
+  }
+
+  private static final class Result<T> extends CompletableFuture<T> {
+    @Override
+    public boolean complete(T value) {
+      return completing(() -> super.complete(value));
+    }
+
+    @Override
+    public boolean completeExceptionally(Throwable failure) {
+      return completing(() -> super.completeExceptionally(failure));
+    }
+
+    private static boolean completing(BooleanSupplier completion) {
+      boolean outer = IS_COMPLETING.get();
+      IS_COMPLETING.set(true);
+      try {
+        return completion.getAsBoolean();
+      } finally {
+        IS_COMPLETING.set(outer);
+      }
+    }
+  }
+
+  final class Call<T> {
+    final CompletableFuture<T> result = new Result<>();
+    private final Failure failure;
+    private final Consumer<Call<T>> attempt;
+    private int attempts;
+    private boolean mayBeApplied;
+    private boolean isAborted;
+
+    private Call(Failure failure, Consumer<Call<T>> attempt) {
+      this.failure = failure;
+      this.attempt = attempt;
+    }
+
+    /** Returns false if the command must not be sent, because its caller is told that it has no effect. */
+    synchronized boolean beginSending() {
+      mayBeApplied = true;
+      return !isAborted;
+    }
+
+    /** Schedules another attempt. The earlier ones must have had no effect. */
+    synchronized void retry() {
+      mayBeApplied = false;
+      lane.schedule(
+          backoff(attempts++),
+          () -> {
+            if (!result.isDone()) {
+              attempt.accept(this);
+            }
+          });
+    }
+
+    private void abort(SessionException.Reason reason) {
+      Throwable cause;
+      synchronized (this) {
+        isAborted = true;
+        cause = failure.of(reason, mayBeApplied);
+      }
+      result.completeExceptionally(cause);
+    }
+  }
+}

@@ -1,0 +1,91 @@
+package io.balsa.raft.server.client;
+
+import io.balsa.raft.server.rpc.GroupNames;
+import io.balsa.raft.server.rpc.LocalServer;
+import io.balsa.raft.session.RaftSession;
+import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.Transport.Dialer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+
+/** What the groups of a client share: its connections, hosts, pending calls and sessions. Thread-safe. */
+public final class ClusterClient {
+  /** An idle client also learns of new hosts, before all that it knows are replaced. */
+  private static final Duration DISCOVERY_PAUSE = Duration.ofSeconds(5);
+
+  final Calls calls;
+  final RaftSession.Timer timer;
+  private final Hosts hosts;
+  private final Dialer dialer;
+  private final Duration timeout;
+  private final RaftRuntime runtime;
+  private final RaftRuntime.Lane lane;
+  private final Map<String, GroupClient> groups = new ConcurrentHashMap<>();
+  private final Queue<RaftSession<?>> sessions = new ConcurrentLinkedQueue<>();
+
+  public ClusterClient(
+      Dialer dialer,
+      List<String> seeds,
+      Optional<LocalServer> local,
+      Duration timeout,
+      RaftRuntime runtime) {
+    this.dialer = dialer;
+    this.timeout = timeout;
+    this.runtime = runtime;
+    lane = runtime.lane("balsa-client");
+    calls = new Calls(lane);
+    timer = RaftSession.Timer.on(runtime, lane);
+    hosts = new Hosts(dialer, runtime, seeds, local);
+    lane.execute(this::discover);
+  }
+
+  public GroupClient group(String name) {
+    return groups.computeIfAbsent(
+        GroupNames.check(name), key -> new GroupClient(this, name, new Route(name, hosts, lane)));
+  }
+
+  public Hosts hosts() {
+    return hosts;
+  }
+
+  public RaftRuntime runtime() {
+    return runtime;
+  }
+
+  public Duration timeout() {
+    return timeout;
+  }
+
+  private void discover() {
+    for (String host : hosts.known()) {
+      if (hosts.isForeign(host)) {
+        dialer.disconnect(host); // Its name may have had a stale address.
+      }
+      var unused = hosts.locate(host, GroupNames.LOCKS);
+    }
+    lane.schedule(DISCOVERY_PAUSE, this::discover);
+  }
+
+  void own(RaftSession<?> session) {
+    sessions.add(session);
+    var unused = session.ended().whenComplete((done, failure) -> sessions.remove(session));
+  }
+
+  /** Fails all pending calls, and waits at most until the deadline for the end of the sessions. Idempotent. */
+  public void close(long deadlineNanos) {
+    calls.close();
+    var closed = sessions.stream().map(RaftSession::close).toArray(CompletableFuture<?>[]::new);
+    runtime.awaitQuietly(
+        CompletableFuture.allOf(closed),
+        Duration.ofNanos(Math.max(0, deadlineNanos - runtime.nanoTime())));
+    sessions.forEach(RaftSession::abandon);
+    lane.shutdown();
+    dialer.close();
+  }
+}

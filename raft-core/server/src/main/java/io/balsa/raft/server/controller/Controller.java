@@ -1,0 +1,214 @@
+package io.balsa.raft.server.controller;
+
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.model.Membership.Versions;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.server.metadata.HolderRelease;
+import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.metadata.NewGroups;
+import io.balsa.raft.server.metadata.Placement;
+import io.balsa.raft.server.settings.ServerSettings;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
+import io.balsa.raft.server.wire.ClusterWire.HostRecord;
+import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
+import io.balsa.raft.spi.RaftRuntime;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The work of the metadata group's leader: records the first hosts and the configured groups, decides the places of all groups,
+ * and removes what is no longer needed. Runs on the lane of the {@code HostAgent}.
+ */
+public final class Controller {
+  private static final Logger log = LoggerFactory.getLogger(Controller.class);
+
+  private final ServerSettings settings;
+  private final RaftRuntime runtime;
+  private final Predicate<String> allowsNewGroup;
+
+  /** When this process first saw each deleted group. A jump of the wall clock must not end the retention. */
+  private final Map<Long, Long> deletionSeenAt = new HashMap<>();
+
+  /** The last logged groups that only some hosts declare, with the other hosts. */
+  private Map<String, List<String>> lastUndeclared = Map.of();
+
+  /** @param allowsNewGroup whether a declared group may begin empty */
+  public Controller(
+      ServerSettings settings, RaftRuntime runtime, Predicate<String> allowsNewGroup) {
+    this.settings = settings;
+    this.runtime = runtime;
+    this.allowsNewGroup = allowsNewGroup;
+  }
+
+  /** Returns the next change, which is empty if nothing is left to do. */
+  public MetadataChange.Builder nextChange(Metadata metadata, NodeStatus leader) {
+    MetadataChange.Builder change = metadata.change();
+    Placement placement = placement(metadata, leader);
+    List<Runnable> steps =
+        List.of(
+            () -> recordFirstHosts(metadata, leader, change),
+            () -> followWantedHosts(metadata, change),
+            () -> repairPlaces(metadata, placement, change),
+            () ->
+                createGroups(
+                    metadata, new NewGroups(metadata, Metadata.epochOf(leader), placement), change),
+            () -> removeDrainedHosts(metadata, change),
+            () -> purgeGroups(metadata, change),
+            () -> balance(metadata, placement, change));
+    for (int i = 0; i < steps.size() && Metadata.isEmpty(change); i++) {
+      steps.get(i).run();
+    }
+    return change;
+  }
+
+  /** A host is responsive if it has stored the metadata up to the last few entries. Only the leader knows. */
+  public static Placement placement(Metadata metadata, NodeStatus status) {
+    return new Placement(
+        metadata,
+        host ->
+            status.matchIndex().getOrDefault(NodeId.of(host), Long.MAX_VALUE)
+                >= status.commitIndex() - 1);
+  }
+
+  private void recordFirstHosts(
+      Metadata metadata, NodeStatus leader, MetadataChange.Builder change) {
+    if (metadata.version() > 0) {
+      return;
+    }
+    List<String> voters = leader.membership().voters().stream().map(NodeId::value).toList();
+    leader
+        .membership()
+        .withEndpoints(settings.seeds())
+        .endpoints()
+        .forEach(
+            (id, endpoint) -> change.addHostsBuilder().setName(id.value()).setEndpoint(endpoint));
+    change
+        .setReplicas(settings.replicas())
+        .addGroups(
+            Placement.withPlaces(
+                GroupRecord.newBuilder().setId(Metadata.GROUP).setName(Metadata.NAME).build(),
+                voters));
+  }
+
+  private void followWantedHosts(Metadata metadata, MetadataChange.Builder change) {
+    SortedMap<NodeId, String> wanted = settings.wantedHosts();
+    wanted.forEach(
+        (id, endpoint) -> {
+          HostRecord host = metadata.host(id.value());
+          if (host.getLeaving() || !host.getEndpoint().equals(endpoint)) {
+            change.addHosts(host.toBuilder().setLeaving(false).setEndpoint(endpoint));
+          }
+        });
+    for (HostRecord host : metadata.hosts().values()) {
+      if (!wanted.isEmpty()
+          && !host.getLeaving()
+          && !wanted.containsKey(NodeId.of(host.getName()))) {
+        change.addHosts(host.toBuilder().setLeaving(true));
+      }
+    }
+  }
+
+  private static void repairPlaces(
+      Metadata metadata, Placement placement, MetadataChange.Builder change) {
+    for (GroupRecord group : metadata.live()) {
+      List<String> places = placement.repaired(group);
+      if (!places.equals(group.getPlacesList())) {
+        change.addGroups(Placement.withPlaces(group, places));
+      }
+    }
+  }
+
+  private void createGroups(Metadata metadata, NewGroups groups, MetadataChange.Builder change) {
+    Set<String> recorded =
+        metadata.groups().values().stream().map(GroupRecord::getName).collect(Collectors.toSet());
+    // In a rolling update, a group on hosts that can't run it would make all hosts unready, and so
+    // stop the update.
+    List<HostRecord> hosts =
+        metadata.hosts().values().stream()
+            .filter(host -> host.getDirectory() != 0 && !host.getLeaving() && !host.getWitness())
+            .toList();
+    Map<String, List<String>> undeclared = new TreeMap<>();
+    for (String name :
+        hosts.stream()
+            .flatMap(host -> host.getDeclaredGroupsList().stream())
+            .filter(declared -> !recorded.contains(declared))
+            .distinct()
+            .sorted()
+            .toList()) {
+      List<String> lacking =
+          hosts.stream()
+              .filter(host -> !host.getDeclaredGroupsList().contains(name))
+              .map(HostRecord::getName)
+              .toList();
+      if (!lacking.isEmpty()) {
+        undeclared.put(name, lacking);
+      } else if (groups.obstacle(name).isEmpty() && allowsNewGroup.test(name)) {
+        groups
+            .create(name, NewGroups.newId(runtime), Versions.NONE, OptionalLong.empty())
+            .ifPresent(change::addGroups);
+      }
+    }
+    if (!undeclared.isEmpty() && !undeclared.equals(lastUndeclared)) {
+      log.warn(
+          "{}: not creating these groups until the listed hosts declare them, too: {}",
+          settings.self(),
+          undeclared);
+    }
+    lastUndeclared = undeclared;
+  }
+
+  private static void removeDrainedHosts(Metadata metadata, MetadataChange.Builder change) {
+    for (HostRecord host : metadata.hosts().values()) {
+      if (host.getLeaving() && metadata.groupsThatNeed(host.getName()).isEmpty()) {
+        change.addRemovedHosts(host.getName());
+      }
+    }
+    // An undeletion or a recovery can also name former hosts, which can't confirm anything.
+    change.addAllGroups(
+        HolderRelease.UNCONFIRMED.apply(
+            metadata.groups().values(),
+            host ->
+                !metadata.hosts().containsKey(host)
+                    || change.getRemovedHostsList().contains(host)));
+  }
+
+  private void purgeGroups(Metadata metadata, MetadataChange.Builder change) {
+    List<GroupRecord> deleted =
+        metadata.groups().values().stream()
+            .filter(group -> group.getState() == State.DELETED)
+            .toList();
+    deletionSeenAt
+        .keySet()
+        .retainAll(deleted.stream().map(GroupRecord::getId).collect(Collectors.toSet()));
+    long now = runtime.nanoTime();
+    Duration retention = settings.retention();
+    for (GroupRecord group : deleted) {
+      long seenFor = now - deletionSeenAt.computeIfAbsent(group.getId(), id -> now);
+      if (seenFor >= retention.toNanos() / 24
+          && runtime.currentTimeMillis() - group.getDeletedMillis() >= retention.toMillis()) {
+        log.info(
+            "{}: deleting the data of the group {} for good", settings.self(), group.getName());
+        change.addGroups(group.toBuilder().setState(State.PURGED).clearFirstMembership());
+      }
+    }
+  }
+
+  /** Moves one replica at a time, and only while all groups are at their places. */
+  private static void balance(
+      Metadata metadata, Placement placement, MetadataChange.Builder change) {
+    if (metadata.live().stream().allMatch(Metadata::isSettled)) {
+      placement.nextBalancingStep().ifPresent(change::addGroups);
+    }
+  }
+}

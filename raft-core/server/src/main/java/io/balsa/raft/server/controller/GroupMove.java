@@ -1,0 +1,185 @@
+package io.balsa.raft.server.controller;
+
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.Membership.Versions;
+import io.balsa.raft.model.MembershipChange;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.server.metadata.GroupTags;
+import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.metadata.Placement;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.server.wire.ClusterWire.GroupTag;
+import io.balsa.raft.server.wire.ClusterWire.HostRecord;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/**
+ * The work of a group's leader: changes the membership towards the recorded places, and reports the result. New places are
+ * added as learners, and former ones are removed once all new ones vote.
+ *
+ * @param metadata this host's copy. The generation in the membership keeps a stale copy from undoing a move
+ */
+public record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader) {
+  /** Returns the next change of the membership, if one is due. */
+  public Optional<MembershipChange> nextChange() {
+    Membership now = leader.membership();
+    if (!isCommitted() || isAhead() || !countsAsHistory()) {
+      return Optional.empty();
+    }
+    Set<NodeId> replaced = new TreeSet<>(now.members());
+    replaced.removeIf(member -> !hasChangedItsKind(member));
+    if (!replaced.isEmpty()) {
+      return Optional.of(
+          changeTo(
+              without(now.voters(), replaced),
+              without(now.learners(), replaced),
+              without(now.promotable(), replaced)));
+    }
+    SortedSet<NodeId> places = ids(group.getPlacesList());
+    SortedSet<NodeId> voters =
+        isPrepared() && now.voters().containsAll(places) && isMajorityUpToDate(places)
+            ? places
+            : now.voters();
+    SortedSet<NodeId> promotable = without(places, voters);
+    SortedSet<NodeId> learners =
+        group.getId() == Metadata.GROUP
+            ? without(ids(metadata.hosts().keySet()), voters)
+            : promotable;
+    return isPrepared()
+            && voters.equals(now.voters())
+            && learners.equals(now.learners())
+            && promotable.equals(now.promotable())
+        ? Optional.empty()
+        : Optional.of(changeTo(voters, learners, promotable));
+  }
+
+  /** While a group is deleted, a host can leave, and return as a witness or with data. Its former member must go first. */
+  private boolean hasChangedItsKind(NodeId member) {
+    HostRecord host = metadata.host(member.value());
+    return group.getId() != Metadata.GROUP
+        && host.hasWitness()
+        && host.getWitness() != leader.membership().isWitness(member);
+  }
+
+  private MembershipChange changeTo(
+      SortedSet<NodeId> voters, SortedSet<NodeId> learners, SortedSet<NodeId> promotable) {
+    Map<NodeId, String> endpoints = new TreeMap<>();
+    Map<NodeId, Integer> priorities = new TreeMap<>();
+    List<NodeId> witnesses = new ArrayList<>();
+    for (NodeId member : Stream.concat(voters.stream(), learners.stream()).toList()) {
+      HostRecord host = metadata.host(member.value());
+      if (!host.getEndpoint().isEmpty()) {
+        endpoints.put(member, host.getEndpoint());
+      }
+      priorities.put(member, member.value().equals(group.getPlaces(0)) ? 1 : 0);
+      if (host.getWitness() && group.getId() != Metadata.GROUP) {
+        witnesses.add(member);
+      }
+    }
+    return new MembershipChange(
+            Optional.of(leader.membershipId()), voters, learners, promotable, true)
+        .withEndpoints(endpoints)
+        .withPriorities(priorities)
+        .withWitnesses(witnesses)
+        .withData(GroupTags.data(tag().toBuilder().setGeneration(group.getGeneration()).build()));
+  }
+
+  /** Returns the record with what the metadata doesn't know yet: a recovery, a lost change of places, a version, or the end of a move. */
+  public GroupRecord report() {
+    if (!isCommitted()) {
+      return group;
+    } else if (Metadata.epochOf(leader) > group.getEpoch()) {
+      return Placement.withPlaces(group, group.getPlacesList()).toBuilder()
+          .setEpoch(Metadata.epochOf(leader))
+          .setTimeline(tag().getTimeline())
+          .build();
+    } else if (!countsAsHistory()) {
+      return group;
+    } else if (isAhead()) {
+      return adopt(group, leader.membership());
+    }
+    Versions versions = leader.membership().versions();
+    GroupRecord.Builder report = group.toBuilder();
+    if (versions.initialMax().isEmpty()) {
+      report.setVersion(versions.finalized());
+    }
+    boolean hasArrived =
+        isPrepared()
+            && leader.membership().voters().equals(ids(group.getPlacesList()))
+            && nextChange().isEmpty();
+    if (hasArrived) {
+      report
+          .setSettled(group.getGeneration())
+          .clearHolders()
+          .addAllHolders(new TreeSet<>(group.getPlacesList()));
+    }
+    return report.build();
+  }
+
+  /** Returns the record of a group whose members are newer than the metadata, because a recovery has lost changes. */
+  public static GroupRecord adopt(GroupRecord group, Membership members) {
+    GroupRecord current =
+        group.toBuilder().setGeneration(GroupTags.of(members).getGeneration()).build();
+    return Placement.withPlaces(current, members.voters().stream().map(NodeId::value).toList());
+  }
+
+  private GroupTag tag() {
+    return GroupTags.of(leader.membership());
+  }
+
+  private boolean isCommitted() {
+    return leader.membershipId().index() <= leader.commitIndex() && !leader.membership().isJoint();
+  }
+
+  private boolean isAhead() {
+    return tag().getGeneration() > group.getGeneration();
+  }
+
+  /** Returns false for a leader that a recovery has replaced, and for a recovery that isn't recorded yet. */
+  private boolean countsAsHistory() {
+    return Metadata.epochOf(leader) == group.getEpoch()
+        && tag().getTimeline().equals(group.getTimeline());
+  }
+
+  /** Returns whether the membership has this generation, and the current endpoints. */
+  private boolean isPrepared() {
+    return tag().getGeneration() == group.getGeneration()
+        && leader.membership().members().stream()
+            .filter(member -> metadata.hosts().containsKey(member.value()))
+            .allMatch(
+                member ->
+                    metadata
+                        .host(member.value())
+                        .getEndpoint()
+                        .equals(leader.membership().endpoints().get(member)));
+  }
+
+  /** A change to voters without a running majority would block the group. */
+  private boolean isMajorityUpToDate(Set<NodeId> voters) {
+    long upToDate =
+        voters.stream()
+            .filter(
+                voter ->
+                    leader.matchIndex().getOrDefault(voter, Long.MAX_VALUE)
+                        >= leader.membershipId().index())
+            .count();
+    return 2 * upToDate > voters.size();
+  }
+
+  private static SortedSet<NodeId> ids(Collection<String> names) {
+    return new TreeSet<>(names.stream().map(NodeId::of).toList());
+  }
+
+  private static SortedSet<NodeId> without(Set<NodeId> all, Set<NodeId> some) {
+    return new TreeSet<>(all.stream().filter(id -> !some.contains(id)).toList());
+  }
+}

@@ -1,0 +1,445 @@
+package io.balsa.raft.server.host;
+
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.Outcome;
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.HostIdentity;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.server.controller.Controller;
+import io.balsa.raft.server.locks.LockMachine;
+import io.balsa.raft.server.metadata.HolderRelease;
+import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.metadata.NewGroups;
+import io.balsa.raft.server.metadata.Placement;
+import io.balsa.raft.server.rpc.GroupNames;
+import io.balsa.raft.server.rpc.Protobuf;
+import io.balsa.raft.server.settings.ServerSettings;
+import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
+import io.balsa.raft.server.wire.ClusterWire.HostRecord;
+import io.balsa.raft.server.wire.ClusterWire.HostReport;
+import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
+import io.balsa.raft.spi.RaftRuntime;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/** Executes the requests of {@code RaftAdmin} on a host. Thread-safe; no method blocks. */
+final class AdminService {
+
+  /** After this time, the administrator may have given up, and the lost hosts may have returned. */
+  private static final long REPORT_AGE_NANOS_MAX = TimeUnit.SECONDS.toNanos(15);
+
+  private final ServerContext server;
+  private final Replicas replicas;
+  private final Archives archives;
+  private final RaftRuntime.Lane lane;
+  private final RaftRuntime.Lane timers;
+
+  /** The deleted groups of the locks, and since when this host knows that they have stopped. Used on {@link #lane}. */
+  private List<GroupRecord> formerLocks = List.of();
+
+  private long formerLocksSeenAt;
+
+  /** @param lane the lane of the {@link HostAgent} */
+  AdminService(
+      ServerContext server,
+      Replicas replicas,
+      Archives archives,
+      RaftRuntime.Lane lane,
+      RaftRuntime.Lane timers) {
+    this.server = server;
+    this.replicas = replicas;
+    this.archives = archives;
+    this.lane = lane;
+    this.timers = timers;
+  }
+
+  /**
+   * Returns a {@link HostReport} for a report. For other requests, returns no bytes if they are done, and otherwise the reason to
+   * repeat them. The future fails if a request is refused.
+   */
+  CompletableFuture<Bytes> execute(Bytes encoded, boolean isAdministrator) {
+    AdminRequest request = Protobuf.decode(AdminRequest.parser(), encoded);
+    if (!request.hasReport() && !isAdministrator) {
+      throw new IllegalStateException(
+          server.name()
+              + " doesn't allow administration by this client; see RaftServer.Builder.allowAdministration");
+    }
+    return switch (request.getRequestCase()) {
+      case REPORT -> report(request.getReport());
+      case BOOTSTRAP -> bootstrap();
+      case ADD_HOST ->
+          change(request, (metadata, change) -> addHost(metadata, change, request.getAddHost()));
+      case REMOVE_HOST ->
+          change(
+              request, (metadata, change) -> removeHost(metadata, change, request.getRemoveHost()));
+      case SET_REPLICAS ->
+          change(request, (metadata, change) -> setReplicas(change, request.getSetReplicas()));
+      case CREATE_GROUP ->
+          change(
+              request,
+              (metadata, change) -> createGroup(metadata, change, request.getCreateGroup()));
+      case DELETE_GROUP ->
+          change(
+              request,
+              (metadata, change) -> deleteGroup(metadata, change, request.getDeleteGroup()));
+      case UNDELETE_GROUP ->
+          change(
+              request,
+              (metadata, change) -> undeleteGroup(metadata, change, request.getUndeleteGroup()));
+      case RELEASE_NAME ->
+          change(
+              request,
+              (metadata, change) -> releaseName(metadata, change, request.getReleaseName()));
+      case DECLARE_LOST ->
+          change(
+              request,
+              (metadata, change) ->
+                  declareLost(metadata, change, request.getDeclareLost().getNamesList()));
+      case RECOVER ->
+          onReplica(
+              request.getRecover(),
+              replica ->
+                  replicas.recover(
+                      replica.getGroup(), replica.getEpoch(), replica.getKnownEpoch()));
+      case DISCARD ->
+          onReplica(request.getDiscard(), replica -> replicas.discardMetadata(replica.getEpoch()));
+      case FINALIZE_UPGRADE -> finalizeUpgrade(request.getFinalizeUpgrade());
+      case FINALIZE_FACTORY ->
+          change(
+              request,
+              (metadata, change) ->
+                  finalizeFactory(metadata, change, request.getFinalizeFactory()));
+      case REQUEST_NOT_SET ->
+          throw new IllegalArgumentException("this host is too old for the request; upgrade it");
+    };
+  }
+
+  private CompletableFuture<Bytes> report(boolean isComplete) {
+    CompletableFuture<Boolean> tooLate = new CompletableFuture<>();
+    timers.schedule(server.electionTimeouts(1), () -> tooLate.complete(false));
+    var reports =
+        replicas.open.values().stream()
+            .filter(replica -> isComplete || replica.id().value() == Metadata.GROUP)
+            .map(replica -> replica.report(tooLate))
+            .toList();
+    return CompletableFuture.allOf(reports.toArray(CompletableFuture<?>[]::new))
+        .thenApply(
+            done -> {
+              HostIdentity identity = server.host().identity();
+              HostReport.Builder report =
+                  HostReport.newBuilder()
+                      .setName(server.name())
+                      .setCluster(identity.cluster())
+                      .setDirectory(identity.directory())
+                      .setNanos(server.runtime().nanoTime())
+                      .setMetadata(server.metadata().state().toReport());
+              report.addAllConfiguredGroups(server.settings().machines().keySet());
+              server.settings().factoryVersion().ifPresent(report::setFactoryVersion);
+              server
+                  .settings()
+                  .wantedHosts()
+                  .keySet()
+                  .forEach(host -> report.addWantedHosts(host.value()));
+              reports.forEach(replica -> report.addReplicas(replica.join()));
+              replicas.failures.forEach(
+                  (group, failure) ->
+                      report.addReplicasBuilder().setGroup(group).setFailure(failure));
+              return Protobuf.encode(report);
+            });
+  }
+
+  private CompletableFuture<Bytes> bootstrap() {
+    ServerSettings settings = server.settings();
+    Set<NodeId> first =
+        (settings.wantedHosts().isEmpty() ? settings.seeds() : settings.wantedHosts()).keySet();
+    if (server.host().identity().cluster() != 0) {
+      return CompletableFuture.completedFuture(Bytes.EMPTY);
+    } else if (!first.contains(settings.self())) {
+      return CompletableFuture.completedFuture(
+          Bytes.utf8("it isn't one of the first hosts " + first));
+    }
+    CompletableFuture<Bytes> result =
+        server.host().bootstrap(first).cluster().thenApply(cluster -> Bytes.EMPTY);
+    timers.schedule(
+        server.electionTimeouts(2),
+        () ->
+            result.complete(
+                Bytes.utf8(
+                    "the bootstrap waits until all of " + first + " run and reach each other")));
+    return result;
+  }
+
+  private CompletableFuture<Bytes> finalizeUpgrade(AdminRequest.Finalize request) {
+    RaftNode<?> node =
+        Optional.ofNullable(replicas.open.get(request.getGroup()))
+            .flatMap(Replica::node)
+            .orElse(null);
+    if (node == null) {
+      return CompletableFuture.completedFuture(Bytes.utf8("it has no replica with data"));
+    }
+    return node.finalizeUpgrade()
+        .thenApply(
+            outcome ->
+                node.status().committedMembership().version() >= request.getVersion()
+                    ? Bytes.EMPTY
+                    : Bytes.utf8("the finalization isn't confirmed: " + outcome));
+  }
+
+  private static String finalizeFactory(
+      Metadata metadata, MetadataChange.Builder change, int version) {
+    change.setFactoryVersion(Math.max(version, metadata.factoryVersion().orElse(0)));
+    return "";
+  }
+
+  /** Adds records to a change, or returns the reason to try again later. */
+  private interface Decision {
+    String decide(Metadata metadata, MetadataChange.Builder change);
+  }
+
+  /** Decides on the current metadata, and commits the change unless the metadata has changed meanwhile. */
+  private CompletableFuture<Bytes> change(AdminRequest request, Decision decision) {
+    RaftNode<Boolean> node = replicas.metadataNode().orElse(null);
+    if (node == null) {
+      return CompletableFuture.completedFuture(
+          Bytes.utf8("it belongs to no cluster; see RaftAdmin.bootstrap"));
+    }
+    return node.readBarrier()
+        .thenComposeAsync(
+            index -> {
+              Metadata metadata = server.metadata().state();
+              if (metadata.version() == 0 || metadata.administered() > request.getVersion()) {
+                return CompletableFuture.completedFuture(
+                    metadata.version() == 0
+                        ? "the cluster is starting"
+                        : "another request has come first");
+              }
+              MetadataChange.Builder change =
+                  metadata.change().setAdministered(metadata.version() + 1);
+              String obstacle = decision.decide(metadata, change);
+              // An empty change fences earlier requests, whose outcomes may be unknown.
+              return Metadata.isEmpty(change) && !obstacle.isEmpty()
+                  ? CompletableFuture.completedFuture(obstacle)
+                  : commit(node, change);
+            },
+            lane)
+        .thenApply(Bytes::utf8);
+  }
+
+  /** Returns "" or the reason to repeat the request. */
+  private CompletableFuture<String> commit(RaftNode<Boolean> node, MetadataChange.Builder change) {
+    int groups = change.getGroupsCount();
+    Metadata.truncate(change, server.settings().config().commandBytesMax());
+    int remaining = groups - change.getGroupsCount();
+    String rest = remaining == 0 ? "" : remaining + " groups remain";
+    return node.propose(Protobuf.encode(change))
+        .thenApply(
+            outcome ->
+                outcome instanceof Outcome.Committed<Boolean> done && done.result()
+                    ? rest
+                    : "the metadata group hasn't confirmed the change");
+  }
+
+  private String addHost(Metadata metadata, MetadataChange.Builder change, HostRecord host) {
+    requireFreeHosts();
+    server.transport().checkEndpoint(host.getEndpoint());
+    HostRecord old = metadata.host(NodeId.of(host.getName()).value());
+    for (HostRecord other : metadata.hosts().values()) {
+      if (other.getEndpoint().equals(host.getEndpoint())
+          && !other.getName().equals(host.getName())
+          && !other.getLeaving()) {
+        throw new IllegalArgumentException(
+            other.getName()
+                + " already has the endpoint "
+                + host.getEndpoint()
+                + ". Move or remove it first");
+      }
+    }
+    change.addHosts(old.toBuilder().setEndpoint(host.getEndpoint()).setLeaving(false));
+    return "";
+  }
+
+  private String removeHost(Metadata metadata, MetadataChange.Builder change, String name) {
+    requireFreeHosts();
+    if (metadata.host(name).getLeaving()) {
+      return "";
+    }
+    change.addHosts(metadata.host(name).toBuilder().setLeaving(true));
+    Metadata after = metadata.with(change.build(), 0);
+    Placement placement = new Placement(after, host -> true);
+    if (after.live().stream().anyMatch(group -> placement.repaired(group).contains(name))) {
+      throw new IllegalStateException(
+          "no host can take the replicas of "
+              + name
+              + ". Add one, and wait until it has joined, or lower the number of replicas");
+    }
+    return "";
+  }
+
+  private void requireFreeHosts() {
+    if (!server.settings().wantedHosts().isEmpty()) {
+      throw new IllegalStateException(
+          "the configuration determines the hosts of this cluster; see RaftServer.Builder.hosts");
+    }
+  }
+
+  private static String setReplicas(MetadataChange.Builder change, int count) {
+    change.setReplicas(Metadata.checkReplicas(count));
+    return "";
+  }
+
+  private String createGroup(
+      Metadata metadata, MetadataChange.Builder change, AdminRequest.Create request) {
+    String name = GroupNames.check(request.getName());
+    boolean isDeclared = server.settings().machines().containsKey(name);
+    boolean exists = metadata.named(name).anyMatch(group -> group.getState() == State.LIVE);
+    if (metadata.groups().containsKey(request.getId()) || (exists && !request.hasRestoreMillis())) {
+      return "";
+    } else if (exists) {
+      throw new IllegalStateException(
+          "the group " + name + " exists. Delete it before you restore it");
+    } else if (!server.settings().hasMachine(name)) {
+      return "it has no state machine for " + name + "; see RaftServer.Builder.group";
+    } else if (!isDeclared && metadata.factoryVersion().isEmpty()) {
+      return "no host has registered its factory yet";
+    } else if (!request.hasRestoreMillis()) {
+      archives.requireEmpty(name);
+    }
+    String timeline = request.hasRestoreMillis() ? archives.timeline(request) : "";
+    NewGroups groups = newGroups(metadata);
+    OptionalLong restoreMillis =
+        request.hasRestoreMillis()
+            ? OptionalLong.of(request.getRestoreMillis())
+            : OptionalLong.empty();
+    boolean isEmptyLocks = name.equals(GroupNames.LOCKS) && restoreMillis.isEmpty();
+    return groups
+        .obstacle(name)
+        .or(() -> isEmptyLocks ? formerHolds(metadata) : Optional.empty())
+        .orElseGet(
+            () -> {
+              groups
+                  .create(
+                      name, request.getId(), groups.firstVersions(name, isDeclared), restoreMillis)
+                  .ifPresent(
+                      group -> change.addGroups(group.toBuilder().setRestoreTimeline(timeline)));
+              return "too few hosts have joined";
+            });
+  }
+
+  /** Returns the reason to wait while a process may trust a hold of deleted locks. An empty group would grant it again. */
+  private Optional<String> formerHolds(Metadata metadata) {
+    List<GroupRecord> former = metadata.named(GroupNames.LOCKS).toList();
+    long now = server.runtime().nanoTime();
+    if (!former.equals(formerLocks)) {
+      formerLocks = former;
+      formerLocksSeenAt = now;
+    }
+    return former.isEmpty() || now - formerLocksSeenAt >= LockMachine.TRUST_MAX.toNanos()
+        ? Optional.empty()
+        : Optional.of("it waits for a minute, until the holds of the deleted locks have ended");
+  }
+
+  private NewGroups newGroups(Metadata metadata) {
+    NodeStatus status = replicas.metadataNode().orElseThrow().status();
+    return new NewGroups(
+        metadata, Metadata.epochOf(status), Controller.placement(metadata, status));
+  }
+
+  private String deleteGroup(Metadata metadata, MetadataChange.Builder change, long id) {
+    GroupRecord group = metadata.groups().get(id);
+    if (id == Metadata.GROUP) {
+      throw new IllegalArgumentException("the metadata group can't be deleted");
+    } else if (group != null && group.getState() == State.LIVE) {
+      change.addGroups(
+          group.toBuilder()
+              .setState(State.DELETED)
+              .setDeletedMillis(server.runtime().currentTimeMillis()));
+    }
+    return "";
+  }
+
+  private String undeleteGroup(Metadata metadata, MetadataChange.Builder change, long id) {
+    GroupRecord group = metadata.groups().get(id);
+    if (group == null || group.getState() == State.PURGED) {
+      throw new IllegalStateException("the data of the group is gone. Restore it from an archive");
+    } else if (group.getState() == State.LIVE) {
+      return "";
+    } else if (group.getName().equals(GroupNames.LOCKS)
+        && metadata.named(group.getName()).count() > 1) {
+      throw new IllegalStateException(
+          "the locks have had another group, whose holds and tokens this one may lack. Restore or create them instead");
+    } else if (metadata.named(group.getName()).anyMatch(other -> other.getState() == State.LIVE)) {
+      throw new IllegalStateException(
+          "another group has the name "
+              + group.getName()
+              + ". Delete it first, and repeat this call with the time "
+              + Instant.ofEpochMilli(group.getDeletedMillis()));
+    }
+    return newGroups(metadata)
+        .obstacle(group)
+        .orElseGet(
+            () -> {
+              // A move may have been under way, so any host that still has a replica opens it.
+              GroupRecord live =
+                  group.toBuilder()
+                      .setState(State.LIVE)
+                      .addAllHolders(metadata.hosts().keySet())
+                      .build();
+              change.addGroups(Placement.withPlaces(live, group.getPlacesList()));
+              return "";
+            });
+  }
+
+  private static String releaseName(Metadata metadata, MetadataChange.Builder change, String name) {
+    if (metadata.named(name).noneMatch(group -> group.getState() != State.LIVE)) {
+      throw new IllegalStateException("no deleted group has the name " + name);
+    }
+    metadata
+        .named(name)
+        .filter(group -> group.getState() != State.LIVE && group.getUnconfirmedCount() > 0)
+        .forEach(group -> change.addGroups(group.toBuilder().clearUnconfirmed()));
+    return "";
+  }
+
+  /** A host that runs after all registers again. */
+  private static String declareLost(
+      Metadata metadata, MetadataChange.Builder change, List<String> names) {
+    names.stream()
+        .filter(metadata.hosts()::containsKey)
+        .forEach(
+            name ->
+                change.addHosts(metadata.host(name).toBuilder().clearDirectory().clearReplaced()));
+    change.addAllGroups(HolderRelease.LOST.apply(metadata.groups().values(), names::contains));
+    return "";
+  }
+
+  private CompletableFuture<Bytes> onReplica(
+      AdminRequest.Replica replica, Consumer<AdminRequest.Replica> action) {
+    if (!replica.getHost().equals(server.name())) {
+      return CompletableFuture.completedFuture(
+          Bytes.utf8("this host is " + server.name() + ", not " + replica.getHost()));
+    }
+    return CompletableFuture.supplyAsync(
+        () -> {
+          long age = server.runtime().nanoTime() - replica.getReportedNanos();
+          if (age < 0 || age > REPORT_AGE_NANOS_MAX) {
+            return Bytes.utf8("the request has come too late");
+          }
+          try {
+            action.accept(replica);
+            return Bytes.EMPTY;
+          } catch (IllegalStateException e) {
+            return Bytes.utf8(String.valueOf(e.getMessage()));
+          }
+        },
+        lane);
+  }
+}

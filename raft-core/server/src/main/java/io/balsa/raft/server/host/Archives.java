@@ -1,0 +1,220 @@
+package io.balsa.raft.server.host;
+
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.archive.Archive;
+import io.balsa.raft.archive.ArchivedObject;
+import io.balsa.raft.archive.Archiver;
+import io.balsa.raft.archive.LogPoint;
+import io.balsa.raft.archive.LogTimes;
+import io.balsa.raft.archive.Ownership;
+import io.balsa.raft.archive.Timeline;
+import io.balsa.raft.archive.TimelineReader;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.server.metadata.GroupTags;
+import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.server.wire.ClusterWire.GroupTag;
+import io.balsa.raft.spi.LogStore;
+import io.balsa.raft.spi.SnapshotStore;
+import io.balsa.raft.spi.StateMachine;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Connects the groups of a server with their archives, if it has any. Methods block while they read an archive. */
+final class Archives {
+  private static final Logger log = LoggerFactory.getLogger(Archives.class);
+  private static final long RECHECK_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  final ArchiveReads reads;
+
+  private final ServerContext server;
+  private final Map<String, Archiver> archivers = new ConcurrentHashMap<>();
+
+  /** When the archive last prevented each new group. */
+  private final Map<String, Long> refusedAt = new HashMap<>();
+
+  Archives(ServerContext server) {
+    this.server = server;
+    this.reads = new ArchiveReads(server.runtime());
+  }
+
+  private Optional<Archive> of(String group) {
+    return server.settings().archives().map(archives -> archives.apply(group));
+  }
+
+  /** Archives a replica while it leads, until it stops. */
+  void startArchiver(String name, RaftNode<?> node) {
+    of(name)
+        .ifPresent(
+            archive -> {
+              Archiver archiver =
+                  Archiver.start(
+                      node,
+                      archive,
+                      server.settings().archiverConfig(),
+                      () -> GroupTags.target(node),
+                      () -> Bytes.EMPTY);
+              archivers.put(name, archiver);
+              var unused =
+                  node.stopped().whenComplete((done, failure) -> archivers.remove(name, archiver));
+            });
+  }
+
+  /** Returns the archivers of the running replicas. Thread-safe. */
+  SortedMap<String, Archiver> archivers() {
+    return new TreeMap<>(archivers);
+  }
+
+  /** Like {@link #requireEmpty}, but logs the problem, and repeats neither the check nor the warning for a minute. */
+  boolean allowsNewGroup(String name) {
+    long now = server.runtime().nanoTime();
+    refusedAt.values().removeIf(at -> now - at >= RECHECK_NANOS);
+    if (refusedAt.containsKey(name)) {
+      return false;
+    }
+    try {
+      requireEmpty(name);
+      return true;
+    } catch (IllegalStateException | UncheckedIOException e) {
+      log.warn("{}: not creating the group {}: {}", server.name(), name, e.getMessage());
+      refusedAt.put(name, now);
+      return false;
+    }
+  }
+
+  /** An empty group in place of an archived one would look like a loss of all data. */
+  void requireEmpty(String name) {
+    Optional<Archive> archive = of(name);
+    if (archive.isPresent()
+        && !read(name, () -> archive.get().through(reads::limit).timelineIds()).isEmpty()) {
+      throw new IllegalStateException(
+          "the archive already contains "
+              + name
+              + ". Call RaftAdmin.restoreGroup, or use an empty archive");
+    }
+  }
+
+  /** Returns the id of the timeline that a restore would continue. */
+  String timeline(AdminRequest.Create restore) {
+    String name = restore.getName();
+    Archive archive = require(name);
+    TimelineReader reader =
+        restore.getRestoreTimeline().isEmpty()
+            ? read(name, () -> archive.readAt(restore.getRestoreMillis()))
+            : archive.read(restore.getRestoreTimeline());
+    if (restore.getRestoreMillis() != Long.MAX_VALUE) {
+      requireMoment(name, reader, restore.getRestoreMillis());
+    }
+    return read(name, reader::head).timeline().id();
+  }
+
+  private static void requireMoment(String name, TimelineReader reader, long millis) {
+    List<ArchivedObject> snapshots = read(name, reader::snapshots);
+    LogTimes.Span span = read(name, () -> reader.locate(millis));
+    boolean isEarly =
+        span.after().isPresent()
+            && span.isResolved()
+            && !snapshots.isEmpty()
+            && span.after().get().index() <= snapshots.get(0).last().index();
+    if (!span.isResolved()) {
+      var unused = read(name, () -> reader.lastIndex(millis, span)); // Throws.
+    } else if (isEarly) {
+      throw new IllegalStateException(
+          "the archive of %s doesn't reach back that far: its timeline %s can be restored from %s. Nothing was changed"
+              .formatted(
+                  name, reader.id(), Instant.ofEpochMilli(snapshots.get(0).last().timeMillis())));
+    }
+  }
+
+  private Archive require(String name) {
+    return of(name)
+        .orElseThrow(
+            () ->
+                new IllegalStateException(
+                    server.name() + " has no archive; see RaftServer.Builder.archive"))
+        .through(reads::limit);
+  }
+
+  /** Fills the empty stores and state machine of a group's first voter. */
+  void restore(
+      long cluster,
+      GroupRecord group,
+      Membership first,
+      StateMachine<?> machine,
+      LogStore store,
+      SnapshotStore snapshots) {
+    long millis = group.getRestoreMillis();
+    Archive archive = require(group.getName());
+    if (!read(group.getName(), archive::timelineIds).contains(group.getRestoreTimeline())) {
+      throw new InvalidConfigException(
+          server.name()
+              + " has another archive than the host that accepted the request. Give all hosts the same one");
+    }
+    TimelineReader reader = archive.read(group.getRestoreTimeline());
+    Timeline parent = read(group.getName(), reader::head).timeline();
+    LogPoint moment = millis == Long.MAX_VALUE ? LogPoint.LATEST : LogPoint.ofTime(millis);
+    GroupTag tag =
+        GroupTag.newBuilder().setTimeline(parent.id()).setHistory(parent.history()).build();
+    boolean isOwn = read(group.getName(), () -> isWrittenOnlyBy(cluster, archive.ownership()));
+    LogPoint restored =
+        read(
+            group.getName(),
+            () ->
+                reader.restoreNode(
+                    machine,
+                    moment,
+                    group.getTimeline(),
+                    store,
+                    snapshots,
+                    GroupId.of(group.getId()),
+                    index ->
+                        first.withData(
+                            GroupTags.data(
+                                GroupTags.branch(tag, group.getTimeline(), index).toBuilder()
+                                    .setSucceeds(isOwn)
+                                    .build()))));
+    log.info(
+        "{}: restored {} to entry {} of {}",
+        server.name(),
+        group.getName(),
+        restored.index(),
+        Instant.ofEpochMilli(restored.timeMillis()));
+  }
+
+  private static boolean isWrittenOnlyBy(long cluster, Ownership archive) throws IOException {
+    for (String id : archive.timelines()) {
+      boolean mayLive =
+          List.of(Ownership.Role.OWNER, Ownership.Role.CANDIDATE).contains(archive.role(id));
+      if (mayLive && archive.head(id).filter(head -> head.cluster() == cluster).isEmpty()) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private interface Read<T> {
+    T run() throws IOException;
+  }
+
+  private static <T> T read(String name, Read<T> read) {
+    try {
+      return read.run();
+    } catch (IOException e) {
+      throw new UncheckedIOException("the archive of " + name + ": " + e.getMessage(), e);
+    }
+  }
+}

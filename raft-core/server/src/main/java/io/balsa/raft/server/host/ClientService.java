@@ -1,0 +1,203 @@
+package io.balsa.raft.server.host;
+
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.Outcome;
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.ReadMode;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.HostIdentity;
+import io.balsa.raft.model.NodeStoppedException;
+import io.balsa.raft.model.Participation;
+import io.balsa.raft.model.ReadFailedException;
+import io.balsa.raft.model.RejectReason;
+import io.balsa.raft.server.rpc.Failures;
+import io.balsa.raft.server.rpc.LocalServer;
+import io.balsa.raft.server.rpc.Protobuf;
+import io.balsa.raft.server.rpc.Request;
+import io.balsa.raft.server.rpc.Response;
+import io.balsa.raft.server.rpc.SessionCodec;
+import io.balsa.raft.server.wire.ClientWire.Kind;
+import io.balsa.raft.server.wire.ClientWire.Rank;
+import io.balsa.raft.server.wire.ClientWire.WireRequest;
+import io.balsa.raft.session.SessionGateway;
+import io.balsa.raft.session.SessionLimits;
+import io.balsa.raft.session.SessionResult;
+import io.balsa.raft.spi.Transport.ClientHandler;
+import java.security.cert.X509Certificate;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/** Serves a host's groups and its administration to clients. Thread-safe; no method blocks. */
+final class ClientService implements ClientHandler, LocalServer {
+  private static final SessionLimits LIMITS =
+      SessionLimits.DEFAULT.withCommandsMax(1024).withResultBytesMax(1 << 20);
+
+  private final ServerContext server;
+  private final AdminService admin;
+  private final Map<String, Served> groups = new ConcurrentHashMap<>();
+
+  ClientService(ServerContext server, AdminService admin) {
+    this.server = server;
+    this.admin = admin;
+  }
+
+  @Override
+  public String endpoint() {
+    return server.settings().endpoint();
+  }
+
+  @Override
+  public long cluster() {
+    return server.host().identity().cluster();
+  }
+
+  private SessionLimits limits() {
+    return LIMITS.withTtl(server.settings().sessionTtl());
+  }
+
+  /** Serves a replica until it stops. Refuses the commands that are reserved for members. */
+  void add(
+      String name,
+      RaftNode<SessionResult<Bytes>> node,
+      LongPolls polls,
+      Predicate<Bytes> isReserved) {
+    Served served = new Served(node, new SessionGateway<>(node, limits(), isReserved), polls);
+    groups.put(name, served);
+    var unused =
+        node.stopped()
+            .whenComplete(
+                (done, failure) -> {
+                  groups.remove(name, served);
+                  polls.close();
+                });
+  }
+
+  Optional<RaftNode<?>> node(String group) {
+    return Optional.ofNullable(groups.get(group)).map(Served::node);
+  }
+
+  @Override
+  public Rank rank(String group) {
+    Served served = groups.get(group);
+    return served == null ? Rank.ABSENT : served.rank();
+  }
+
+  @Override
+  public CompletableFuture<Bytes> handle(Optional<X509Certificate> client, Bytes encoded) {
+    WireRequest wire = Protobuf.decode(WireRequest.parser(), encoded);
+    long own = cluster();
+    if (HostIdentity.areForeign(wire.getCluster(), own)) {
+      return CompletableFuture.completedFuture(
+          new Response(Rank.ABSENT, own, Response.rejected(RejectReason.NOT_A_MEMBER)).encode());
+    }
+    boolean isAdministrator =
+        wire.getKind() == Kind.ADMINISTER && server.settings().isAdministrator().test(client);
+    return execute(Request.of(wire), isAdministrator).thenApply(Response::encode);
+  }
+
+  @Override
+  public CompletableFuture<Response> execute(Request request, boolean isAdministrator) {
+    return CompletableFuture.completedFuture(request)
+        .thenCompose(received -> dispatch(received, isAdministrator))
+        .exceptionally(failure -> outcomeOf(request, Failures.unwrap(failure)))
+        .thenApply(outcome -> new Response(rank(request.group()), cluster(), outcome));
+  }
+
+  private CompletableFuture<Outcome<Bytes>> dispatch(Request request, boolean isAdministrator) {
+    return switch (request.kind()) {
+      case ADMINISTER ->
+          admin.execute(request.body(), isAdministrator).thenApply(ClientService::answer);
+      case LOCATE ->
+          CompletableFuture.completedFuture(
+              answer(Bytes.utf8(String.join("\n", server.metadata().state().endpoints()))));
+      case SESSION_LIMITS ->
+          inGroup(
+              request,
+              served ->
+                  CompletableFuture.completedFuture(answer(SessionCodec.encodeLimits(limits()))));
+      case PROPOSE -> inGroup(request, served -> served.propose(request.body()));
+      case LINEARIZABLE -> inGroup(request, served -> served.query(ReadMode.LINEARIZABLE, request));
+      case LEASE -> inGroup(request, served -> served.query(ReadMode.LEASE, request));
+      case LOCAL -> inGroup(request, served -> served.queryLocally(request));
+      case KIND_UNSPECIFIED, UNRECOGNIZED ->
+          CompletableFuture.completedFuture(
+              new Outcome.Refused<>("this host is too old for the request; upgrade it"));
+    };
+  }
+
+  private CompletableFuture<Outcome<Bytes>> inGroup(
+      Request request, Function<Served, CompletableFuture<Outcome<Bytes>>> action) {
+    Served served = groups.get(request.group());
+    return served == null
+        ? CompletableFuture.completedFuture(Response.rejected(RejectReason.NOT_A_MEMBER))
+        : action.apply(served);
+  }
+
+  private static Outcome<Bytes> answer(Bytes body) {
+    return new Outcome.Committed<>(EntryId.ZERO, body);
+  }
+
+  private static Outcome<Bytes> outcomeOf(Request request, Throwable failure) {
+    if (request.kind() == Kind.PROPOSE || failure instanceof NodeStoppedException) {
+      return new Outcome.Unknown<>();
+    }
+    return failure instanceof ReadFailedException read
+        ? Response.rejected(read.reason())
+        : new Outcome.Refused<>(
+            Objects.requireNonNullElse(failure.getMessage(), failure.toString()));
+  }
+
+  private record Served(
+      RaftNode<SessionResult<Bytes>> node, SessionGateway<Bytes> gateway, LongPolls polls) {
+    CompletableFuture<Outcome<Bytes>> propose(Bytes command) {
+      return gateway
+          .propose(command)
+          .thenApply(
+              outcome -> Response.map(outcome, result -> Optional.of(SessionCodec.encode(result))));
+    }
+
+    CompletableFuture<Outcome<Bytes>> queryLocally(Request request) {
+      NodeStatus status = node.status();
+      boolean isBehind = status.appliedIndex() < Math.max(1, request.seenIndex());
+      return query(isBehind ? ReadMode.LINEARIZABLE : ReadMode.LOCAL, request);
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // thenCompose awaits the inner future
+    CompletableFuture<Outcome<Bytes>> query(ReadMode mode, Request request) {
+      return node.query(mode, () -> polls.answer(request))
+          .thenCompose(Function.identity())
+          // A long poll is answered within a batch, whose index the status has only afterwards.
+          .thenCompose(
+              result ->
+                  request.patience().isZero()
+                      ? CompletableFuture.completedFuture(result)
+                      : node.query(ReadMode.LOCAL, () -> result))
+          .thenApply(
+              result -> {
+                NodeStatus status = node.status();
+                return result.size() > Request.BODY_BYTES_MAX
+                    ? new Outcome.Refused<>("the result is larger than 16 MiB; query it in parts")
+                    : new Outcome.Committed<>(
+                        new EntryId(status.term(), status.appliedIndex()), result);
+              });
+    }
+
+    Rank rank() {
+      NodeStatus status = node.status();
+      if (node.stopped().isDone()
+          || status.participation() != Participation.MEMBER
+          || !status.membership().contains(status.self())) {
+        return Rank.ABSENT;
+      } else if (status.leader().isEmpty()) {
+        return Rank.LEADERLESS;
+      }
+      return status.isLeader() ? Rank.LEADER : Rank.FOLLOWER;
+    }
+  }
+}

@@ -1,0 +1,206 @@
+package io.balsa.raft.server.host;
+
+import io.balsa.raft.RaftHost;
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.archive.Archiver;
+import io.balsa.raft.file.FileSnapshotStore;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.HostIdentity;
+import io.balsa.raft.model.NodeStoppedException;
+import io.balsa.raft.model.RaftException;
+import io.balsa.raft.server.controller.Controller;
+import io.balsa.raft.server.locks.JobLeaseAging;
+import io.balsa.raft.server.locks.JobLeaseMachine;
+import io.balsa.raft.server.locks.LockExpiry;
+import io.balsa.raft.server.locks.LockMachine;
+import io.balsa.raft.server.metadata.MetadataMachine;
+import io.balsa.raft.server.rpc.Failures;
+import io.balsa.raft.server.rpc.LocalServer;
+import io.balsa.raft.server.settings.ServerSettings;
+import io.balsa.raft.session.SessionResult;
+import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.StateMachine;
+import io.balsa.raft.spi.Transport;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** The parts of a server that use its directory, from their start to their end. Thread-safe. */
+public final class Host implements AutoCloseable {
+  private static final Duration ARCHIVE_PATIENCE = Duration.ofSeconds(5);
+
+  private final ServerContext context;
+  private final RaftRuntime.Lane lane;
+  private final RaftRuntime.Lane timers;
+  private final Archives archives;
+  private final Replicas replicas;
+  private final HostAgent agent;
+  private final ClientService service;
+  private final CompletableFuture<Void> stopped = new CompletableFuture<>();
+  private volatile boolean isClosing;
+
+  /** After the start, only {@link #lane} uses it. */
+  private BiConsumer<String, RaftNode<?>> onOpen;
+
+  private Host(ServerContext context) {
+    this.context = context;
+    onOpen = context.settings().onOpen();
+    lane = context.runtime().lane("balsa-agent");
+    timers = context.runtime().lane("balsa-server-timer");
+    archives = new Archives(context);
+    replicas = new Replicas(context, archives, lane, timers, new ReplicaListener());
+    Controller controller =
+        new Controller(context.settings(), context.runtime(), archives::allowsNewGroup);
+    agent = new HostAgent(context, replicas, controller, lane);
+    service =
+        new ClientService(context, new AdminService(context, replicas, archives, lane, timers));
+  }
+
+  /** Starts a host, and blocks until it has opened its replicas. Closes everything on failure. */
+  public static Host open(ServerSettings settings, RaftRuntime runtime) {
+    return Startup.run(
+        startup -> {
+          Host host = startup.add(new Host(openStores(settings, runtime, startup)));
+          host.start();
+          return host;
+        });
+  }
+
+  private static ServerContext openStores(
+      ServerSettings settings, RaftRuntime runtime, Startup startup) {
+    Path directory = settings.directory();
+    Transport peers =
+        startup.add(settings.network().transport(settings.self(), settings.endpoint()));
+    RaftHost.Builder host =
+        RaftHost.builder(settings.self())
+            .runtime(runtime)
+            .config(settings.config())
+            .transport(peers)
+            .logStore(startup.add(settings.logStores().apply(directory.resolve("log"))))
+            .snapshotStore(FileSnapshotStore.on(settings.disk(), directory.resolve("snapshots")));
+    settings.seeds().forEach(peers::setEndpoint);
+    startup.handOver(); // The host closes them, even if it fails.
+    return new ServerContext(settings, startup.add(host.start()), peers, new MetadataMachine());
+  }
+
+  private void start() {
+    context.metadata().onChange(agent::wake);
+    replicas.openStored();
+    CompletableFuture<Void> opened =
+        context.host().cluster().thenAcceptAsync(replicas::openMetadata, lane);
+    if (identity().cluster() != 0) {
+      try {
+        context.runtime().join(opened);
+      } catch (CompletionException e) {
+        throw e.getCause() instanceof RaftException failure ? failure : e;
+      }
+    }
+    var unused = opened.exceptionally(this::fail);
+    // Only now: an administrator must not act on an incomplete list of replicas.
+    context.transport().serveClients(service);
+    timers.repeat(context.electionTimeouts(1).dividedBy(2), agent::wake);
+  }
+
+  private @Nullable Void fail(Throwable failure) {
+    if (!isClosing) {
+      stopped.completeExceptionally(Failures.unwrap(failure));
+    }
+    return null;
+  }
+
+  public LocalServer service() {
+    return service;
+  }
+
+  public HostIdentity identity() {
+    return context.host().identity();
+  }
+
+  /** Calls back with the present replica of a group, and with each later one. */
+  public void onOpen(String group, Consumer<RaftNode<?>> callback) {
+    lane.execute(
+        () -> {
+          onOpen =
+              onOpen.andThen(
+                  (name, node) -> {
+                    if (name.equals(group)) {
+                      callback.accept(node);
+                    }
+                  });
+          service.node(group).ifPresent(callback);
+        });
+  }
+
+  public Optional<String> whyNotReady() {
+    return replicas.whyNotReady(context.metadata().state());
+  }
+
+  public SortedMap<String, Archiver> archivers() {
+    return archives.archivers();
+  }
+
+  /** Returns a future that completes when the host is closed, and fails if a disk or the metadata group has failed. */
+  public CompletableFuture<Void> stopped() {
+    return stopped;
+  }
+
+  /** Blocks. If it throws an exception, it can be repeated. */
+  @Override
+  public void close() {
+    isClosing = true;
+    archives.reads.close();
+    flushArchives();
+    lane.shutdown();
+    context.host().close();
+    lane.close();
+    replicas.closeAll();
+    timers.close();
+    stopped.complete(null);
+  }
+
+  /** If the whole cluster stops, no later leader uploads the last commands. */
+  private void flushArchives() {
+    var flushes =
+        archives.archivers().values().stream()
+            .map(Archiver::flush)
+            .toArray(CompletableFuture<?>[]::new);
+    context.runtime().awaitQuietly(CompletableFuture.allOf(flushes), ARCHIVE_PATIENCE);
+  }
+
+  private final class ReplicaListener implements Replicas.Listener {
+    @Override
+    public void onOpen(
+        String name,
+        RaftNode<SessionResult<Bytes>> node,
+        StateMachine<Bytes> machine,
+        LongPolls polls) {
+      Predicate<Bytes> isReserved = command -> false;
+      if (machine instanceof LockMachine locks) {
+        LockExpiry.start(node, locks);
+        isReserved = LockMachine::isExpiry;
+      } else if (machine instanceof JobLeaseMachine jobs) {
+        JobLeaseAging.start(node, jobs);
+        isReserved = JobLeaseMachine::isAging;
+      }
+      onOpen.accept(name, node);
+      service.add(name, node, polls, isReserved);
+    }
+
+    @Override
+    public void onStatusChange() {
+      agent.wake();
+    }
+
+    @Override
+    public void onFailure(NodeStoppedException failure) {
+      var unused = fail(failure);
+    }
+  }
+}

@@ -1,0 +1,272 @@
+package io.balsa.raft.server.host;
+
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.Outcome;
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.NodeStoppedException;
+import io.balsa.raft.model.StorageException;
+import io.balsa.raft.server.controller.Controller;
+import io.balsa.raft.server.controller.GroupMove;
+import io.balsa.raft.server.metadata.HolderRelease;
+import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.metadata.NewGroups;
+import io.balsa.raft.server.rpc.Protobuf;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
+import io.balsa.raft.server.wire.ClusterWire.HostRecord;
+import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
+import io.balsa.raft.spi.RaftRuntime;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes this host follow the metadata: opens and deletes its replicas, moves the groups that it leads, and reports what it has
+ * done. It keeps no plan, so a restart continues whatever was interrupted. Runs on one lane, which may block.
+ */
+final class HostAgent {
+  private static final Logger log = LoggerFactory.getLogger(HostAgent.class);
+
+  private final ServerContext server;
+  private final Replicas replicas;
+  private final Controller controller;
+  private final RaftRuntime.Lane lane;
+  private final AtomicBoolean isScheduled = new AtomicBoolean();
+
+  /** The pending change of each group's membership, and of the metadata. */
+  private final Map<Long, CompletableFuture<?>> moves = new HashMap<>();
+
+  private CompletableFuture<?> proposal = CompletableFuture.completedFuture(null);
+
+  private String lastProblem = "";
+
+  HostAgent(ServerContext server, Replicas replicas, Controller controller, RaftRuntime.Lane lane) {
+    this.server = server;
+    this.replicas = replicas;
+    this.controller = controller;
+    this.lane = lane;
+  }
+
+  /** Runs a round soon. Thread-safe. */
+  void wake() {
+    if (!isScheduled.getAndSet(true)) {
+      lane.execute(this::run);
+    }
+  }
+
+  private void run() {
+    isScheduled.set(false);
+    try {
+      replicas.reopenMetadata();
+      replicas.finishClosing();
+      replicas.open.values().forEach(replica -> replica.catchUp(this::wake));
+      Replica metadata = replicas.open.get(Metadata.GROUP);
+      if (metadata != null && metadata.hasCaughtUp()) {
+        reconcile(replicas.metadataNode().orElseThrow());
+      }
+      lastProblem = "";
+    } catch (NodeStoppedException e) {
+      log.debug("{}: the host has stopped", server.name(), e);
+    } catch (StorageException | InvalidConfigException e) {
+      if (!lastProblem.equals(e.toString())) {
+        log.error("{}: can't follow the metadata; retrying", server.name(), e);
+      }
+      lastProblem = e.toString();
+    }
+  }
+
+  private void reconcile(RaftNode<Boolean> node) {
+    Metadata metadata = server.metadata().state();
+    requireRecordedKind(metadata.host(server.name()));
+    MetadataChange.Builder change = metadata.change();
+    moves.values().removeIf(CompletableFuture::isDone);
+    for (GroupRecord group : metadata.groups().values()) {
+      if (group.getId() != Metadata.GROUP) {
+        follow(group);
+      }
+      Replica replica = replicas.open.get(group.getId());
+      if (replica != null
+          && replica.isRunning()
+          && !replicas.isClosing(group.getId())
+          && group.getState() == State.LIVE) {
+        lead(metadata, group, replica, change);
+      }
+    }
+    if (!proposal.isDone()) {
+      return;
+    }
+    // A new directory can't confirm that the earlier one has stopped a group.
+    HolderRelease release =
+        isReplaced(metadata) ? HolderRelease.UNCONFIRMED : HolderRelease.CONFIRMED;
+    List<GroupRecord> stopped =
+        metadata.groups().values().stream()
+            .filter(group -> !replicas.open.containsKey(group.getId()))
+            .toList();
+    change.addAllGroups(release.apply(stopped, server.name()::equals));
+    NodeStatus status = node.status();
+    if (metadata.version() == 0 || !recordForgotten(metadata, change)) {
+      if (Metadata.isEmpty(change) && status.isLeader()) {
+        change = controller.nextChange(metadata, status);
+      }
+      register(metadata, status, change);
+    }
+    if (!Metadata.isEmpty(change) && status.leader().isPresent()) {
+      Metadata.truncate(change, server.settings().config().commandBytesMax());
+      proposal = node.propose(Protobuf.encode(change)).thenAccept(this::wakeIfCommitted);
+    }
+  }
+
+  /** A host that has lost its disk must not open replicas of the wrong kind. */
+  private void requireRecordedKind(HostRecord record) {
+    if (record.hasWitness() && record.getWitness() != server.settings().isWitness()) {
+      throw new InvalidConfigException(
+          "a host can't become or stop being a witness. Start "
+              + server.name()
+              + " as before, or remove it and add it with an empty directory");
+    }
+  }
+
+  private void wakeIfCommitted(Outcome<?> outcome) {
+    if (outcome instanceof Outcome.Committed) {
+      wake();
+    }
+  }
+
+  /** Opens, stops or deletes this host's replica of a group. */
+  private void follow(GroupRecord group) {
+    long id = group.getId();
+    boolean isStored =
+        replicas.files.running.containsKey(id) || replicas.files.deleted.containsKey(id);
+    Replica replica = replicas.open.get(id);
+    if (group.getState() == State.PURGED && isStored && replica == null) {
+      replicas.delete(id);
+    } else if (group.getState() != State.LIVE && isStored) {
+      replicas.closeThen(id, () -> {});
+      // If the state machine blocks, a restart must not open it again.
+      replicas.files.markDeleted(id, group.getName());
+    } else if (group.getState() == State.LIVE && !replicas.isClosing(id)) {
+      if (replica != null && replica.isSupersededBy(group)) {
+        log.warn(
+            "{}: replacing its replica of {}, because the group was recovered without it",
+            server.name(),
+            group.getName());
+        replicas.setAside(id);
+      } else if (group.getHoldersList().contains(server.name())) {
+        replicas.ensureOpen(group);
+      } else if (isStored && Metadata.isSettled(group)) {
+        replicas.deleteIfNotAfter(group);
+      }
+    }
+  }
+
+  /** Takes the next step of a move, if this host leads the group. */
+  private void lead(
+      Metadata metadata, GroupRecord group, Replica replica, MetadataChange.Builder change) {
+    NodeStatus status = replica.status();
+    if (!status.isLeader()) {
+      return;
+    }
+    GroupMove move = new GroupMove(metadata, group, status);
+    GroupRecord report = move.report();
+    if (!report.equals(group)) {
+      change.addGroups(report);
+    } else if (!moves.containsKey(group.getId())) {
+      move.nextChange()
+          .ifPresent(
+              next ->
+                  moves.put(
+                      group.getId(),
+                      replica
+                          .node()
+                          .orElseThrow()
+                          .changeMembership(next)
+                          .thenAccept(this::wakeIfCommitted)));
+    }
+  }
+
+  /** Records this host's directory, the first version of a factory, and that the metadata of this epoch has all of its groups. */
+  private void register(Metadata metadata, NodeStatus status, MetadataChange.Builder change) {
+    HostRecord old = metadata.hosts().get(server.name());
+    if (old == null || change.getHostsCount() + change.getRemovedHostsCount() > 0) {
+      return;
+    }
+    boolean isWitness = server.settings().isWitness();
+    HostRecord own =
+        old.toBuilder()
+            .setDirectory(server.host().identity().directory())
+            .setReplaced(isReplaced(metadata))
+            .setEpoch(Metadata.epochOf(status))
+            .setWitness(isWitness)
+            .clearDeclaredGroups()
+            .addAllDeclaredGroups(server.settings().machines().keySet())
+            .build();
+    if (!own.equals(old)) {
+      change.addHosts(own);
+    }
+    if (metadata.factoryVersion().isEmpty()) {
+      server.settings().factoryVersion().ifPresent(change::setFactoryVersion);
+    }
+  }
+
+  /** Returns whether a group may still count the vote of an earlier directory of this host. */
+  private boolean isReplaced(Metadata metadata) {
+    HostRecord own = metadata.host(server.name());
+    long directory = server.host().identity().directory();
+    boolean hasChanged = own.getDirectory() != 0 && own.getDirectory() != directory;
+    return (hasChanged || own.getReplaced())
+        && metadata.groups().values().stream()
+            .filter(group -> group.getHoldersList().contains(own.getName()))
+            .map(group -> replicas.open.get(group.getId()))
+            .anyMatch(replica -> replica == null || !replica.votesWith(directory));
+  }
+
+  /** Records one stored group that a recovery of the metadata has lost, if there is any. Returns whether it has. */
+  private boolean recordForgotten(Metadata metadata, MetadataChange.Builder change) {
+    SortedMap<Long, String> stored = new TreeMap<>(replicas.files.deleted);
+    stored.putAll(replicas.files.running);
+    stored.keySet().removeIf(metadata.groups()::containsKey);
+    for (Map.Entry<Long, String> group : stored.entrySet()) {
+      Replica replica = replicas.open.get(group.getKey());
+      Membership members =
+          replica == null
+              ? Membership.ofVoters(List.of(server.settings().self()))
+              : replica.status().membership();
+      if (!members.voters().isEmpty()) {
+        change.addGroups(
+            GroupMove.adopt(forgotten(metadata, group.getKey(), group.getValue()), members));
+        return true;
+      }
+      replicas.delete(group.getKey()); // It has received nothing yet.
+    }
+    return false;
+  }
+
+  /** If the name has another group by now, the forgotten one counts as deleted. Its leader reports any later epoch. */
+  private GroupRecord forgotten(Metadata metadata, long id, String name) {
+    boolean isDeleted =
+        replicas.files.deleted.containsKey(id)
+            || metadata.named(name).anyMatch(other -> other.getState() == State.LIVE);
+    log.warn(
+        "{}: the metadata has lost the group {} (g{}); recording it again{}",
+        server.name(),
+        name,
+        id,
+        isDeleted ? " as deleted" : "");
+    GroupRecord.Builder group =
+        GroupRecord.newBuilder().setId(id).setName(name).setTimeline(NewGroups.firstTimeline(id));
+    return isDeleted
+        ? group
+            .setState(State.DELETED)
+            .setDeletedMillis(server.runtime().currentTimeMillis())
+            .build()
+        : group.build();
+  }
+}

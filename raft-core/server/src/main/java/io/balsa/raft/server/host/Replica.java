@@ -1,0 +1,129 @@
+package io.balsa.raft.server.host;
+
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.Participation;
+import io.balsa.raft.server.metadata.GroupTags;
+import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.rpc.Failures;
+import io.balsa.raft.server.rpc.Protobuf;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A replica of a group on this host. Thread-safe.
+ *
+ * @param node empty for a witness
+ * @param stopped fails with the reason if the replica has failed
+ * @param closer stops the replica, and closes its state machine. Blocks; idempotent
+ * @param leaderSeenAt the last time at which the replica was known to hear a leader, or else the time of its start
+ * @param barrier the last attempt to catch up with the leader, if any
+ */
+record Replica(
+    GroupId id,
+    Supplier<NodeStatus> statuses,
+    Optional<RaftNode<?>> node,
+    CompletableFuture<Void> stopped,
+    Runnable closer,
+    AtomicLong leaderSeenAt,
+    AtomicReference<@Nullable CompletableFuture<?>> barrier) {
+  NodeStatus status() {
+    return statuses.get();
+  }
+
+  boolean isRunning() {
+    return !stopped.isDone();
+  }
+
+  boolean isBlank() {
+    return status().participation() == Participation.BLANK;
+  }
+
+  /** Returns whether a read barrier has succeeded since the start. Until then, a replayed log shows states that are long past. */
+  boolean hasCaughtUp() {
+    CompletableFuture<?> last = barrier.get();
+    return node.isEmpty() || (last != null && last.isDone() && !last.isCompletedExceptionally());
+  }
+
+  /** Starts a read barrier, unless one is pending or has succeeded. For one thread at a time. */
+  void catchUp(Runnable onCaughtUp) {
+    CompletableFuture<?> last = barrier.get();
+    if (node.isPresent() && isRunning() && (last == null || last.isCompletedExceptionally())) {
+      CompletableFuture<?> next = node.get().readBarrier();
+      barrier.set(next);
+      var unused = next.thenRun(onCaughtUp);
+    }
+  }
+
+  /**
+   * Returns whether the group has committed that this replica votes with this directory. A witness may answer from an outdated
+   * membership, which is harmless for a deletion: witnesses alone can't serve a group.
+   */
+  boolean votesWith(long directory) {
+    NodeStatus status = status();
+    return hasCaughtUp()
+        && Objects.equals(status.committedMembership().directories().get(status.self()), directory);
+  }
+
+  long epoch() {
+    return Metadata.epochOf(status());
+  }
+
+  /** Returns whether a recovery has replaced this replica's history. */
+  boolean isSupersededBy(GroupRecord group) {
+    NodeStatus status = status();
+    boolean isRival =
+        status.membershipId().epoch() == group.getEpoch()
+            && epoch() == group.getEpoch()
+            && group.getEpoch() > 0
+            && !GroupTags.of(status.membership()).getTimeline().equals(group.getTimeline());
+    return !isBlank() && (epoch() < group.getEpoch() || isRival);
+  }
+
+  /** @param tooLate completes with false when the caller no longer waits for a linearizable read */
+  CompletableFuture<ReplicaReport> report(CompletableFuture<Boolean> tooLate) {
+    ReplicaReport.Builder report = ReplicaReport.newBuilder().setGroup(id.value());
+    if (!isRunning()) {
+      return stopped.handle(
+          (done, failure) ->
+              report
+                  .setFailure(
+                      failure == null
+                          ? "it is being opened again"
+                          : String.valueOf(Failures.unwrap(failure).getMessage()))
+                  .build());
+    }
+    CompletableFuture<Boolean> read =
+        node.map(data -> data.readBarrier().handle((index, failure) -> failure == null))
+            .orElseGet(() -> CompletableFuture.completedFuture(status().leader().isPresent()));
+    return tooLate.applyToEither(
+        read,
+        isReady -> {
+          NodeStatus status = status();
+          return report
+              .setBlank(isBlank())
+              .setWitness(node.isEmpty())
+              .setRemoved(status.participation() == Participation.REMOVED)
+              .setReady(isReady)
+              .setLeader(status.leader().map(NodeId::value).orElse(""))
+              .setStall(status.stall().map(Object::toString).orElse(""))
+              .setEpoch(epoch())
+              .setTerm(status.term())
+              .setVotingTerm(status.lastForVoting().term())
+              .setVotingIndex(status.lastForVoting().index())
+              .setLastTerm(status.lastTerm())
+              .setLastIndex(status.lastIndex())
+              .setMembership(Protobuf.wrap(status.membership().encode()))
+              .build();
+        });
+  }
+}

@@ -1,0 +1,157 @@
+package io.balsa.raft.server.host;
+
+import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.model.StorageException;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.spi.RaftRuntime;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+
+/** The files of a server that belong to no store. Blocks; used on one thread at a time. */
+final class ReplicaFiles {
+  /*
+   *   log/, snapshots/   the stores
+   *   state/ID/          the directory of a state machine
+   *   groups/ID          contains the name of a group, whose replica runs even while the metadata is unavailable
+   *   deleted/ID         the same for a deleted group, whose data is kept for a while, and during a restore
+   *   kind               whether the replicas are those of a data host or of a witness
+   *   superseded/        see SupersededReplicas
+   */
+  private static final String RUNNING = "groups";
+  private static final String DELETED = "deleted";
+  private static final String KIND = "kind";
+
+  private final Disk disk;
+  private final Path root;
+
+  /** A copy of the two directories. */
+  final SortedMap<Long, String> running;
+
+  final SortedMap<Long, String> deleted;
+
+  final SupersededReplicas superseded;
+
+  private interface Step<T> {
+    T run() throws IOException;
+  }
+
+  ReplicaFiles(ServerContext server, RaftRuntime.Lane lane, Predicate<GroupRecord> isHealthy) {
+    this.disk = server.settings().disk();
+    this.root = server.settings().directory();
+    this.superseded = onDisk(() -> SupersededReplicas.open(server, lane, isHealthy));
+    this.running = onDisk(() -> list(root.resolve(RUNNING)));
+    this.deleted = onDisk(() -> list(root.resolve(DELETED)));
+    running.keySet().forEach(group -> unmark(DELETED, deleted, group)); // A crash can leave both.
+    String kind = server.settings().isWitness() ? "witness" : "data host";
+    String stored = onDisk(() -> storedKind(kind));
+    if (!stored.equals(
+        kind)) { // A witness in the place of a data host would acknowledge commands, and discard
+      // them.
+      throw new InvalidConfigException(
+          "%s belongs to a %s, which can't become a %s. Start %s as before, or remove it and add it with an empty directory"
+              .formatted(root, stored, kind, server.name()));
+    }
+  }
+
+  /** A directory without replicas takes the configured kind. */
+  private String storedKind(String configured) throws IOException {
+    if (running.isEmpty() && deleted.isEmpty()) {
+      disk.replace(root, KIND, Bytes.utf8(configured).toByteArray());
+    }
+    return Bytes.wrap(disk.read(root.resolve(KIND))).toUtf8();
+  }
+
+  private SortedMap<Long, String> list(Path directory) throws IOException {
+    disk.createDirectories(directory);
+    SortedMap<Long, String> names = new TreeMap<>();
+    for (String file : disk.list(directory)) {
+      if (file.matches("\\d{1,18}")) {
+        names.put(Long.parseLong(file), Bytes.wrap(disk.read(directory.resolve(file))).toUtf8());
+      }
+    }
+    return names;
+  }
+
+  void markRunning(long group, String name) {
+    mark(RUNNING, running, group, name);
+    unmark(DELETED, deleted, group);
+  }
+
+  void markDeleted(long group, String name) {
+    mark(DELETED, deleted, group, name);
+    unmark(RUNNING, running, group);
+  }
+
+  /** Deletes the state first, so that a crash leaves no files without a mark. */
+  void forget(long group) {
+    deleteState(group);
+    unmark(RUNNING, running, group);
+    unmark(DELETED, deleted, group);
+  }
+
+  /** Returns the directory of a state machine, and creates it if necessary. */
+  Path state(long group) {
+    Path directory = root.resolve("state").resolve(Long.toString(group));
+    return onDisk(
+        () -> {
+          disk.createDirectories(directory);
+          return directory;
+        });
+  }
+
+  void deleteState(long group) {
+    Path state = state(group);
+    delete(
+        onDisk(
+            () -> {
+              superseded.finish(GroupId.of(group), state);
+              return state;
+            }));
+  }
+
+  private void mark(String directory, Map<Long, String> copy, long group, String name) {
+    if (!copy.containsKey(group)) {
+      copy.put(
+          group,
+          onDisk(
+              () -> {
+                disk.replace(
+                    root.resolve(directory), Long.toString(group), Bytes.utf8(name).toByteArray());
+                return name;
+              }));
+    }
+  }
+
+  private void unmark(String directory, Map<Long, String> copy, long group) {
+    if (copy.containsKey(group)) {
+      delete(root.resolve(directory).resolve(Long.toString(group)));
+      copy.remove(group);
+    }
+  }
+
+  private void delete(Path path) {
+    var unused =
+        onDisk(
+            () -> {
+              disk.deleteAll(path);
+              disk.force(Objects.requireNonNull(path.getParent()));
+              return path;
+            });
+  }
+
+  private <T> T onDisk(Step<T> step) {
+    try {
+      return step.run();
+    } catch (IOException e) {
+      throw new StorageException("can't use " + root + ": " + e, e);
+    }
+  }
+}

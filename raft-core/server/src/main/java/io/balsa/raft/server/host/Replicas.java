@@ -1,0 +1,553 @@
+package io.balsa.raft.server.host;
+
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.OfflineLog;
+import io.balsa.raft.RaftHost;
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.RaftWitness;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.NodeStoppedException;
+import io.balsa.raft.model.RestoredState;
+import io.balsa.raft.model.Role.Stall;
+import io.balsa.raft.model.StorageException;
+import io.balsa.raft.server.metadata.GroupTags;
+import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.metadata.NewGroups;
+import io.balsa.raft.server.rpc.Protobuf;
+import io.balsa.raft.server.settings.ServerSettings;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.session.SessionResult;
+import io.balsa.raft.session.SessionStateMachine;
+import io.balsa.raft.session.SessionStateMachine.ResultCodec;
+import io.balsa.raft.spi.DurableStateMachine;
+import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.StateMachine;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Opens, closes, deletes and recovers the replicas of a host. Changes block, and run on the lane of the {@link HostAgent}. */
+final class Replicas {
+  private static final Logger log = LoggerFactory.getLogger(Replicas.class);
+
+  /** A replica that has heard no leader for this many election timeouts can be recovered. */
+  private static final int LEADERLESS_ELECTIONS = 3;
+
+  private static final int CLOSING_AT_ONCE_MAX = 64;
+  private static final Duration RESTORE_RETRY_PAUSE = Duration.ofSeconds(10);
+
+  final ReplicaFiles files;
+
+  /** Any thread may read the open replicas, and the reasons why others can't be opened. */
+  final Map<Long, Replica> open = new ConcurrentSkipListMap<>();
+
+  final Map<Long, String> failures = new ConcurrentSkipListMap<>();
+
+  private final ServerContext server;
+  private final RaftHost host;
+  private final Archives archives;
+  private final RaftRuntime.Lane timers;
+  private final Listener listener;
+  private final RaftRuntime.Pool closers;
+
+  /** The open replicas that are being closed. */
+  private final Map<Long, Closing> closing = new TreeMap<>();
+
+  private volatile Optional<RaftNode<Boolean>> metadataNode = Optional.empty();
+
+  private record Closing(CompletableFuture<Void> closed, Runnable next) {}
+
+  interface Listener {
+    /** Called before a replica with data starts. */
+    void onOpen(
+        String name,
+        RaftNode<SessionResult<Bytes>> node,
+        StateMachine<Bytes> machine,
+        LongPolls polls);
+
+    void onStatusChange();
+
+    /** Called if the metadata group or the whole host has failed. */
+    void onFailure(NodeStoppedException failure);
+  }
+
+  Replicas(
+      ServerContext server,
+      Archives archives,
+      RaftRuntime.Lane lane,
+      RaftRuntime.Lane timers,
+      Listener listener) {
+    this.server = server;
+    this.host = server.host();
+    this.archives = archives;
+    this.timers = timers;
+    this.listener = listener;
+    this.closers = server.runtime().pool("balsa-close", CLOSING_AT_ONCE_MAX);
+    this.files = new ReplicaFiles(server, lane, this::isHealthy);
+  }
+
+  /** Returns this host's replica of the metadata group; empty until the host belongs to a cluster. Thread-safe. */
+  Optional<RaftNode<Boolean>> metadataNode() {
+    return metadataNode;
+  }
+
+  /** Opens the metadata group. Its first voters are the founders of the cluster. */
+  void openMetadata(Membership founders) {
+    GroupId id = GroupId.of(Metadata.GROUP);
+
+    server.metadata().reset();
+    RaftNode<Boolean> node = host.createGroup(id, server.metadata(), ifFirstVoter(id, founders));
+    node.onFailure(listener::onFailure);
+    node.onRemoved(
+        () -> log.info("{}: this host isn't a part of the cluster at present", server.name()));
+    register(id, node::status, node::addListener, Optional.of(node), node.stopped(), node::close);
+    node.start();
+    metadataNode = Optional.of(node);
+  }
+
+  /** Opens the replicas that ran before the last stop. */
+  void openStored() {
+    new TreeMap<>(files.running).forEach((group, name) -> tryOpen(group, name, Membership.NONE));
+  }
+
+  /** Opens a replica, unless it is open or has failed. It begins the group if its directory is one of the first voters. */
+  void ensureOpen(GroupRecord group) {
+    GroupId id = GroupId.of(group.getId());
+    Replica replica = open.get(group.getId());
+    // A crash between the mark and the first write leaves a replica that has never been used.
+    boolean isUnused =
+        replica == null
+            || (replica.isRunning()
+                && replica.status().term() == 0
+                && replica.status().membership().voters().isEmpty());
+    if (!isUnused || failures.containsKey(group.getId()) || isNameInUse(group)) {
+      return;
+    }
+    Membership first =
+        group.getFirstMembership().isEmpty()
+            ? Membership.NONE
+            : Membership.decode(Protobuf.unwrap(group.getFirstMembership()));
+    Membership initial = ifFirstVoter(id, first);
+    if (replica == null || !initial.voters().isEmpty()) {
+      close(group.getId());
+      if (group.hasRestoreMillis() && !initial.voters().isEmpty() && !tryRestore(group, initial)) {
+        return;
+      }
+      files.markRunning(group.getId(), group.getName());
+      tryOpen(group.getId(), group.getName(), initial);
+    }
+  }
+
+  /** Clients find a replica by its name, so the former group of this name must stop first. */
+  private boolean isNameInUse(GroupRecord group) {
+    return !files.running.containsKey(group.getId())
+        && (files.running.containsValue(group.getName())
+            || closing.keySet().stream().map(files.deleted::get).anyMatch(group.getName()::equals));
+  }
+
+  private Membership ifFirstVoter(GroupId id, Membership first) {
+    return isOwnVoter(first) && !host.deletedGroups().contains(id) ? first : Membership.NONE;
+  }
+
+  private boolean tryRestore(GroupRecord group, Membership first) {
+    GroupId id = GroupId.of(group.getId());
+    files.markDeleted(
+        group.getId(),
+        group.getName()); // A restart must not open a part of the data, and a purge must find it.
+    return attempt(
+        group.getId(),
+        group.getName(),
+        "restore",
+        () ->
+            host.useStores(
+                id,
+                (store, snapshots) -> {
+                  if (store.open(id).isEmpty()) {
+                    files.deleteState(group.getId());
+                    snapshots.delete(id);
+                    withMachine(
+                        group.getId(),
+                        group.getName(),
+                        machine ->
+                            archives.restore(
+                                host.identity().cluster(),
+                                group,
+                                first,
+                                machine,
+                                store,
+                                snapshots));
+                  }
+                }));
+  }
+
+  private void tryOpen(long group, String name, Membership initial) {
+    var unused = attempt(group, name, "open", () -> open(GroupId.of(group), name, initial));
+  }
+
+  /** A group that can't be opened doesn't stop the others. A full disk is no lasting failure, nor is an error of an object store. */
+  private boolean attempt(long group, String name, String action, Runnable step) {
+    try {
+      step.run();
+      return true;
+    } catch (NodeStoppedException e) {
+      throw e;
+    } catch (RuntimeException | LinkageError e) {
+      log.error("{}: can't {} its replica of {} (g{})", server.name(), action, name, group, e);
+      if (!StorageException.isShortage(e)) {
+        String failure = "can't " + action + " it: " + e.getMessage();
+        failures.put(group, failure);
+        if (e.getCause() instanceof ArchiveReads.UnavailableException) {
+          timers.schedule(RESTORE_RETRY_PAUSE, () -> failures.remove(group, failure));
+        }
+      }
+      return false;
+    }
+  }
+
+  private void open(GroupId id, String name, Membership initial) {
+    if (server.settings().isWitness()) {
+      RaftWitness witness = host.openWitness(id, initial);
+      register(
+          id,
+          witness::status,
+          witness::addListener,
+          Optional.empty(),
+          witness.stopped(),
+          witness::close);
+      return;
+    }
+    if (host.deletedGroups().contains(id)) {
+      files.deleteState(id.value()); // A crash may have interrupted the deletion.
+    }
+    StateMachine<Bytes> machine = newMachine(id.value(), name);
+    LongPolls polls = new LongPolls(machine, timers);
+    RaftNode<SessionResult<Bytes>> node;
+    try {
+      SessionStateMachine<Bytes> sessions = SessionStateMachine.of(machine, ResultCodec.BYTES);
+      sessions.afterChange(polls::onChange);
+      node = host.createGroup(id, sessions, initial);
+    } catch (RuntimeException e) {
+      closeMachine(machine);
+      throw e;
+    }
+    node.onRemoved(listener::onStatusChange); // A move is no reason for a warning.
+    AtomicBoolean isClosed = new AtomicBoolean();
+    register(
+        id,
+        node::status,
+        node::addListener,
+        Optional.of(node),
+        node.stopped(),
+        () -> {
+          node.close();
+          if (!isClosed.getAndSet(true)) {
+            closeMachine(machine);
+          }
+        });
+    log.info("{}: opened its replica of {} (g{})", server.name(), name, id.value());
+    listener.onOpen(name, node, machine, polls);
+    node.start();
+    archives.startArchiver(name, node);
+  }
+
+  private void register(
+      GroupId id,
+      Supplier<NodeStatus> statuses,
+      Consumer<Consumer<NodeStatus>> addListener,
+      Optional<RaftNode<?>> node,
+      CompletableFuture<Void> stopped,
+      Runnable closer) {
+    AtomicLong leaderSeenAt = new AtomicLong(server.runtime().nanoTime());
+    AtomicBoolean hadLeader = new AtomicBoolean();
+    open.put(
+        id.value(),
+        new Replica(id, statuses, node, stopped, closer, leaderSeenAt, new AtomicReference<>()));
+    addListener.accept(
+        status -> {
+          if (hadLeader.getAndSet(status.leader().isPresent())) {
+            leaderSeenAt.set(server.runtime().nanoTime());
+          }
+          listener.onStatusChange();
+        });
+  }
+
+  /** See {@code RaftServer.whyNotReady}. Thread-safe. */
+  Optional<String> whyNotReady(Metadata metadata) {
+    if (metadata.host(server.name()).getDirectory() != host.identity().directory()) {
+      return Optional.of("it hasn't joined a cluster; see RaftAdmin.bootstrap and addHost");
+    }
+    for (GroupRecord group : metadata.live()) {
+      Replica replica = open.get(group.getId());
+      boolean stillVotes =
+          replica != null
+              && group.getHoldersList().contains(server.name())
+              && replica.status().committedMembership().isVoter(server.settings().self());
+      if (!isReady(group) && (stillVotes || group.getPlacesList().contains(server.name()))) {
+        return Optional.of(
+            "its replica of " + group.getName() + " has no leader, or hasn't caught up");
+      }
+    }
+    return Optional.empty();
+  }
+
+  private boolean isReady(GroupRecord group) {
+    Replica replica = open.get(group.getId());
+    return replica != null
+        && replica.isRunning()
+        && replica.status().leader().isPresent()
+        && !replica.isBlank()
+        && replica.hasCaughtUp()
+        && isOwnVoter(replica.status().committedMembership());
+  }
+
+  private boolean isOwnVoter(Membership members) {
+    NodeId self = server.settings().self();
+    return members.isVoter(self)
+        && members.directories().getOrDefault(self, 0L) == host.identity().directory();
+  }
+
+  /** Returns whether a group is gone for good, or has arrived at its places, as far as this host can see. */
+  private boolean isHealthy(GroupRecord group) {
+    return group.getState() == GroupRecord.State.PURGED
+        || (group.getState() == GroupRecord.State.LIVE
+            && Metadata.isSettled(group)
+            && (isReady(group) || !group.getPlacesList().contains(server.name())));
+  }
+
+  /**
+   * Stops a replica on another thread, because its state machine may block for good. {@link #finishClosing} then takes the next
+   * step. Has no effect while the replica is being closed.
+   */
+  void closeThen(long group, Runnable next) {
+    Replica replica = open.get(group);
+    if (replica == null) {
+      close(group);
+      next.run();
+    } else if (!isClosing(group)) {
+      CompletableFuture<Void> closed = CompletableFuture.runAsync(replica.closer(), closers);
+      closing.put(group, new Closing(closed, next));
+      var unused = closed.whenComplete((done, failure) -> listener.onStatusChange());
+    }
+  }
+
+  boolean isClosing(long group) {
+    return closing.containsKey(group);
+  }
+
+  void finishClosing() {
+    new TreeMap<>(closing)
+        .forEach(
+            (group, pending) -> {
+              if (pending.closed().isDone()) {
+                close(group);
+                pending.next().run();
+              }
+            });
+  }
+
+  /** Stops a replica, and keeps its data. Waits for its state machine. */
+  private void close(long group) {
+    Optional.ofNullable(closing.remove(group))
+        .map(Closing::closed)
+        .ifPresent(server.runtime()::join);
+    Optional.ofNullable(open.get(group)).map(Replica::closer).ifPresent(Runnable::run);
+    open.remove(group);
+    failures.remove(group);
+  }
+
+  void closeAll() {
+    List.copyOf(open.keySet()).forEach(this::close);
+    closers.close();
+  }
+
+  /** Deletes a replica that its group no longer needs. */
+  void delete(long group) {
+    close(group);
+    host.deleteGroup(GroupId.of(group));
+    files.forget(group);
+  }
+
+  /** Deletes a replica whose history a recovery has replaced, and keeps a copy for a while. */
+  void setAside(long group) {
+    GroupId id = GroupId.of(group);
+    closeThen(
+        group,
+        () -> {
+          host.useStores(id, (store, snapshots) -> files.superseded.begin(id, store, snapshots));
+          delete(group);
+        });
+  }
+
+  /**
+   * Deletes a replica that has moved away, unless its log shows that it was added again in a later generation. It is closed
+   * first, so that it can't become a voter after the check.
+   */
+  void deleteIfNotAfter(GroupRecord group) {
+    Predicate<Membership> isAfter =
+        members -> GroupTags.of(members).getGeneration() > group.getSettled();
+    Replica replica = open.get(group.getId());
+    if (replica != null && isAfter.test(replica.status().membership())) {
+      return;
+    }
+    closeThen(
+        group.getId(),
+        () -> {
+          if (!isAfter.test(storedMembership(GroupId.of(group.getId())))) {
+            delete(group.getId());
+          } else if (replica != null) {
+            tryOpen(group.getId(), group.getName(), Membership.NONE);
+          }
+        });
+  }
+
+  /** Returns the newest membership in the log of a closed replica. */
+  private Membership storedMembership(GroupId group) {
+    AtomicReference<RestoredState> read = new AtomicReference<>();
+    host.useStores(group, (store, snapshots) -> read.set(store.open(group)));
+    RestoredState stored = Objects.requireNonNull(read.get());
+    return stored.membershipAt(stored.lastIndex()).membership();
+  }
+
+  /** Makes a replica the only voter of its group, in a new timeline, and in an epoch after its own and the known one. */
+  void recover(long group, long epoch, long knownEpoch) {
+    Replica replica = requireLeaderless(group, epoch);
+    String name =
+        group == Metadata.GROUP ? Metadata.NAME : Objects.requireNonNull(files.running.get(group));
+    log.warn(
+        "{}: becoming the only voter of {}, as an administrator has requested",
+        server.name(),
+        name);
+    close(group);
+    String timeline = "g" + NewGroups.newId(server.runtime());
+    Function<Membership, Membership.Data> data =
+        old ->
+            GroupTags.data(
+                GroupTags.branch(GroupTags.of(old), timeline, replica.status().lastIndex()));
+    Consumer<StateMachine<?>> recovery =
+        machine -> {
+          Optional<EntryId> applied =
+              machine instanceof DurableStateMachine<?> durable
+                  ? Optional.of(durable.lastApplied())
+                  : Optional.empty();
+          host.useStores(
+              replica.id(),
+              (store, snapshots) ->
+                  OfflineLog.makeOnlyVoter(
+                      store,
+                      snapshots,
+                      replica.id(),
+                      server.settings().self(),
+                      applied,
+                      data,
+                      knownEpoch));
+        };
+    try {
+      if (group == Metadata.GROUP) {
+        recovery.accept(server.metadata());
+      } else {
+        withMachine(group, name, recovery::accept);
+      }
+    } finally {
+      reopen(group, name);
+    }
+  }
+
+  /** Empties this host's replica of the metadata group, so that it can join a recovered one. */
+  void discardMetadata(long epoch) {
+    Replica replica = requireLeaderless(Metadata.GROUP, epoch);
+    close(Metadata.GROUP);
+    host.deleteGroup(replica.id());
+    reopenMetadata();
+  }
+
+  /** Opens the metadata group if a recovery has closed it. A full disk can make several calls necessary. */
+  void reopenMetadata() {
+    if (metadataNode.isPresent() && !open.containsKey(Metadata.GROUP)) {
+      openMetadata(server.runtime().join(host.cluster()));
+    }
+  }
+
+  private void reopen(long group, String name) {
+    if (group == Metadata.GROUP) {
+      reopenMetadata();
+    } else {
+      tryOpen(group, name, Membership.NONE);
+    }
+  }
+
+  private Replica requireLeaderless(long group, long epoch) {
+    Replica replica = open.get(group);
+    if (replica == null
+        || !replica.isRunning()
+        || isClosing(group)
+        || replica.isBlank()
+        || replica.epoch() != epoch) {
+      throw new IllegalStateException(
+          server.name() + " has no running replica of g" + group + " in epoch " + epoch);
+    }
+    long silence = server.runtime().nanoTime() - replica.leaderSeenAt().get();
+    if (replica.status().leader().isPresent()
+        || silence < server.electionTimeouts(LEADERLESS_ELECTIONS).toNanos()) {
+      throw new IllegalStateException(
+          server.name() + " has recently started, or heard a leader of g" + group);
+    }
+    Optional<Stall> stall = replica.status().stall();
+    if (stall.isPresent()) { // It might never stop.
+      throw new IllegalStateException(
+          "the replica of g" + group + " on " + server.name() + " is stalled: " + stall.get());
+    }
+    return replica;
+  }
+
+  private StateMachine<Bytes> newMachine(long group, String name) {
+    ServerSettings settings = server.settings();
+    StateMachine<Bytes> machine = settings.newMachine(name, files.state(group));
+    int version = machine.version();
+    if (!settings.machines().containsKey(name)
+        && version != settings.factoryVersion().orElse(version)) {
+      closeMachine(machine);
+      throw new InvalidConfigException(
+          "the state machine of %s has version %d, but its factory has %d. Pass the version to RaftServer.Builder.groups, or delete the group"
+              .formatted(name, version, settings.factoryVersion().getAsInt()));
+    }
+    return machine;
+  }
+
+  private void withMachine(long group, String name, Consumer<StateMachine<?>> task) {
+    StateMachine<Bytes> machine = newMachine(group, name);
+    try {
+      task.accept(SessionStateMachine.of(machine, ResultCodec.BYTES));
+    } finally {
+      closeMachine(machine);
+    }
+  }
+
+  private void closeMachine(StateMachine<Bytes> machine) {
+    try {
+      if (machine instanceof AutoCloseable closeable) {
+        closeable.close();
+      }
+    } catch (Exception e) {
+      log.error("{}: failed to close a state machine", server.name(), e);
+    }
+  }
+}

@@ -1,0 +1,24 @@
+package io.balsa.raft.server.host;
+
+import io.balsa.raft.RaftHost;
+import io.balsa.raft.server.metadata.MetadataMachine;
+import io.balsa.raft.server.settings.ServerSettings;
+import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.Transport;
+import java.time.Duration;
+
+/** The parts of a server that its components share. */
+record ServerContext(
+    ServerSettings settings, RaftHost host, Transport transport, MetadataMachine metadata) {
+  String name() {
+    return settings.self().value();
+  }
+
+  RaftRuntime runtime() {
+    return host.runtime();
+  }
+
+  Duration electionTimeouts(int count) {
+    return Duration.ofNanos(count * settings.config().electionTimeoutNanos());
+  }
+}

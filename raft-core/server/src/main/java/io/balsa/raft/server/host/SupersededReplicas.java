@@ -1,0 +1,157 @@
+package io.balsa.raft.server.host;
+
+import io.balsa.raft.file.FileLogStore;
+import io.balsa.raft.file.FileSnapshotStore;
+import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Entry;
+import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.PersistBatch;
+import io.balsa.raft.model.RestoredState;
+import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.model.StorageException;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.spi.LogStore;
+import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.SnapshotStore;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the replicas that a recovery has replaced for a while, because they may have the only copy of the commands that it has
+ * lost. Each becomes a directory with {@code log}, {@code snapshots} and {@code state}. Runs on the lane of the {@link HostAgent}.
+ */
+final class SupersededReplicas {
+  private static final Logger log = LoggerFactory.getLogger(SupersededReplicas.class);
+  private static final int CHUNK_BYTES = 1 << 20;
+
+  private final ServerContext server;
+  private final RaftRuntime.Lane lane;
+  private final Disk disk;
+  private final Path root;
+  private final Predicate<GroupRecord> isHealthy;
+
+  private SupersededReplicas(
+      ServerContext server, RaftRuntime.Lane lane, Predicate<GroupRecord> isHealthy) {
+    this.server = server;
+    this.lane = lane;
+    this.isHealthy = isHealthy;
+    this.disk = server.settings().disk();
+    this.root = server.settings().directory().resolve("superseded");
+  }
+
+  /** Starts the retention of the existing copies again. A wrong wall clock therefore can't shorten it. */
+  static SupersededReplicas open(
+      ServerContext server, RaftRuntime.Lane lane, Predicate<GroupRecord> isHealthy)
+      throws IOException {
+    SupersededReplicas copies = new SupersededReplicas(server, lane, isHealthy);
+    copies.disk.createDirectories(copies.root);
+    copies.disk.list(copies.root).forEach(name -> copies.deleteLater(copies.root.resolve(name)));
+    return copies;
+  }
+
+  /** Copies the log and the snapshot of a closed replica. {@link #finish} must follow its deletion from the stores. */
+  void begin(GroupId group, LogStore store, SnapshotStore snapshots) {
+    Path copy = unfinished(group);
+    try {
+      disk.deleteAll(copy);
+      try (LogStore target = FileLogStore.on(disk, copy.resolve("log"), CHUNK_BYTES)) {
+        copyLog(group, store, target);
+      }
+      try (SnapshotStore target = FileSnapshotStore.on(disk, copy.resolve("snapshots"))) {
+        copySnapshot(group, snapshots, target);
+      }
+    } catch (IOException e) {
+      throw new StorageException("can't write " + copy + ": " + e, e);
+    }
+  }
+
+  /** Moves the directory of the state machine to the copy, if {@link #begin} has made one, also before a crash. */
+  void finish(GroupId group, Path state) throws IOException {
+    Path copy = unfinished(group);
+    if (!disk.exists(copy)) {
+      return;
+    }
+    if (!disk.exists(copy.resolve("state"))) {
+      disk.rename(state, copy.resolve("state"));
+      disk.force(copy);
+    }
+    Path finished = root.resolve(group + "-" + server.runtime().currentTimeMillis());
+    disk.rename(copy, finished);
+    disk.force(root);
+    log.warn(
+        "{}: keeps its former replica of {} in {} for {}",
+        server.name(),
+        group,
+        finished,
+        server.settings().retention());
+    deleteLater(finished);
+  }
+
+  private Path unfinished(GroupId group) {
+    return root.resolve(group + ".tmp");
+  }
+
+  private static void copyLog(GroupId group, LogStore source, LogStore target) {
+    RestoredState stored = source.open(group);
+    var unused = target.open(group);
+    long batch = 1;
+    target.persist(
+        List.of(
+            new PersistBatch(
+                group,
+                batch,
+                Optional.of(stored.hardState()),
+                Optional.of(stored.base()),
+                List.of())));
+    for (long next = stored.base().index() + 1; next <= stored.lastIndex(); ) {
+      List<Entry> entries = source.read(group, next, stored.lastIndex() + 1, CHUNK_BYTES);
+      target.persist(
+          List.of(new PersistBatch(group, ++batch, Optional.empty(), Optional.empty(), entries)));
+      next += entries.size();
+    }
+  }
+
+  private static void copySnapshot(GroupId group, SnapshotStore source, SnapshotStore target)
+      throws IOException {
+    SnapshotMeta meta = source.latest(group).orElse(null);
+    if (meta == null) {
+      return;
+    }
+    try (InputStream in = source.open(group, meta);
+        SnapshotStore.Writer out = target.create(group, meta)) {
+      for (byte[] chunk; (chunk = in.readNBytes(CHUNK_BYTES)).length > 0; ) {
+        out.write(Bytes.wrap(chunk));
+      }
+      out.commit();
+    }
+  }
+
+  private static boolean isCopyOf(GroupRecord group, Path copy) {
+    return String.valueOf(copy.getFileName()).matches(GroupId.of(group.getId()) + "[-.].*");
+  }
+
+  /** While its group isn't healthy, a copy may be the last one, so its retention begins again. */
+  private void deleteLater(Path copy) {
+    lane.schedule(
+        server.settings().retention(),
+        () -> {
+          try {
+            if (server.metadata().state().groups().values().stream()
+                .anyMatch(group -> isCopyOf(group, copy) && isHealthy.test(group))) {
+              disk.deleteAll(copy);
+            } else {
+              deleteLater(copy);
+            }
+          } catch (IOException e) {
+            log.warn("{}: can't delete {}", server.name(), copy, e);
+          }
+        });
+  }
+}

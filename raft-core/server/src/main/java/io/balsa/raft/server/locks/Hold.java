@@ -1,0 +1,121 @@
+package io.balsa.raft.server.locks;
+
+import io.balsa.raft.server.wire.LocksWire.Request;
+import java.time.Duration;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** A request for a permit, from waiting to its release. {@code Hold} has the contracts. Thread-safe; no method blocks. */
+public final class Hold {
+  public static final Duration NO_TIMEOUT = Duration.ofDays(36_500);
+
+  final Request request;
+  final Duration ttl;
+  final Duration timeout;
+  final CompletableFuture<Hold> acquired = new CompletableFuture<>();
+  final CompletableFuture<Void> released = new CompletableFuture<>();
+
+  private final CompletableFuture<Void> lost = new CompletableFuture<>();
+  private final LockClient client;
+  private final long requestedAt;
+
+  // The following fields are guarded by the monitor of this object.
+  private State state = new Waiting();
+  private long token;
+
+  /** A hold goes through these states in this order, and may skip the second. */
+  private sealed interface State {}
+
+  private record Waiting() implements State {}
+
+  private record Held(LeaseValidity validity) implements State {}
+
+  private record Ended() implements State {}
+
+  Hold(LockClient client, Request request, Duration ttl, Duration timeout) {
+    this.client = client;
+    this.request = request;
+    this.ttl = ttl;
+    this.timeout = timeout;
+    this.requestedAt = client.clock.nanoTime();
+  }
+
+  /** Returns how long the application still waits for the hold. */
+  long remainingNanos() {
+    return timeout.toNanos() - (client.clock.nanoTime() - requestedAt);
+  }
+
+  public synchronized long token() {
+    return token;
+  }
+
+  public synchronized boolean isValid() {
+    return state instanceof Held held && held.validity().isValid();
+  }
+
+  public CompletableFuture<Void> lost() {
+    return lost.copy();
+  }
+
+  public CompletableFuture<Void> release() {
+    close();
+    return lost.isDone() ? lost() : released.copy();
+  }
+
+  public void close() {
+    end(null);
+  }
+
+  /** Returns a future that completes with this object. Cancelling it withdraws the request. */
+  public CompletableFuture<Hold> acquired() {
+    return acquired;
+  }
+
+  long number() {
+    return request.getNumber();
+  }
+
+  synchronized boolean isEnded() {
+    return state instanceof Ended;
+  }
+
+  synchronized void grant(long granted, LeaseValidity validity) {
+    if (state instanceof Waiting) {
+      state = new Held(validity);
+      token = granted;
+    }
+  }
+
+  /** Passes a granted hold to the application. */
+  void deliver() {
+    if (token() != 0) {
+      acquired.complete(this);
+    }
+  }
+
+  /** Ends the hold against the will of its holder. */
+  void lose() {
+    deliver(); // After a pause, the loss can overtake the delivery.
+    end(new CancellationException("the lease of " + request.getName() + " has ended"));
+  }
+
+  /** @param cause null if the application has released the hold, or has given up waiting */
+  void end(@Nullable Throwable cause) {
+    synchronized (this) {
+      if (state instanceof Ended) {
+        return;
+      }
+      state = new Ended();
+    }
+    client.limitRelease(this);
+    if (cause != null) {
+      lost.complete(null); // The holder stops working before another one starts.
+    }
+    client.release(this);
+    if (cause != null) {
+      acquired.completeExceptionally(
+          cause); // last, because a continuation may ask for the lock again
+    }
+  }
+}

@@ -1,0 +1,159 @@
+package io.balsa.raft.server.locks;
+
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Entry;
+import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.server.wire.JobLeasesWire.JobCommand;
+import io.balsa.raft.server.wire.JobLeasesWire.JobCommand.Action;
+import io.balsa.raft.server.wire.JobLeasesWire.JobLease;
+import io.balsa.raft.server.wire.JobLeasesWire.JobSnapshot;
+import io.balsa.raft.spi.Snapshot;
+import io.balsa.raft.spi.StateMachine;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
+
+/** The state of {@code JobLeases}; see decision 74. It has no clock: {@link JobLeaseAging} reports the ages of the leases. */
+public final class JobLeaseMachine implements StateMachine.Timed<Bytes> {
+  public static final Bytes GRANTED = Bytes.wrap(new byte[] {1});
+  private static final int LEASES_MAX = 10_000;
+
+  private final Map<Long, JobLease> byId = new ConcurrentSkipListMap<>();
+  private final Map<String, JobLease> byJob = new HashMap<>();
+  private volatile long epoch;
+  private long lastId;
+
+  /** The id of a lease without a job or an end, which is as old as the epoch. Epoch 0 has none. */
+  private long barrierId;
+
+  /** Thread-safe. */
+  List<JobLease> leases() {
+    return List.copyOf(byId.values());
+  }
+
+  /** Returns the epoch of the last command. Thread-safe. */
+  long epoch() {
+    return epoch;
+  }
+
+  /** Returns whether a command makes leases older, which no client may do. */
+  public static boolean isAging(Bytes command) {
+    try {
+      return parse(command).getAction() == Action.AGE;
+    } catch (CommandRefusedException e) {
+      return false;
+    }
+  }
+
+  @Override
+  public Bytes apply(Entry entry) {
+    JobCommand command = parse(entry.payload());
+    if (entry.id().epoch() != epoch) {
+      epoch = entry.id().epoch();
+      byId.remove(barrierId);
+      barrierId = ++lastId;
+      put(JobLease.newBuilder().setId(barrierId).setAtMostMillis(Long.MAX_VALUE).build());
+    }
+    Action action = command.getAction();
+    JobLease old = byJob.get(command.getJob());
+    if (action == Action.AGE) {
+      command.getAgesList().forEach(report -> age(report.getId(), report.getAgeMillis()));
+    } else if (action == Action.ACQUIRE && old == null && !mayHaveLostHolder(command)) {
+      start(command);
+    } else if (old == null || !old.getHolder().equals(command.getHolder())) {
+      return Bytes.EMPTY;
+    } else if (action == Action.RELEASE) {
+      put(old.toBuilder().setAtMostMillis(old.getAtLeastMillis()).build());
+    } else if (action == Action.EXTEND && old.getId() > barrierId) {
+      remove(old);
+      start(command);
+    } else {
+      return Bytes.EMPTY;
+    }
+    return GRANTED;
+  }
+
+  /** Returns whether the same lease would still last if the last lost entry had granted it. */
+  private boolean mayHaveLostHolder(JobCommand command) {
+    JobLease barrier = byId.get(barrierId);
+    return barrier != null && barrier.getAgeMillis() <= command.getAtMostMillis();
+  }
+
+  private void start(JobCommand command) {
+    if (byJob.size() >= LEASES_MAX) {
+      throw new CommandRefusedException(
+          "the group already has " + LEASES_MAX + " job leases; use fewer or shorter ones");
+    }
+    put(
+        JobLease.newBuilder()
+            .setId(++lastId)
+            .setJob(command.getJob())
+            .setHolder(command.getHolder())
+            .setAtMostMillis(command.getAtMostMillis())
+            .setAtLeastMillis(command.getAtLeastMillis())
+            .build());
+  }
+
+  private void age(long id, long millis) {
+    JobLease lease = byId.get(id);
+    if (lease != null && millis > lease.getAgeMillis()) {
+      put(lease.toBuilder().setAgeMillis(millis).build());
+    }
+  }
+
+  /** Stores a lease, or removes it if it has ended. */
+  private void put(JobLease lease) {
+    if (lease.getAgeMillis() >= lease.getAtMostMillis()) {
+      remove(lease);
+      return;
+    }
+    byId.put(lease.getId(), lease);
+    if (lease.getId() != barrierId) {
+      byJob.put(lease.getJob(), lease);
+    }
+  }
+
+  private void remove(JobLease lease) {
+    byId.remove(lease.getId());
+    byJob.remove(lease.getJob());
+  }
+
+  private static JobCommand parse(Bytes encoded) {
+    JobCommand command = LockMachine.decode(JobCommand.parser(), encoded);
+    if (command.getAction() == Action.UNRECOGNIZED) {
+      throw new CommandRefusedException("the action for a job lease is unknown");
+    }
+    int chars = Math.max(command.getJob().length(), command.getHolder().length());
+    if (chars > LockMachine.TEXT_CHARS_MAX) {
+      throw new CommandRefusedException(
+          "a job or holder may have at most " + LockMachine.TEXT_CHARS_MAX + " characters");
+    }
+    return command;
+  }
+
+  @Override
+  public Snapshot capture() {
+    JobSnapshot state =
+        JobSnapshot.newBuilder()
+            .setEpoch(epoch)
+            .setLastId(lastId)
+            .setBarrierId(barrierId)
+            .addAllLeases(byId.values())
+            .build();
+    return state::writeDelimitedTo;
+  }
+
+  @Override
+  public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
+    JobSnapshot state = JobSnapshot.parseDelimitedFrom(snapshot);
+    byId.clear();
+    byJob.clear();
+    epoch = state.getEpoch();
+    lastId = state.getLastId();
+    barrierId = state.getBarrierId();
+    state.getLeasesList().forEach(this::put);
+  }
+}

@@ -1,0 +1,286 @@
+package io.balsa.raft.server.locks;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Entry;
+import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.server.locks.LockTable.Owner;
+import io.balsa.raft.server.rpc.Protobuf;
+import io.balsa.raft.server.spi.SelectiveWakeUp;
+import io.balsa.raft.server.wire.LocksWire;
+import io.balsa.raft.server.wire.LocksWire.Leader;
+import io.balsa.raft.server.wire.LocksWire.Lease;
+import io.balsa.raft.server.wire.LocksWire.Request;
+import io.balsa.raft.server.wire.LocksWire.SnapshotHeader;
+import io.balsa.raft.server.wire.LocksWire.Ticket;
+import io.balsa.raft.server.wire.LocksWire.Update;
+import io.balsa.raft.server.wire.LocksWire.UpdateResult;
+import io.balsa.raft.spi.Snapshot;
+import io.balsa.raft.spi.StateMachine;
+import io.balsa.raft.spi.StateMachine.CommandRefusedException;
+import java.io.DataInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Collectors;
+
+/** The state machine of {@code ReplicatedLocks}; see {@code locks.proto} and decision 74. */
+public final class LockMachine implements StateMachine.Timed<Bytes>, SelectiveWakeUp {
+  /*
+   * A recovery or a restore starts a new epoch, and loses the last entries of the old one. These may have granted any lock, so
+   * the first command of an epoch ends all leases and opens a barrier: a lease without an owner, which outlasts every hold of
+   * the old epoch. Nothing is granted until it has expired.
+   *
+   * The lost entries also had higher tokens. Tokens therefore keep up with the time of the entries, in microseconds, and a
+   * new epoch adds a margin.
+   */
+  public static final Duration TTL_MIN = Duration.ofMillis(100);
+  public static final Duration TTL_MAX = Duration.ofDays(1);
+
+  /** Replaces a longer TTL for the holder. A constant, because lost entries could have changed a setting. Never lower it. */
+  public static final Duration TRUST_MAX = Duration.ofMinutes(1);
+
+  public static final int TEXT_CHARS_MAX = 1024;
+  public static final long BYTES_MAX = 128L << 20;
+  private static final int LEASES_MAX = 100_000;
+  private static final int GRANTS_PER_RESULT_MAX = 1024;
+
+  /** In the year 2112. Whatever a clock says, tokens stay below 2^53, so that a double holds them. */
+  private static final long CLOCK_MILLIS_MAX = (1L << 52) / 1000;
+
+  /** Covers lost entries whose leader's clock was ahead. */
+  private static final long CLOCK_MARGIN_MICROS = Duration.ofHours(1).toMillis() * 1000;
+
+  /** Covers lost grants while the tokens are ahead of the clock. */
+  private static final long LOST_GRANTS_MAX = 100_000_000;
+
+  private final long bytesMax;
+  private volatile LockTable table;
+  private volatile long epoch;
+
+  public LockMachine(long bytesMax) {
+    this.bytesMax = bytesMax;
+    this.table = new LockTable(bytesMax);
+  }
+
+  /** Thread-safe. */
+  List<Lease> leases() {
+    return table.leases();
+  }
+
+  /** Returns the epoch of the last command. Thread-safe. */
+  long epoch() {
+    return epoch;
+  }
+
+  @Override
+  public Bytes apply(Entry entry) {
+    LocksWire.Command command = decode(LocksWire.Command.parser(), entry.payload());
+    if (!command.hasExpire() && !isValid(command.getUpdate())) {
+      throw new CommandRefusedException("the command wasn't created by ReplicatedLocks");
+    }
+    boolean isNewEpoch = entry.id().epoch() != epoch;
+    if (command.hasUpdate()
+        && !isNewEpoch
+        && table.leaseCount() >= LEASES_MAX
+        && table.find(command.getUpdate().getLease()) == null) {
+      throw new CommandRefusedException(
+          "the locks already have "
+              + LEASES_MAX
+              + " leases, one for each process and TTL; use fewer different TTLs");
+    }
+    long micros = Math.min(entry.timeMillis(), CLOCK_MILLIS_MAX) * 1000;
+    if (isNewEpoch) {
+      startEpoch(entry, micros);
+    }
+    table.lastToken = Math.max(table.lastToken, micros);
+    if (command.hasUpdate()) {
+      return Protobuf.encode(update(command.getUpdate(), entry.index()));
+    }
+    command.getExpire().getLeasesList().forEach(this::expire);
+    return Bytes.EMPTY;
+  }
+
+  /** Returns whether a command ends leases. Only {@link LockExpiry} may do so, or a client could end the barrier. */
+  public static boolean isExpiry(Bytes command) {
+    try {
+      return decode(LocksWire.Command.parser(), command).hasExpire();
+    } catch (CommandRefusedException e) {
+      return false;
+    }
+  }
+
+  private static boolean isValid(Update update) {
+    return update.getTtlNanos() >= TTL_MIN.toNanos()
+        && update.getTtlNanos() <= TTL_MAX.toNanos()
+        && update.getRequestsList().stream().allMatch(LockMachine::isValid);
+  }
+
+  private static boolean isValid(Request request) {
+    return request.getPermits() > 0
+        && Math.max(request.getName().length(), request.getCandidate().length()) <= TEXT_CHARS_MAX;
+  }
+
+  private void startEpoch(Entry entry, long micros) {
+    LockTable next = new LockTable(bytesMax);
+    next.lastToken = Math.max(table.lastToken + LOST_GRANTS_MAX, micros + CLOCK_MARGIN_MICROS);
+    next.barrier = 0L;
+    next.put(
+        Lease.newBuilder()
+            .setOpenedAt(entry.index())
+            .setSequence(Long.MAX_VALUE) // No update can renew it.
+            .setTtlNanos(TRUST_MAX.toNanos())
+            .build());
+    table = next;
+    epoch = entry.id().epoch();
+  }
+
+  private UpdateResult.Builder update(Update update, long index) {
+    Owner known = table.find(update.getLease());
+    long openedAt = known == null ? index : known.lease.getOpenedAt();
+    boolean hasEnded =
+        update.getOpenedAt() != 0 && (known == null || update.getOpenedAt() != openedAt);
+    if (hasEnded || (known != null && update.getSequence() <= known.lease.getSequence())) {
+      return UpdateResult.newBuilder();
+    }
+    Lease.Builder lease =
+        Lease.newBuilder()
+            .setId(update.getLease())
+            .setOpenedAt(openedAt)
+            .setSequence(update.getSequence())
+            .setTtlNanos(update.getTtlNanos())
+            .setSeenToken(update.getSeenToken());
+    table.put(lease.build());
+    Owner owner = Objects.requireNonNull(table.find(update.getLease()));
+    UpdateResult.Builder result = UpdateResult.newBuilder().setOpenedAt(openedAt);
+    update.getReleasesList().forEach(number -> table.release(owner, number));
+    update
+        .getRequestsList()
+        .forEach(request -> table.request(owner, request).ifPresent(result::addRefusals));
+    if (owner.tickets.isEmpty()) { // It only remains to stop delayed updates.
+      table.put(lease.setTtlNanos(Math.min(update.getTtlNanos(), TRUST_MAX.toNanos())).build());
+    }
+    var grants = owner.unseen.values().iterator();
+    while (grants.hasNext() && result.getGrantsCount() < GRANTS_PER_RESULT_MAX) {
+      result.addGrants(grants.next());
+    }
+    return result.setHasMoreGrants(grants.hasNext());
+  }
+
+  private void expire(Lease lease) {
+    Owner owner = table.find(lease.getId());
+    if (owner != null && owner.lease.equals(lease)) {
+      table.end(owner);
+    }
+  }
+
+  @Override
+  public Bytes query(Bytes encoded) {
+    LocksWire.Query query = decode(LocksWire.Query.parser(), encoded);
+    if (query.hasLease()) {
+      Owner owner = table.find(query.getLease());
+      return Bytes.ofLong(owner == null || owner.unseen.isEmpty() ? 0 : owner.unseen.lastKey());
+    }
+    Leader.Builder leader = Leader.newBuilder();
+    table.leader(query.getElection()).ifPresent(leader::setCandidate);
+    return Protobuf.encode(leader);
+  }
+
+  @Override
+  public Collection<Bytes> takeChangedQueries() {
+    return table.takeWoken().stream().map(LockMachine::grantsQuery).toList();
+  }
+
+  static Bytes grantsQuery(long lease) {
+    return Protobuf.encode(LocksWire.Query.newBuilder().setLease(lease));
+  }
+
+  @Override
+  public Snapshot capture() {
+    List<Lease> leases = table.leases();
+    List<Ticket> tickets = table.tickets();
+    SnapshotHeader.Builder header =
+        SnapshotHeader.newBuilder()
+            .setEpoch(epoch)
+            .setLastToken(table.lastToken)
+            .setLastPosition(table.lastPosition)
+            .setLeases(leases.size())
+            .setTickets(tickets.size());
+    if (table.barrier != null) {
+      header.setBarrier(table.barrier);
+    }
+    return sink -> {
+      for (List<? extends MessageLite> part : List.of(List.of(header.build()), leases, tickets)) {
+        for (MessageLite message : part) {
+          message.writeDelimitedTo(sink);
+        }
+      }
+    };
+  }
+
+  @Override
+  public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
+    SnapshotHeader header = read(SnapshotHeader.parser(), snapshot);
+    LockTable restored = new LockTable(bytesMax);
+    restored.lastToken = header.getLastToken();
+    restored.lastPosition = header.getLastPosition();
+    restored.barrier = header.hasBarrier() ? header.getBarrier() : null;
+    for (int i = 0; i < header.getLeases(); i++) {
+      restored.put(read(Lease.parser(), snapshot));
+    }
+    for (int i = 0; i < header.getTickets(); i++) {
+      restored.add(read(Ticket.parser(), snapshot));
+    }
+    table = restored;
+    epoch = header.getEpoch();
+  }
+
+  private static <M> M read(Parser<M> parser, DataInputStream snapshot) throws IOException {
+    M message = parser.parseDelimitedFrom(snapshot);
+    if (message == null) {
+      throw new EOFException("the snapshot of the locks is too short");
+    }
+    return message;
+  }
+
+  @Override
+  public String describeCommand(Bytes command) {
+    return describe(LocksWire.Command.parser(), command);
+  }
+
+  @Override
+  public String describeResult(Bytes command, Bytes result) {
+    return describe(UpdateResult.parser(), result);
+  }
+
+  private static String describe(Parser<?> parser, Bytes message) {
+    try {
+      return decode(parser, message).toString().replaceAll("\\s+", " ").strip();
+    } catch (CommandRefusedException e) {
+      return message.toString();
+    }
+  }
+
+  @Override
+  public String describeState() {
+    return table.tickets().stream()
+        .map(
+            ticket ->
+                ticket.getRequest().getName()
+                    + (ticket.getToken() == 0 ? " awaited" : " held with " + ticket.getToken()))
+        .collect(Collectors.joining(", "));
+  }
+
+  static <M> M decode(Parser<M> parser, Bytes bytes) {
+    try {
+      return parser.parseFrom(bytes.toByteArray());
+    } catch (InvalidProtocolBufferException e) {
+      throw new CommandRefusedException("the message of the locks is malformed");
+    }
+  }
+}

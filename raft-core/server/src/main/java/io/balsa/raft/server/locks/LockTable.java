@@ -1,0 +1,213 @@
+package io.balsa.raft.server.locks;
+
+import io.balsa.raft.server.wire.LocksWire.Grant;
+import io.balsa.raft.server.wire.LocksWire.Lease;
+import io.balsa.raft.server.wire.LocksWire.Refusal;
+import io.balsa.raft.server.wire.LocksWire.Request;
+import io.balsa.raft.server.wire.LocksWire.Ticket;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The leases of all processes, and a queue of tickets for each name in use. Adding, granting or removing a ticket takes
+ * logarithmic time. Used by the apply thread, but any thread may call {@link #leases}.
+ */
+final class LockTable {
+  /** The estimated heap for a ticket and its queue, without the strings. */
+  private static final int TICKET_BYTES = 512;
+
+  private final long bytesMax;
+  private final Map<Long, Owner> owners = new ConcurrentSkipListMap<>();
+  private final Map<String, Queue> queues = new HashMap<>();
+
+  /** The leases with new grants since {@link #takeWoken}. Not part of the replicated state. */
+  private final SortedSet<Long> woken = new TreeSet<>();
+
+  private long bytes;
+
+  /** Shared by all names, so that tokens rise although unused names are forgotten. */
+  long lastToken;
+
+  long lastPosition;
+
+  /** The lease until whose end no permit is granted. */
+  @Nullable Long barrier;
+
+  /** A lease with its tickets. */
+  static final class Owner {
+    volatile Lease lease = Lease.getDefaultInstance();
+
+    /** By the number of the request. */
+    final TreeMap<Long, Ticket> tickets = new TreeMap<>();
+
+    /** The grants that the process may not have received, by token. */
+    final TreeMap<Long, Grant> unseen = new TreeMap<>();
+  }
+
+  private static final class Queue {
+    final int permits;
+    final TreeMap<Long, Ticket> waiters = new TreeMap<>();
+    int holders;
+    String candidate = "";
+
+    Queue(int permits) {
+      this.permits = permits;
+    }
+  }
+
+  LockTable(long bytesMax) {
+    this.bytesMax = bytesMax;
+  }
+
+  @Nullable Owner find(long lease) {
+    return owners.get(lease);
+  }
+
+  /** Adds or replaces a lease, and keeps its tickets. */
+  void put(Lease lease) {
+    Owner owner = owners.getOrDefault(lease.getId(), new Owner());
+    owner.lease = lease;
+    owner.unseen.headMap(lease.getSeenToken(), true).clear();
+    owners.put(lease.getId(), owner);
+  }
+
+  /** Removes a lease, and passes its permits on. */
+  void end(Owner owner) {
+    List<Ticket> tickets = List.copyOf(owner.tickets.values());
+    tickets.forEach(this::remove);
+    owners.remove(owner.lease.getId());
+    woken.remove(owner.lease.getId());
+    tickets.forEach(ticket -> grant(ticket.getRequest().getName()));
+    if (Objects.equals(barrier, owner.lease.getId())) {
+      barrier = null;
+      new TreeSet<>(queues.keySet()).forEach(this::grant);
+    }
+  }
+
+  /** Appends a ticket to its queue, unless it exists. If the request is refused, it has no ticket afterwards. */
+  Optional<Refusal> request(Owner owner, Request request) {
+    Refusal.Builder refusal = Refusal.newBuilder().setNumber(request.getNumber());
+    if (!owner.tickets.containsKey(request.getNumber())) {
+      Queue queue = queues.get(request.getName());
+      if (queue != null && queue.permits != request.getPermits()) {
+        return Optional.of(
+            refusal.setReason(Refusal.Reason.OTHER_PERMITS).setPermits(queue.permits).build());
+      }
+      if (bytes + bytesOf(request) > bytesMax) {
+        return Optional.of(refusal.setReason(Refusal.Reason.FULL).build());
+      }
+      add(
+          Ticket.newBuilder()
+              .setLease(owner.lease.getId())
+              .setRequest(request)
+              .setPosition(++lastPosition)
+              .build());
+      grant(request.getName());
+    }
+    Ticket ticket = Objects.requireNonNull(owner.tickets.get(request.getNumber()));
+    if (ticket.getToken() != 0 || request.getMayWait()) {
+      return Optional.empty();
+    }
+    remove(ticket);
+    return Optional.of(refusal.setReason(Refusal.Reason.TAKEN).build());
+  }
+
+  void release(Owner owner, long number) {
+    Ticket ticket = owner.tickets.get(number);
+    if (ticket != null) {
+      remove(ticket);
+      grant(ticket.getRequest().getName());
+    }
+  }
+
+  /** Gives the free permits of a name to its first waiters. */
+  private void grant(String name) {
+    Queue queue = queues.get(name);
+    while (barrier == null
+        && queue != null
+        && queue.holders < queue.permits
+        && !queue.waiters.isEmpty()) {
+      Ticket first = queue.waiters.firstEntry().getValue();
+      queue.waiters.remove(first.getPosition());
+      add(first.toBuilder().setToken(++lastToken).build());
+    }
+  }
+
+  /** Adds a ticket, or replaces the one that waited for this grant. */
+  void add(Ticket ticket) {
+    Request request = ticket.getRequest();
+    Owner owner = ownerOf(ticket);
+    if (owner.tickets.put(request.getNumber(), ticket) == null) {
+      bytes += bytesOf(request);
+    }
+    Queue queue =
+        queues.computeIfAbsent(request.getName(), name -> new Queue(request.getPermits()));
+    long token = ticket.getToken();
+    if (token == 0) {
+      queue.waiters.put(ticket.getPosition(), ticket);
+      return;
+    }
+    queue.holders++;
+    queue.candidate = request.getCandidate();
+    if (token > owner.lease.getSeenToken()) {
+      owner.unseen.put(
+          token, Grant.newBuilder().setNumber(request.getNumber()).setToken(token).build());
+      woken.add(ticket.getLease());
+    }
+  }
+
+  private void remove(Ticket ticket) {
+    Request request = ticket.getRequest();
+    ownerOf(ticket).tickets.remove(request.getNumber());
+    ownerOf(ticket).unseen.remove(ticket.getToken());
+    bytes -= bytesOf(request);
+    Queue queue = Objects.requireNonNull(queues.get(request.getName()));
+    if (queue.waiters.remove(ticket.getPosition()) == null) {
+      queue.holders--;
+    }
+    if (queue.holders == 0 && queue.waiters.isEmpty()) {
+      queues.remove(request.getName());
+    }
+  }
+
+  private Owner ownerOf(Ticket ticket) {
+    return Objects.requireNonNull(owners.get(ticket.getLease()));
+  }
+
+  private static long bytesOf(Request request) {
+    return TICKET_BYTES + 2L * request.getSerializedSize();
+  }
+
+  Optional<String> leader(String name) {
+    return Optional.ofNullable(queues.get(name))
+        .filter(queue -> queue.holders > 0)
+        .map(queue -> queue.candidate);
+  }
+
+  Collection<Long> takeWoken() {
+    List<Long> taken = List.copyOf(woken);
+    woken.clear();
+    return taken;
+  }
+
+  int leaseCount() {
+    return owners.size();
+  }
+
+  List<Lease> leases() {
+    return owners.values().stream().map(owner -> owner.lease).toList();
+  }
+
+  List<Ticket> tickets() {
+    return owners.values().stream().flatMap(owner -> owner.tickets.values().stream()).toList();
+  }
+}

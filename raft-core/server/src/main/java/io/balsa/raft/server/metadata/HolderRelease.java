@@ -1,0 +1,48 @@
+package io.balsa.raft.server.metadata;
+
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/**
+ * The ways in which a host ceases to be a holder of a deleted group. None counts majorities, because the metadata learns of a
+ * group's voters only afterwards: a recovery may have made any holder the only one (decision 77).
+ */
+public enum HolderRelease {
+  /** The directory that may vote in the group has stopped its replica. */
+  CONFIRMED,
+  /** The host was removed, or has a new directory. The cluster no longer waits for it, but the group's name stays taken. */
+  UNCONFIRMED,
+  /** The administrator has named the host as lost, which also settles an earlier unconfirmed release. */
+  LOST;
+
+  /** Returns the records that change if these hosts are released. */
+  public List<GroupRecord> apply(Collection<GroupRecord> groups, Predicate<String> hosts) {
+    List<GroupRecord> changed = new ArrayList<>();
+    for (GroupRecord group : groups) {
+      List<String> holders = new ArrayList<>(group.getHoldersList());
+      boolean isChanged = group.getState() != State.LIVE && holders.removeIf(hosts);
+      SortedSet<String> unconfirmed = new TreeSet<>(group.getUnconfirmedList());
+      if (this == LOST) {
+        isChanged |= unconfirmed.removeIf(hosts);
+      } else if (this == UNCONFIRMED && isChanged) {
+        group.getHoldersList().stream().filter(hosts).forEach(unconfirmed::add);
+      }
+      if (isChanged) {
+        changed.add(
+            group.toBuilder()
+                .clearHolders()
+                .addAllHolders(holders)
+                .clearUnconfirmed()
+                .addAllUnconfirmed(unconfirmed)
+                .build());
+      }
+    }
+    return changed;
+  }
+}

@@ -1,0 +1,180 @@
+package io.balsa.raft.server.metadata;
+
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
+import io.balsa.raft.server.wire.ClusterWire.HostRecord;
+import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The hosts and groups of a cluster, as its metadata group has recorded them (decision 77). Immutable.
+ *
+ * @param version the number of changes so far
+ * @param administered the version after the last change by an administrator
+ * @param replicas the wanted number of voters in each group
+ * @param factoryVersion the finalized version of {@code RaftServer.Builder.groups}; empty until a host with a factory has started
+ */
+public record Metadata(
+    long version,
+    long administered,
+    int replicas,
+    OptionalInt factoryVersion,
+    SortedMap<String, HostRecord> hosts,
+    SortedMap<Long, GroupRecord> groups) {
+  public static final Metadata EMPTY =
+      new Metadata(0, 0, 0, OptionalInt.empty(), new TreeMap<>(), new TreeMap<>());
+
+  /** The metadata group has a record like any other. All hosts outside its places are its learners. */
+  public static final long GROUP = 0;
+
+  public static final String NAME = "balsa.metadata";
+
+  private static final int REPLICAS_MAX = 9;
+
+  public static int checkReplicas(int count) {
+    if (count < 1 || count > REPLICAS_MAX) {
+      throw new IllegalArgumentException(
+          "the number of replicas must be 1 to " + REPLICAS_MAX + ", but is " + count);
+    }
+    return count;
+  }
+
+  public static long epochOf(NodeStatus status) {
+    return new EntryId(status.term(), 0).epoch();
+  }
+
+  public static Metadata of(MetadataChange snapshot) {
+    return EMPTY.with(snapshot, snapshot.getVersion());
+  }
+
+  MetadataChange toSnapshot() {
+    MetadataChange.Builder snapshot = change();
+    factoryVersion.ifPresent(snapshot::setFactoryVersion);
+    return snapshot
+        .setAdministered(administered)
+        .setReplicas(replicas)
+        .addAllHosts(hosts.values())
+        .addAllGroups(groups.values())
+        .build();
+  }
+
+  /** Leaves out the purged groups, whose number has no bound, unless a host declares them or must still stop them. */
+  public MetadataChange toReport() {
+    Set<String> declared =
+        hosts.values().stream()
+            .flatMap(host -> host.getDeclaredGroupsList().stream())
+            .collect(Collectors.toSet());
+    List<GroupRecord> shown =
+        groups.values().stream()
+            .filter(
+                group ->
+                    group.getState() != State.PURGED
+                        || group.getHoldersCount() > 0
+                        || declared.contains(group.getName()))
+            .toList();
+    return toSnapshot().toBuilder().clearGroups().addAllGroups(shown).build();
+  }
+
+  /** Returns an empty change, which takes effect only on this state. */
+  public MetadataChange.Builder change() {
+    return MetadataChange.newBuilder().setVersion(version);
+  }
+
+  public static boolean isEmpty(MetadataChange.Builder change) {
+    return !change.hasFactoryVersion()
+        && change.getReplicas()
+                + change.getHostsCount()
+                + change.getGroupsCount()
+                + change.getRemovedHostsCount()
+            == 0;
+  }
+
+  /** Leaves as many groups to a later change as the size of a command demands. A host is removed only with the last of them. */
+  public static void truncate(MetadataChange.Builder change, int bytesMax) {
+    for (MetadataChange whole = change.build();
+        whole.getSerializedSize() > bytesMax;
+        whole = change.build()) {
+      if (whole.getGroupsCount() <= 1) {
+        throw new InvalidConfigException(
+            "the metadata needs a commandBytesMax of at least " + whole.getSerializedSize());
+      }
+      change
+          .clearRemovedHosts()
+          .clearGroups()
+          .addAllGroups(whole.getGroupsList().subList(0, whole.getGroupsCount() / 2));
+    }
+  }
+
+  public Metadata with(MetadataChange change, long newVersion) {
+    SortedMap<String, HostRecord> newHosts = new TreeMap<>(hosts);
+    change.getHostsList().forEach(host -> newHosts.put(host.getName(), host));
+    change.getRemovedHostsList().forEach(newHosts::remove);
+    SortedMap<Long, GroupRecord> newGroups = new TreeMap<>(groups);
+    change.getGroupsList().forEach(group -> newGroups.put(group.getId(), group));
+    return new Metadata(
+        newVersion,
+        Math.max(administered, change.getAdministered()),
+        change.getReplicas() == 0 ? replicas : change.getReplicas(),
+        change.hasFactoryVersion() ? OptionalInt.of(change.getFactoryVersion()) : factoryVersion,
+        newHosts,
+        newGroups);
+  }
+
+  public List<String> endpoints() {
+    return hosts.values().stream().map(HostRecord::getEndpoint).toList();
+  }
+
+  /** Returns the record of a host. One that was removed counts as leaving. */
+  public HostRecord host(String name) {
+    return Objects.requireNonNullElseGet(
+        hosts.get(name), () -> HostRecord.newBuilder().setName(name).setLeaving(true).build());
+  }
+
+  public List<GroupRecord> live() {
+    return groups.values().stream().filter(group -> group.getState() == State.LIVE).toList();
+  }
+
+  /** Returns the live and the deleted groups, sorted by name. */
+  public List<GroupRecord> unpurged() {
+    return groups.values().stream()
+        .filter(group -> group.getState() != State.PURGED)
+        .sorted(Comparator.comparing(GroupRecord::getName))
+        .toList();
+  }
+
+  /** Returns the groups that have or had this name. */
+  public Stream<GroupRecord> named(String name) {
+    return groups.values().stream().filter(group -> group.getName().equals(name));
+  }
+
+  /**
+   * Returns the groups that keep a leaving host in the cluster. A removed host never learns of a deletion, so a deleted group counts
+   * while the hosts that haven't stopped it may be a majority.
+   */
+  public List<GroupRecord> groupsThatNeed(String host) {
+    return groups.values().stream()
+        .filter(group -> group.getHoldersList().contains(host))
+        .filter(
+            group ->
+                group.getState() == State.LIVE
+                    || !isSettled(group)
+                    || 2 * (group.getHoldersCount() + group.getUnconfirmedCount())
+                        > group.getPlacesCount())
+        .toList();
+  }
+
+  public static boolean isSettled(GroupRecord group) {
+    return group.getSettled() == group.getGeneration();
+  }
+}

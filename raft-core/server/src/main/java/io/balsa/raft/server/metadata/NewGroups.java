@@ -1,0 +1,137 @@
+package io.balsa.raft.server.metadata;
+
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.Membership.Versions;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.server.rpc.Protobuf;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.server.wire.ClusterWire.GroupTag;
+import io.balsa.raft.server.wire.ClusterWire.HostRecord;
+import io.balsa.raft.spi.RaftRuntime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** Creates the records of new groups. A name never has two groups that can serve. */
+public final class NewGroups {
+  private final Metadata metadata;
+  private final long epoch;
+  private final Placement placement;
+
+  /** @param epoch the current epoch of the metadata group */
+  public NewGroups(Metadata metadata, long epoch, Placement placement) {
+    this.metadata = metadata;
+    this.epoch = epoch;
+    this.placement = placement;
+  }
+
+  /** Returns why a new group can't take this name now. */
+  public Optional<String> obstacle(String name) {
+    return obstacle(GroupRecord.newBuilder().setName(name).build());
+  }
+
+  /** Returns why this group can't take its name now. */
+  public Optional<String> obstacle(GroupRecord group) {
+    String name = group.getName();
+    SortedSet<String> holders = new TreeSet<>();
+    SortedSet<String> unconfirmed = new TreeSet<>();
+    for (GroupRecord former : metadata.named(name).toList()) {
+      holders.addAll(former.getHoldersList());
+      if (former.getId() != group.getId()) {
+        unconfirmed.addAll(former.getUnconfirmedList());
+      }
+    }
+    if (!holders.isEmpty()) {
+      return Optional.of(
+          "%s haven't confirmed that the former group %s has stopped. Start them, or name them as lost in recover"
+              .formatted(holders, name));
+    } else if (!unconfirmed.isEmpty()) {
+      return Optional.of(
+          "former directories of %s may still serve the deleted group %s. Make sure that they never run again, and call releaseName"
+              .formatted(unconfirmed, name));
+    }
+    // A recovery of the metadata may have lost a group that a host still runs.
+    return metadata.hosts().values().stream()
+        .filter(host -> host.getDirectory() != 0 && host.getEpoch() < epoch)
+        .findAny()
+        .map(host -> host.getName() + " hasn't reported its groups since the last recovery");
+  }
+
+  /** Returns the record of a new group, or empty while too few hosts have registered. */
+  public Optional<GroupRecord> create(
+      String name, long id, Versions versions, OptionalLong restoreMillis) {
+    return placement
+        .forNewGroup()
+        .map(
+            places -> {
+              // One host restores the group, so that the hosts needn't agree on what the archive
+              // contains.
+              List<String> voters = restoreMillis.isPresent() ? places.subList(0, 1) : places;
+              GroupTag tag =
+                  GroupTag.newBuilder()
+                      .setTimeline(firstTimeline(id))
+                      .setHistory(firstTimeline(id))
+                      .build();
+              GroupRecord.Builder group =
+                  GroupRecord.newBuilder()
+                      .setId(id)
+                      .setName(name)
+                      .setTimeline(tag.getTimeline())
+                      .setFirstMembership(
+                          Protobuf.wrap(
+                              firstMembership(voters, tag).withVersions(versions).encode()));
+              restoreMillis.ifPresent(group::setRestoreMillis);
+              return Placement.withPlaces(group.build(), places);
+            });
+  }
+
+  public static String firstTimeline(long group) {
+    return "g" + group;
+  }
+
+  private Membership firstMembership(List<String> voters, GroupTag tag) {
+    Map<NodeId, Long> directories = new TreeMap<>();
+    Map<NodeId, String> endpoints = new TreeMap<>();
+    List<NodeId> witnesses = new ArrayList<>();
+    for (String voter : voters) {
+      HostRecord host = metadata.host(voter);
+      directories.put(NodeId.of(voter), host.getDirectory());
+      endpoints.put(NodeId.of(voter), host.getEndpoint());
+      if (host.getWitness()) {
+        witnesses.add(NodeId.of(voter));
+      }
+    }
+    return Membership.ofVoters(directories.keySet())
+        .withDirectories(directories)
+        .withEndpoints(endpoints)
+        .withWitnesses(witnesses)
+        .withData(GroupTags.data(tag));
+  }
+
+  /**
+   * Limits a new group to the version that its state machine has finalized. Otherwise, a group that is created on upgraded hosts
+   * would keep them from going back. A declared name without an earlier group is unknown to the former release.
+   */
+  public Versions firstVersions(String name, boolean isDeclared) {
+    OptionalInt finalized =
+        isDeclared
+            ? metadata
+                .named(name)
+                .filter(GroupRecord::hasVersion)
+                .mapToInt(GroupRecord::getVersion)
+                .max()
+            : metadata.factoryVersion();
+    return finalized.isPresent() ? Versions.ofNewGroup(finalized.getAsInt()) : Versions.NONE;
+  }
+
+  /** Returns a random id for a group, which is short enough for logs. */
+  public static long newId(RaftRuntime runtime) {
+    return runtime.secureRandom().nextLong(1, 1_000_000_000_000L);
+  }
+}

@@ -1,0 +1,15 @@
+package io.balsa.raft.server.rpc;
+
+import java.util.concurrent.CompletionException;
+
+/** Helps with the failures of futures. */
+public final class Failures {
+  private Failures() {}
+
+  /** Returns the cause that a dependent future has wrapped. */
+  public static Throwable unwrap(Throwable failure) {
+    return failure instanceof CompletionException && failure.getCause() != null
+        ? failure.getCause()
+        : failure;
+  }
+}

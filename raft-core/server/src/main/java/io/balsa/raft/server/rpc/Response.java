@@ -1,0 +1,74 @@
+package io.balsa.raft.server.rpc;
+
+import io.balsa.raft.Outcome;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.RejectReason;
+import io.balsa.raft.server.wire.ClientWire.Rank;
+import io.balsa.raft.server.wire.ClientWire.Rejection;
+import io.balsa.raft.server.wire.ClientWire.WireResponse;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * A host's response. Each one tells the client whether to look for a better host.
+ *
+ * @param cluster the host's cluster; 0 if unknown
+ */
+public record Response(Rank rank, long cluster, Outcome<Bytes> outcome) {
+  public static <T> Outcome<T> rejected(RejectReason reason) {
+    return new Outcome.Rejected<>(reason, Optional.empty());
+  }
+
+  /** Converts the result of a committed command. If the mapper returns empty, the outcome is unknown. */
+  public @SuppressWarnings("unchecked") // Only Committed contains a result.
+  static <A, B> Outcome<B> map(Outcome<A> outcome, Function<A, Optional<B>> mapper) {
+    if (!(outcome instanceof Outcome.Committed<A> committed)) {
+      return (Outcome<B>) outcome;
+    }
+    Optional<B> result = mapper.apply(committed.result());
+    return result.isPresent()
+        ? new Outcome.Committed<>(committed.id(), result.get())
+        : new Outcome.Unknown<>();
+  }
+
+  public Bytes encode() {
+    WireResponse.Builder wire = WireResponse.newBuilder().setRank(rank).setCluster(cluster);
+    if (outcome instanceof Outcome.Committed<Bytes> committed) {
+      wire.setCommitted(
+          WireResponse.Committed.newBuilder()
+              .setTerm(committed.id().term())
+              .setIndex(committed.id().index())
+              .setResult(Protobuf.wrap(committed.result())));
+    } else if (outcome instanceof Outcome.Refused<Bytes> refused) {
+      wire.setRefused(refused.reason());
+    } else if (outcome instanceof Outcome.Rejected<Bytes> rejected) {
+      wire.setRejected(Rejection.valueOf(rejected.reason().name()));
+    }
+    return Protobuf.encode(wire);
+  }
+
+  public static Response decode(Bytes encoded) {
+    WireResponse wire = Protobuf.decode(WireResponse.parser(), encoded);
+    Outcome<Bytes> outcome =
+        switch (wire.getOutcomeCase()) {
+          case COMMITTED -> committed(wire.getCommitted());
+          case REFUSED -> new Outcome.Refused<>(wire.getRefused());
+          case REJECTED -> outcomeOf(wire.getRejected());
+          case OUTCOME_NOT_SET -> new Outcome.Unknown<>();
+        };
+    Rank rank = wire.getRank() == Rank.UNRECOGNIZED ? Rank.LEADERLESS : wire.getRank();
+    return new Response(rank, wire.getCluster(), outcome);
+  }
+
+  private static Outcome<Bytes> committed(WireResponse.Committed wire) {
+    EntryId id = new EntryId(wire.getTerm(), wire.getIndex());
+    return new Outcome.Committed<>(id, Protobuf.unwrap(wire.getResult()));
+  }
+
+  private static Outcome<Bytes> outcomeOf(Rejection rejection) {
+    return rejection == Rejection.UNRECOGNIZED || rejection == Rejection.REJECTION_UNSPECIFIED
+        ? new Outcome.Unknown<>()
+        : rejected(RejectReason.valueOf(rejection.name()));
+  }
+}

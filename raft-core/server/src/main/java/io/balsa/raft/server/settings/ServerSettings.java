@@ -1,0 +1,88 @@
+package io.balsa.raft.server.settings;
+
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.archive.Archive;
+import io.balsa.raft.archive.ArchiverConfig;
+import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.RaftConfig;
+import io.balsa.raft.server.rpc.GroupNames;
+import io.balsa.raft.spi.LogStore;
+import io.balsa.raft.spi.StateMachine;
+import io.balsa.raft.spi.Transport.Network;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * The configuration of a server, as {@code RaftServer.Builder} describes it. Immutable.
+ *
+ * @param seeds includes this host and the wanted hosts
+ * @param wantedHosts empty if an administrator adds and removes the hosts
+ * @param machines the state machines of the declared groups
+ */
+public record ServerSettings(
+    NodeId self,
+    Path directory,
+    SortedMap<NodeId, String> seeds,
+    SortedMap<NodeId, String> wantedHosts,
+    SortedMap<String, Function<Path, StateMachine<Bytes>>> machines,
+    Optional<Factory> factory,
+    int replicas,
+    boolean isWitness,
+    RaftConfig config,
+    Duration sessionTtl,
+    Duration retention,
+    Network network,
+    Disk disk,
+    Function<Path, LogStore> logStores,
+    Optional<Function<String, Archive>> archives,
+    ArchiverConfig archiverConfig,
+    Predicate<Optional<X509Certificate>> isAdministrator,
+    BiConsumer<String, RaftNode<?>> onOpen) {
+  /** Opens the state machines of the groups that aren't declared. */
+  public record Factory(BiFunction<String, Path, StateMachine<Bytes>> machines, int version) {}
+
+  public ServerSettings {
+    seeds = Collections.unmodifiableSortedMap(new TreeMap<>(seeds));
+    wantedHosts = Collections.unmodifiableSortedMap(new TreeMap<>(wantedHosts));
+    machines = Collections.unmodifiableSortedMap(new TreeMap<>(machines));
+  }
+
+  public String endpoint() {
+    return Objects.requireNonNull(seeds.get(self));
+  }
+
+  /** Returns the version of the factory, unless this host runs no state machines from one. */
+  public OptionalInt factoryVersion() {
+    return factory.isEmpty() || isWitness
+        ? OptionalInt.empty()
+        : OptionalInt.of(factory.get().version());
+  }
+
+  public boolean hasMachine(String name) {
+    return machines.containsKey(name) || (factory.isPresent() && !GroupNames.isReserved(name));
+  }
+
+  public StateMachine<Bytes> newMachine(String name, Path state) {
+    if (!hasMachine(name)) {
+      throw new InvalidConfigException(
+          "this host declares no group " + name + ". Upgrade it, or delete the group");
+    }
+    return machines
+        .getOrDefault(name, path -> factory.orElseThrow().machines().apply(name, path))
+        .apply(state);
+  }
+}

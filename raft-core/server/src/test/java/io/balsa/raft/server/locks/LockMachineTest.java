@@ -1,0 +1,178 @@
+package io.balsa.raft.server.locks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Entry;
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.server.rpc.Protobuf;
+import io.balsa.raft.server.wire.LocksWire;
+import io.balsa.raft.server.wire.LocksWire.Expire;
+import io.balsa.raft.server.wire.LocksWire.Grant;
+import io.balsa.raft.server.wire.LocksWire.Lease;
+import io.balsa.raft.server.wire.LocksWire.Refusal;
+import io.balsa.raft.server.wire.LocksWire.Request;
+import io.balsa.raft.server.wire.LocksWire.Update;
+import io.balsa.raft.server.wire.LocksWire.UpdateResult;
+import io.balsa.raft.spi.StateMachine.CommandRefusedException;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+final class LockMachineTest {
+  private static final long HOUR_MILLIS = Duration.ofHours(1).toMillis();
+
+  private LockMachine machine = new LockMachine(LockMachine.BYTES_MAX);
+  private long term = 1;
+  private long index;
+  private long timeMillis = 1_900_000_000_000L;
+
+  private Bytes apply(LocksWire.Command.Builder command) {
+    Bytes encoded = Protobuf.encode(command);
+    return machine.apply(Entry.command(new EntryId(term, ++index), encoded).withTime(timeMillis));
+  }
+
+  private UpdateResult apply(Update.Builder update) {
+    return LockMachine.decode(
+        UpdateResult.parser(), apply(LocksWire.Command.newBuilder().setUpdate(update)));
+  }
+
+  private Update.Builder update(long lease) {
+    return Update.newBuilder().setLease(lease).setSequence(index + 1).setTtlNanos(1_000_000_000);
+  }
+
+  private Update.Builder request(long lease, String name) {
+    return update(lease)
+        .addRequests(
+            Request.newBuilder()
+                .setNumber(name.hashCode())
+                .setName(name)
+                .setPermits(1)
+                .setMayWait(true));
+  }
+
+  private void expire(List<Lease> leases) {
+    var unused =
+        apply(LocksWire.Command.newBuilder().setExpire(Expire.newBuilder().addAllLeases(leases)));
+  }
+
+  private byte[] capture() throws IOException {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    machine.capture().writeTo(new DataOutputStream(bytes));
+    return bytes.toByteArray();
+  }
+
+  private void restore(byte[] snapshot) throws IOException {
+    machine = new LockMachine(LockMachine.BYTES_MAX);
+    machine.restore(SnapshotMeta.NONE, new DataInputStream(new ByteArrayInputStream(snapshot)));
+  }
+
+  @Test
+  void releaseWakesOnlyTheSuccessor() throws IOException {
+    for (long lease = 100; lease > 0; lease--) {
+      apply(request(lease, "x"));
+    }
+    restore(capture());
+    var unused = machine.takeChangedQueries();
+    apply(update(100).addReleases("x".hashCode()));
+    assertThat(machine.takeChangedQueries()).containsExactly(LockMachine.grantsQuery(99));
+  }
+
+  /** Takes about a second, but minutes if each command visits all waiters. */
+  @Test
+  @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void waitersOfOneLockDoNotSlowAnother() {
+    for (long lease = 2; lease < 80_000; lease++) {
+      apply(request(lease, "hot"));
+    }
+    var unused = machine.takeChangedQueries();
+
+    for (int i = 0; i < 40_000; i++) {
+      apply(request(1, "other").addReleases("other".hashCode()));
+      assertThat(machine.takeChangedQueries()).hasSize(1);
+    }
+  }
+
+  @Test
+  void delayedUpdateLeavesNoTicket() {
+    Update.Builder delayed = request(1, "x");
+    index++;
+    apply(update(1).addReleases("x".hashCode()));
+    apply(delayed);
+    assertThat(apply(request(2, "x")).getGrantsList()).hasSize(1);
+  }
+
+  @Test
+  void delayedUpdateDoesNotReviveAnExpiredLease() {
+    Update.Builder first = request(1, "x");
+    long openedAt = apply(first).getOpenedAt();
+    expire(machine.leases());
+    apply(first);
+    assertThat(apply(update(1).setOpenedAt(openedAt)).getOpenedAt()).isZero();
+  }
+
+  @Test
+  void holdSurvivesCommandsOfOthersAndStaleExpiry() {
+    apply(request(1, "x"));
+    List<Lease> stale = machine.leases();
+    apply(update(1));
+    expire(stale);
+    expire(List.of(machine.leases().get(0).toBuilder().setId(0).build()));
+    assertThat(apply(update(2).addReleases("x".hashCode())).getGrantsList()).isEmpty();
+    assertThat(apply(request(2, "x")).getGrantsList()).isEmpty();
+  }
+
+  @Test
+  void fullTableRefusesOnlyNewRequests() {
+    machine = new LockMachine(1000);
+    apply(request(1, "x"));
+    assertThat(apply(request(2, "y")).getRefusalsList())
+        .extracting(Refusal::getReason)
+        .containsExactly(Refusal.Reason.FULL);
+    assertThat(apply(request(1, "x")).getRefusalsList()).isEmpty();
+    apply(update(1).addReleases("x".hashCode()));
+    assertThat(apply(request(2, "y")).getGrantsList()).hasSize(1);
+  }
+
+  @Test
+  void malformedCommandIsRefused() {
+    for (Update.Builder update : List.of(update(1).setTtlNanos(-1), request(1, "x".repeat(1025)))) {
+      assertThatThrownBy(() -> apply(update)).isInstanceOf(CommandRefusedException.class);
+    }
+    assertThat(machine.leases()).isEmpty();
+  }
+
+  /** The time of the surviving entries stands still, because they are ahead of the new leader's clock. */
+  @Test
+  void tokensRiseInANewEpochAlthoughTheLostLeadersClockWasAhead() throws IOException {
+    for (long lostMillis :
+        List.of(HOUR_MILLIS - 1, 0L)) { // The second time, tokens are ahead of all clocks.
+      byte[] backup = capture();
+      timeMillis += lostMillis;
+      Grant lost = apply(request(1, "x")).getGrants(0);
+      timeMillis -= lostMillis;
+      restore(backup);
+      term += EntryId.TERMS_PER_EPOCH;
+      expire(List.of());
+      List<Lease> barrier = machine.leases();
+      restore(capture());
+      assertThat(apply(request(2, "y")).getGrantsList()).isEmpty();
+      expire(barrier);
+      assertThat(apply(update(2)).getGrants(0).getToken()).isGreaterThan(lost.getToken());
+    }
+  }
+
+  @Test
+  void tokensFitADoubleWhateverTheClockSays() {
+    timeMillis = Long.MAX_VALUE;
+    assertThat(apply(request(1, "x")).getGrants(0).getToken()).isBetween(1L, 1L << 53);
+  }
+}
