@@ -60,10 +60,7 @@
           </execution>
         </executions>
       </plugin>
-      <!--
-        Classes that are compiled against protobuf 4 don't link with 3.25. For the compiler, the old jar on the module path hides the
-        new one on the class path.
-      -->
+      <!-- Classes that are compiled against protobuf 4 don't link with 3.25, so the compiler sees the old classes. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
@@ -72,8 +69,7 @@
             <id>default-compile</id>
             <configuration>
               <compilerArgs combine.children="append">
-                <arg>--module-path=${project.build.directory}/oldest-protobuf/protobuf-java-${protoc.version}.jar</arg>
-                <arg>--add-modules=ALL-MODULE-PATH</arg>
+                <arg>--patch-module=com.google.protobuf=${project.build.directory}/oldest-protobuf/protobuf-java-${protoc.version}.jar</arg>
               </compilerArgs>
             </configuration>
           </execution>
@@ -85,17 +81,6 @@
         <configuration>
           <!-- Tests with real threads mostly wait. -->
           <forkCount>3</forkCount>
-        </configuration>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-jar-plugin</artifactId>
-        <configuration>
-          <archive>
-            <manifestEntries>
-              <Automatic-Module-Name>io.balsa.raft.server</Automatic-Module-Name>
-            </manifestEntries>
-          </archive>
         </configuration>
       </plugin>
     </plugins>

@@ -42,7 +42,8 @@ final class ApiTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"raft-core/core", "raft-transport-netty"})
+  @ValueSource(
+      strings = {"raft-core/core", "raft-core/archive", "raft-core/server", "raft-transport-netty"})
   void descriptorExportsThePackagesOfTheApi(String folder) throws IOException {
     Path sources = ROOT.resolve(folder).resolve("src/main/java");
     assertThat(apiSources(ROOT.resolve(folder)))

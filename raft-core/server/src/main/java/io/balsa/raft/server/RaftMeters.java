@@ -22,6 +22,7 @@ import java.util.function.ToDoubleFunction;
  * {@code builder.onOpen((group, node) -> new RaftMeters(group, node).bindTo(registry))}. Needs {@code micrometer-core},
  * which this module doesn't include. {@code docs/library/operations.md} lists the metrics.
  */
+@SuppressWarnings("exports") // Only applications that use this class need Micrometer.
 public final class RaftMeters implements MeterBinder {
   private static final String PREFIX = "balsa.raft.";
 
