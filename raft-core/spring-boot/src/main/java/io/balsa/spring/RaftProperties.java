@@ -23,6 +23,9 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param seeds the names and endpoints of this host and of others, such as n1=a:2380,n2=b:2380,n3=c:2380
  * @param servers the comma-separated endpoints of a cluster of which this process is only a client
  * @param dataDir the data directory of this host. Never share it
+ * @param movedFrom the former endpoints, if hosts have moved here with their directories
+ * @param forkedFrom the endpoints of the original, if the directories are copies that become a separate cluster
+ * @param forkName the name of that cluster: the same on all copies, and a new one for each fork
  * @param replicas the number of voters in each group of a new cluster
  * @param administrators the common names of the certificates that may change the cluster, or * for every client
  * @param timeout how long commands and queries are retried
@@ -36,6 +39,9 @@ public record RaftProperties(
     @Nullable Pods statefulSet,
     @DefaultValue("") String servers,
     @DefaultValue("raft") Path dataDir,
+    @DefaultValue("") String movedFrom,
+    @DefaultValue("") String forkedFrom,
+    @DefaultValue("") String forkName,
     @DefaultValue("3") int replicas,
     @DefaultValue List<String> administrators,
     @DefaultValue("30s") Duration timeout,
@@ -61,9 +67,17 @@ public record RaftProperties(
 
   RaftServer.Builder server() {
     requireOneSource();
-    return (statefulSet == null ? host() : pod(statefulSet))
-        .replicas(replicas)
-        .allowAdministration(this::isAdministrator);
+    require(
+        forkedFrom.isEmpty() == forkName.isEmpty(),
+        "set both balsa.raft.forked-from and balsa.raft.fork-name");
+    RaftServer.Builder server = statefulSet == null ? host() : pod(statefulSet);
+    if (!movedFrom.isEmpty()) {
+      server.movedFrom(movedFrom);
+    }
+    if (!forkedFrom.isEmpty()) {
+      server.forkedFrom(forkedFrom, forkName);
+    }
+    return server.replicas(replicas).allowAdministration(this::isAdministrator);
   }
 
   private RaftServer.Builder host() {

@@ -17,6 +17,8 @@ final class RaftPropertiesTest {
     "seeds=n1=a:1, set balsa.raft.name",
     "name=n3 seeds=n1=a:1, own endpoint",
     "name=n1, exactly one",
+    "name=n1 seeds=n1=a:1 forked-from=b:1, fork-name",
+    "name=n1 seeds=n1=a:1 moved-from=b:1 forked-from=b:1 fork-name=x, one move or one fork",
     "name=n1 seeds=n1=a:1 servers=b:1, exactly one",
     "name=laptop stateful-set.service=app:1, name of the pod",
     "name=app-0 stateful-set.service=app, name:port",

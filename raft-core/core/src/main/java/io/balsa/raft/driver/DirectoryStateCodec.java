@@ -2,6 +2,7 @@ package io.balsa.raft.driver;
 
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.StorageException;
 import io.balsa.raft.protocol.bootstrap.Cluster;
 import io.balsa.raft.protocol.bootstrap.DirectoryState;
 import io.balsa.raft.protocol.bootstrap.DirectoryState.Ballot;
@@ -79,6 +80,15 @@ public final class DirectoryStateCodec {
           node, directory, origin, hosts, promised, accepted, proposal, isDecided);
     } catch (IOException e) {
       throw new IllegalArgumentException("the identity is truncated", e);
+    }
+  }
+
+  /** Like {@link #decode}, for the bytes of a log. Throws a {@link StorageException} instead. */
+  public static DirectoryState decodeStored(Bytes stored) {
+    try {
+      return decode(stored);
+    } catch (IllegalArgumentException e) {
+      throw new StorageException(e.getMessage() + ", which this version can't read", e);
     }
   }
 }

@@ -78,11 +78,7 @@ public final class HostAdmission {
    */
   void recover() {
     Optional<Bytes> stored = host.logStore().readIdentity();
-    try {
-      state = stored.map(DirectoryStateCodec::decode).orElseGet(this::firstState);
-    } catch (IllegalArgumentException e) {
-      throw new StorageException(e.getMessage() + ", which this version can't read", e);
-    }
+    state = stored.map(DirectoryStateCodec::decodeStored).orElseGet(this::firstState);
     if (!state.node().equals(host.self())) {
       throw new InvalidConfigException(
           ("the log belongs to node %1$s (%3$s), so %2$s can't use it: it may contain votes of %1$s."

@@ -1,6 +1,6 @@
 /**
- * The repair of a damaged data directory, for programs that assemble a {@code RaftHost} themselves (decision 85). Depends on
- * {@code file} and {@code spi}.
+ * The repair and the relocation of a data directory, for programs that assemble a {@code RaftHost} themselves (decision 85). Depends on
+ * {@code file}, {@code protocol} and {@code spi}.
  */
 @NullMarked
 package io.balsa.raft.lifecycle;

@@ -22,8 +22,8 @@ import java.util.SortedMap;
 public interface LogStore extends AutoCloseable {
 
   /**
-   * Returns the bytes of the last {@link #writeIdentity}; empty if there was none. Called once at each start of the host, before
-   * any other method.
+   * Returns the bytes of the last {@link #writeIdentity}; empty if there was none. Called at each start of the host, before any
+   * method for a group.
    *
    * @throws StorageException if the bytes are corrupt or can't be read
    */

@@ -82,7 +82,7 @@ public final class RaftAdmin {
     calls.repeat(timeout, () -> String.join("; ", status().pending()));
   }
 
-  /** Adds a host with an empty directory, which then receives its share of the replicas. For a known host, sets its endpoint. */
+  /** Adds a host with an empty directory, which then receives its share of the replicas. For a known host, sets its endpoint; one that keeps its directory needs only {@link RaftServer.Builder#movedFrom}. */
   public void addHost(String name, String endpoint) {
     calls.execute(
         AdminRequest.newBuilder()

@@ -7,6 +7,7 @@ import io.balsa.raft.archive.ArchiverConfig;
 import io.balsa.raft.archive.ObjectStore;
 import io.balsa.raft.file.FileLogStore;
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.lifecycle.DirectoryLocation.Relocation;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.InvalidConfigException;
@@ -118,7 +119,7 @@ public final class RaftServer implements RaftService {
   }
 
   /**
-   * Returns why this host isn't ready, or empty once it has joined, and its replicas have caught up, vote and have a leader.
+   * Returns why this host isn't ready, or empty once the cluster knows it at its endpoint, and its replicas have caught up, vote and have a leader.
    * For a readiness probe. Doesn't block.
    */
   public Optional<String> whyNotReady() {
@@ -126,9 +127,12 @@ public final class RaftServer implements RaftService {
       return Optional.of("the server has stopped");
     }
 
+    boolean isArriving = host.isConfined() && settings.wantedHosts().containsKey(settings.self());
     // Only the leader's list counts: a rolling update that adds this host must go on, and one that
     // removes it must wait for its voters.
-    if (!settings.wantedHosts().isEmpty() && cluster.hosts().isOutside(settings.endpoint())) {
+    if (!settings.wantedHosts().isEmpty()
+        && !isArriving
+        && cluster.hosts().isOutside(settings.endpoint())) {
       return Optional.empty(); // It only acts as a client.
     }
     return host.whyNotReady();
@@ -171,6 +175,7 @@ public final class RaftServer implements RaftService {
     private final SortedMap<NodeId, String> seeds;
     private final SortedMap<String, Function<Path, StateMachine<Bytes>>> machines = new TreeMap<>();
     private SortedMap<NodeId, String> wantedHosts = new TreeMap<>();
+    private Relocation relocation = Relocation.NONE;
     private int replicas = 3;
     private boolean isWitness;
     private RaftConfig config = RaftConfig.DEFAULT;
@@ -242,6 +247,37 @@ public final class RaftServer implements RaftService {
     public Builder hosts(String hosts) {
       wantedHosts = Seeds.parseNamed(hosts);
       seeds.putAll(wantedHosts);
+      return this;
+    }
+
+    /**
+     * Declares that this host has moved here with its directory, and <b>never runs at its former endpoint again</b>. Without this
+     * or {@link #forkedFrom}, a directory refuses to start at another endpoint. The seeds must name all hosts where they run now.
+     * Any number of hosts can move at once. The setting has no effect on later starts.
+     *
+     * @param formerSeeds the former endpoint of this host, or the former seeds of all hosts
+     */
+    public Builder movedFrom(String formerSeeds) {
+      return relocate(formerSeeds, Optional.empty());
+    }
+
+    /**
+     * Declares that the directory is a copy, which becomes a part of a separate cluster with a new id. The original may keep
+     * running. The seeds must name all copies. A fork can't have an {@link #archive}. The setting has no effect on later starts.
+     *
+     * @param formerSeeds the endpoint of the original host, or the seeds of the original cluster
+     * @param name the same on all copies, and a new one for each fork, such as {@code staging-2030-01-31}
+     */
+    public Builder forkedFrom(String formerSeeds, String name) {
+      return relocate(formerSeeds, Optional.of(name));
+    }
+
+    private Builder relocate(String formerSeeds, Optional<String> fork) {
+      if (!relocation.equals(Relocation.NONE)) {
+        throw new InvalidConfigException(
+            "declare either one move or one fork, and remove the earlier one");
+      }
+      relocation = new Relocation(Seeds.parse(formerSeeds).endpoints(), fork);
       return this;
     }
 
@@ -339,7 +375,8 @@ public final class RaftServer implements RaftService {
      * Starts the server, and blocks until it has opened its replicas. Doesn't wait for other hosts. Closes everything on failure.
      * A replica that can't be opened is logged, and shown by {@link RaftAdmin#status}.
      *
-     * @throws InvalidConfigException if the directory belongs to another host or kind of host, or the server can't listen on its endpoint
+     * @throws InvalidConfigException if the directory belongs to another host or kind of host, has run at another
+     *     endpoint (see {@link #movedFrom}), or the server can't listen on its endpoint
      * @throws io.balsa.raft.model.StorageException if the directory is in use or damaged
      */
     public RaftServer start() {
@@ -366,6 +403,7 @@ public final class RaftServer implements RaftService {
           directory,
           seeds,
           wantedHosts,
+          relocation,
           machines,
           otherMachines,
           replicas,

@@ -56,6 +56,12 @@ public record DirectoryState(
     return new HostIdentity(cluster().map(Cluster::id).orElse(0L), directory);
   }
 
+  /** Returns this decided directory as a part of a copy of its cluster, which has another id. */
+  public DirectoryState forkedAs(long id) {
+    Optional<Cluster> copy = cluster().map(original -> new Cluster(id, original.founders()));
+    return new DirectoryState(node, directory, origin, hosts, promised, accepted, copy, isDecided);
+  }
+
   DirectoryState promising(Ballot ballot, SortedSet<NodeId> among) {
     return new DirectoryState(node, directory, origin, among, ballot, accepted, proposal, false);
   }

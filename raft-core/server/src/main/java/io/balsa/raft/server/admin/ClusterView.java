@@ -193,6 +193,7 @@ public record ClusterView(
               + " follow different recoveries. Keep one side, and start the other hosts with empty directories");
     }
     metadata.hosts().values().forEach(host -> addPending(metadata, host, pending));
+    pending.addAll(new AddressProblems(this).list());
     metadata.unpurged().forEach(group -> addPending(metadata, group, pending));
     for (GroupRecord group : metadata.groups().values()) {
       if (group.getState() != State.LIVE && group.getHoldersCount() > 0) {
@@ -247,7 +248,9 @@ public record ClusterView(
     if (host.getLeaving()) {
       pending.add(host.getName() + " is leaving" + whyItStays(metadata, host.getName()));
     }
-    if (report == null) {
+    if (report == null && host.getEndpoint().isEmpty()) {
+      pending.add(host.getName() + " has no endpoint since a move. If it is gone, remove it");
+    } else if (report == null) {
       pending.add(
           host.getName()
               + " at "

@@ -106,7 +106,9 @@ public final class Controller {
     wanted.forEach(
         (id, endpoint) -> {
           HostRecord host = metadata.host(id.value());
-          if (host.getLeaving() || !host.getEndpoint().equals(endpoint)) {
+          // A registered host records its own endpoint, which may be newer than this list.
+          if (host.getLeaving()
+              || (host.getDirectory() == 0 && !host.getEndpoint().equals(endpoint))) {
             change.addHosts(host.toBuilder().setLeaving(false).setEndpoint(endpoint));
           }
         });

@@ -141,7 +141,12 @@ final class AdminService {
                       .setCluster(identity.cluster())
                       .setDirectory(identity.directory())
                       .setNanos(server.runtime().nanoTime())
-                      .setMetadata(server.metadata().state().toReport());
+                      .setConfined(server.addresses().isConfined())
+                      .setMetadata(server.metadataForClients().toReport());
+              server
+                  .settings()
+                  .seeds()
+                  .forEach((id, endpoint) -> report.putSeeds(id.value(), endpoint));
               report.addAllConfiguredGroups(server.settings().machines().keySet());
               server.settings().factoryVersion().ifPresent(report::setFactoryVersion);
               server
@@ -250,7 +255,7 @@ final class AdminService {
 
   private String addHost(Metadata metadata, MetadataChange.Builder change, HostRecord host) {
     requireFreeHosts();
-    server.transport().checkEndpoint(host.getEndpoint());
+    server.addresses().checkEndpoint(host.getEndpoint());
     HostRecord old = metadata.host(NodeId.of(host.getName()).value());
     for (HostRecord other : metadata.hosts().values()) {
       if (other.getEndpoint().equals(host.getEndpoint())

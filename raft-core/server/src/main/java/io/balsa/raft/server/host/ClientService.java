@@ -115,7 +115,7 @@ final class ClientService implements ClientHandler, LocalServer {
           admin.execute(request.body(), isAdministrator).thenApply(ClientService::answer);
       case LOCATE ->
           CompletableFuture.completedFuture(
-              answer(Bytes.utf8(String.join("\n", server.metadata().state().endpoints()))));
+              answer(Bytes.utf8(String.join("\n", server.metadataForClients().endpoints()))));
       case SESSION_LIMITS ->
           inGroup(
               request,

@@ -18,7 +18,9 @@ import io.balsa.raft.server.rpc.Failures;
 import io.balsa.raft.server.rpc.LocalServer;
 import io.balsa.raft.server.settings.ServerSettings;
 import io.balsa.raft.session.SessionResult;
+import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.SnapshotStore;
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.spi.Transport;
 import java.nio.file.Path;
@@ -76,16 +78,19 @@ public final class Host implements AutoCloseable {
   private static ServerContext openStores(
       ServerSettings settings, RaftRuntime runtime, Startup startup) {
     Path directory = settings.directory();
-    Transport peers =
+    Transport transport =
         startup.add(settings.network().transport(settings.self(), settings.endpoint()));
+    LogStore log = startup.add(settings.logStores().apply(directory.resolve("log")));
+    SnapshotStore snapshots =
+        startup.add(FileSnapshotStore.on(settings.disk(), directory.resolve("snapshots")));
+    AddressBook peers = new AddressBook(settings, transport, log);
     RaftHost.Builder host =
         RaftHost.builder(settings.self())
             .runtime(runtime)
             .config(settings.config())
             .transport(peers)
-            .logStore(startup.add(settings.logStores().apply(directory.resolve("log"))))
-            .snapshotStore(FileSnapshotStore.on(settings.disk(), directory.resolve("snapshots")));
-    settings.seeds().forEach(peers::setEndpoint);
+            .logStore(log)
+            .snapshotStore(snapshots);
     startup.handOver(); // The host closes them, even if it fails.
     return new ServerContext(settings, startup.add(host.start()), peers, new MetadataMachine());
   }
@@ -104,7 +109,7 @@ public final class Host implements AutoCloseable {
     }
     var unused = opened.exceptionally(this::fail);
     // Only now: an administrator must not act on an incomplete list of replicas.
-    context.transport().serveClients(service);
+    context.addresses().serveClients(service);
     timers.repeat(context.electionTimeouts(1).dividedBy(2), agent::wake);
   }
 
@@ -136,6 +141,11 @@ public final class Host implements AutoCloseable {
                   });
           service.node(group).ifPresent(callback);
         });
+  }
+
+  /** Returns whether the directory has moved or forked, and the cluster has yet to record the endpoints. */
+  public boolean isConfined() {
+    return context.addresses().isConfined();
   }
 
   public Optional<String> whyNotReady() {

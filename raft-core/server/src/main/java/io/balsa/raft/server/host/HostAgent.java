@@ -86,6 +86,7 @@ final class HostAgent {
   private void reconcile(RaftNode<Boolean> node) {
     Metadata metadata = server.metadata().state();
     requireRecordedKind(metadata.host(server.name()));
+    server.addresses().follow(metadata, node);
     MetadataChange.Builder change = metadata.change();
     moves.values().removeIf(CompletableFuture::isDone);
     for (GroupRecord group : metadata.groups().values()) {
@@ -192,7 +193,7 @@ final class HostAgent {
     }
   }
 
-  /** Records this host's directory, the first version of a factory, and that the metadata of this epoch has all of its groups. */
+  /** Records this host's directory and endpoint, the first version of a factory, and that the metadata of this epoch has all of its groups. */
   private void register(Metadata metadata, NodeStatus status, MetadataChange.Builder change) {
     HostRecord old = metadata.hosts().get(server.name());
     if (old == null || change.getHostsCount() + change.getRemovedHostsCount() > 0) {
@@ -202,6 +203,7 @@ final class HostAgent {
     HostRecord own =
         old.toBuilder()
             .setDirectory(server.host().identity().directory())
+            .setEndpoint(server.addresses().toRegister(old))
             .setReplaced(isReplaced(metadata))
             .setEpoch(Metadata.epochOf(status))
             .setWitness(isWitness)

@@ -295,6 +295,10 @@ final class Replicas {
     if (metadata.host(server.name()).getDirectory() != host.identity().directory()) {
       return Optional.of("it hasn't joined a cluster; see RaftAdmin.bootstrap and addHost");
     }
+    String recorded = metadata.host(server.name()).getEndpoint();
+    if (!recorded.equals(server.settings().endpoint())) {
+      return Optional.of("the cluster looks for it at " + recorded + "; see RaftAdmin.status");
+    }
     for (GroupRecord group : metadata.live()) {
       Replica replica = open.get(group.getId());
       boolean stillVotes =

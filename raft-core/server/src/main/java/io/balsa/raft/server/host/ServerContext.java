@@ -1,17 +1,21 @@
 package io.balsa.raft.server.host;
 
 import io.balsa.raft.RaftHost;
+import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.metadata.MetadataMachine;
 import io.balsa.raft.server.settings.ServerSettings;
 import io.balsa.raft.spi.RaftRuntime;
-import io.balsa.raft.spi.Transport;
 import java.time.Duration;
 
 /** The parts of a server that its components share. */
 record ServerContext(
-    ServerSettings settings, RaftHost host, Transport transport, MetadataMachine metadata) {
+    ServerSettings settings, RaftHost host, AddressBook addresses, MetadataMachine metadata) {
   String name() {
     return settings.self().value();
+  }
+
+  Metadata metadataForClients() {
+    return addresses.forClients(metadata.state());
   }
 
   RaftRuntime runtime() {

@@ -132,7 +132,10 @@ public record Metadata(
   }
 
   public List<String> endpoints() {
-    return hosts.values().stream().map(HostRecord::getEndpoint).toList();
+    return hosts.values().stream()
+        .map(HostRecord::getEndpoint)
+        .filter(endpoint -> !endpoint.isEmpty())
+        .toList();
   }
 
   /** Returns the record of a host. One that was removed counts as leaving. */

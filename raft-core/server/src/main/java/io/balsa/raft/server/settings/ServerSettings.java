@@ -4,6 +4,7 @@ import io.balsa.raft.RaftNode;
 import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.ArchiverConfig;
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.lifecycle.DirectoryLocation.Relocation;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.NodeId;
@@ -38,6 +39,7 @@ public record ServerSettings(
     Path directory,
     SortedMap<NodeId, String> seeds,
     SortedMap<NodeId, String> wantedHosts,
+    Relocation relocation,
     SortedMap<String, Function<Path, StateMachine<Bytes>>> machines,
     Optional<Factory> factory,
     int replicas,
@@ -59,6 +61,15 @@ public record ServerSettings(
     seeds = Collections.unmodifiableSortedMap(new TreeMap<>(seeds));
     wantedHosts = Collections.unmodifiableSortedMap(new TreeMap<>(wantedHosts));
     machines = Collections.unmodifiableSortedMap(new TreeMap<>(machines));
+    if (relocation.fork().isPresent()
+        && !Collections.disjoint(relocation.formerEndpoints(), seeds.values())) {
+      throw new InvalidConfigException(
+          "the seeds of a fork must not contain an endpoint of its original "
+              + relocation.formerEndpoints());
+    } else if (relocation.fork().isPresent() && archives.isPresent()) {
+      throw new InvalidConfigException(
+          "a fork can't have an archive, because it would continue its original's timelines. Remove the archive, or restore the groups in a new cluster");
+    }
   }
 
   public String endpoint() {

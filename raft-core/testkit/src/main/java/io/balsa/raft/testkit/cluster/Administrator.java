@@ -28,7 +28,7 @@ final class Administrator {
     this.mistakes = mistakes;
     actions.add(client::status);
     offer("scaling", 0.8, this::addHost, this::addHost, this::removeHost);
-    offer("new-endpoints", 0.25, this::moveHost);
+    offer("new-endpoints", 0.25, this::moveHosts);
     offer("replica-changes", 0.3, this::setReplicas);
     offer("group-changes", 0.5, this::changeGroup, this::changeGroup);
     offer("upgrades", 0.4, this::upgrade, this::upgrade, this::finalizeUpgrade);
@@ -97,16 +97,13 @@ final class Administrator {
     center.some(site.hosts).forEach(Administrator::restart);
   }
 
-  /** Moves only one host, so that the others can still find each other. */
-  private void moveHost() {
-    Host host = center.pick(site.hosts);
-    if (site.wanted.isEmpty()
-        && site.damage.toleratesLoss()
-        && mistakes.isInPlace(host)
-        && site.hosts.stream().allMatch(each -> each.endpoint.equals(each.toString()))) {
-      host.moveTo(host + "x");
-      site.damage.onLoss(host.name);
-      client.attempt("move " + host.name, admin -> admin.addHost(host.name, host.endpoint));
+  /** Moves any subset of the hosts. The others keep running with the former seeds, and some that move get incomplete ones. */
+  private void moveHosts() {
+    for (Host host : center.oneIn(3) ? site.hosts : center.some(site.hosts)) {
+      if (mistakes.isInPlace(host)) {
+        host.seeds = center.oneIn(4) ? host.seeds : site.hosts;
+        host.moveTo(host.otherEndpoint());
+      }
     }
   }
 

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.Locale;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /** A real client in a process of its own. */
 final class Client {
@@ -26,8 +27,15 @@ final class Client {
     this.center = center;
     this.site = site;
     process = center.world.newProcess(site.name + name);
+    // A client's seeds must outlast the moves.
+    boolean mayMove = center.world.isEnabled("new-endpoints", 0.25);
+    String spare =
+        site.hosts.stream()
+            .filter(host -> mayMove)
+            .map(host -> "," + host.endpoint + "," + host.otherEndpoint())
+            .collect(Collectors.joining());
     raft =
-        RaftClient.builder(Site.seeds(center.oneIn(2) ? site.first : site.hosts))
+        RaftClient.builder(Site.seeds(center.oneIn(2) ? site.first : site.hosts) + spare)
             .network(new SimEndpoints(center.network, process))
             .runtime(process)
             .timeout(TIMEOUT)

@@ -22,6 +22,8 @@ public final class ClusterSeeds extends WorldRunner {
   public Set<String> reachable() {
     return Set.of(
         "COMMAND_ACKNOWLEDGED",
+        "COPY_REFUSED",
+        "COPY_SERVES",
         "DIRECTORY_OF_OTHER_HOST_REFUSED",
         "EARLIER_DIRECTORY_RETURNED",
         "FOREIGN_DIRECTORY_RUNS",
@@ -32,6 +34,7 @@ public final class ClusterSeeds extends WorldRunner {
         "LOCK_ACQUIRED_AFTER_RECOVERY",
         "LOCK_LOST",
         "MINORITY_OF_DISKS_LOST",
+        "MOVE_DECLARED",
         "NEW_COMMAND_APPLIED",
         "READY_WITHOUT_RECOVERY");
   }

@@ -19,10 +19,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** A machine, whose supervisor keeps a real server running. */
 final class Host {
+  private static final Pattern ELSEWHERE = Pattern.compile("set moved-from to (\\w+)");
+
   final Site site;
   final String name;
   final boolean isWitness;
@@ -47,6 +51,12 @@ final class Host {
   private @Nullable SimProcess process;
   private @Nullable RaftServer server;
   private long downUntil;
+
+  /** The endpoints of the site when the server was configured. */
+  private String endpoints = "";
+
+  /** Stays in the configuration after the move. */
+  private String movedFrom = "";
 
   Host(Datacenter center, Site site, String name, boolean isWitness) {
     this.center = center;
@@ -94,7 +104,9 @@ final class Host {
         };
     RaftServer.Builder builder =
         RaftServer.builder(
-                name, Directory.ROOT, (others.isEmpty() ? "" : others + ",") + name + "=" + address)
+                name,
+                Directory.ROOT,
+                (others.isEmpty() ? "" : others + ",") + name + "=" + endpoint)
             .network(new SimEndpoints(center.network, started))
             .environment(started, files)
             .logStore(path -> FileLogStore.on(files, path, 16 << 10))
@@ -111,8 +123,12 @@ final class Host {
                         .ifPresent(machine -> machine.attach(node)))
             .allowAdministration(certificate -> true);
     wanted = site.wanted;
+    endpoints = Site.seeds(site.hosts);
     if (!wanted.isEmpty()) {
       builder.hosts(Site.seeds(wanted));
+    }
+    if (!movedFrom.isEmpty()) {
+      builder.movedFrom(movedFrom);
     }
     if (site.hasArchive) {
       builder.archive(group -> site.archive(group, cluster()), ArchiverConfig.DEFAULT);
@@ -137,12 +153,18 @@ final class Host {
               .stopped()
               .exceptionally(failure -> onFailure(started, failure, used.disk.errors() > errors));
     } catch (RaftException e) {
+      Matcher elsewhere = ELSEWHERE.matcher(String.valueOf(e.getMessage()));
       // A crash can hide from the operator that a host has claimed a new directory.
       if (e instanceof InvalidConfigException
           && String.valueOf(e.getMessage()).contains("belongs to node")
           && !used.owner.equals(name)) {
         center.world.reached("DIRECTORY_OF_OTHER_HOST_REFUSED");
         stop(3 * World.SECOND);
+      } else if (hasLeftHome && elsewhere.find()) {
+        // The operator also declares a directory of the other site as moved.
+        center.world.reached("MOVE_DECLARED");
+        movedFrom = elsewhere.group(1);
+        stop(0);
       } else {
         var unused = onFailure(started, e, used.disk.errors() > errors);
       }
@@ -195,6 +217,11 @@ final class Host {
     downUntil = center.world.now() + nanos;
   }
 
+  /** Returns the one of its two endpoints that the host doesn't use now. */
+  String otherEndpoint() {
+    return endpoint.equals(toString()) ? this + "x" : toString();
+  }
+
   /** Restarts the server at another endpoint, which new configurations name. */
   void moveTo(String other) {
     center.note(this, "moves to " + other);
@@ -202,6 +229,10 @@ final class Host {
     hasLeftHome = true;
     endpoint = other;
     address = other;
+  }
+
+  boolean hasFormerEndpoints() {
+    return !endpoints.equals(Site.seeds(site.hosts));
   }
 
   /** Ends a downtime. */

@@ -24,6 +24,7 @@ final class Repair {
           " and \\[([^]]*)] follow different recoveries|(n\\d) has followed another recovery");
   private static final Pattern FENCED = Pattern.compile("(n\\d) was fenced");
   private static final Pattern LACKS_SEEDS = Pattern.compile("(?m)^(n\\d) .*seeds must name");
+  private static final Pattern UNRECORDED = Pattern.compile("(n\\d) runs at .* call addHost");
   private static final Pattern STOPPED = Pattern.compile("on (n\\d) has stopped");
   private static final Pattern UNRESTORABLE =
       Pattern.compile("replica of (\\S+) on n\\d has stopped: can't restore");
@@ -58,7 +59,7 @@ final class Repair {
 
   private Optional<ClusterStatus> repair() {
     site.hosts.stream()
-        .filter(host -> !host.wanted.equals(site.wanted))
+        .filter(host -> !host.wanted.equals(site.wanted) || host.hasFormerEndpoints())
         .forEach(host -> host.stop(0));
     ClusterStatus status = awaitReady();
     for (int round = 0; round < ROUNDS_MAX && !status.isReady() && !isClusterGone; round++) {
@@ -93,17 +94,17 @@ final class Repair {
     return status;
   }
 
-  /** A host returns to its recorded endpoint if the cluster can't record the new one. */
+  /** A host that has moved without data needs an administrator. */
   private void correctEndpoints(ClusterStatus status) {
-    for (ClusterStatus.Host listed : status.hosts()) {
-      Host host = site.host(listed.name());
-      if (!listed.endpoint().equals(host.endpoint)
-          && !operator
-              .attempt("move " + host.name, admin -> admin.addHost(host.name, host.endpoint))
-              .isEmpty()) {
-        host.moveTo(listed.endpoint());
-      }
-    }
+    Stream<String> outdated =
+        status.hosts().stream()
+            .filter(listed -> !listed.endpoint().equals(site.host(listed.name()).endpoint))
+            .map(ClusterStatus.Host::name);
+    Stream.concat(outdated, matches(UNRECORDED, String.join("\n", status.pending())))
+        .distinct()
+        .map(site::host)
+        .filter(host -> site.wanted.isEmpty())
+        .forEach(this::add);
   }
 
   private void follow(String advice) {

@@ -109,11 +109,22 @@ final class Servers {
   }
 
   RaftServer start(String host) {
+    return start(host, host);
+  }
+
+  /** Starts a host on a machine, whose name is its endpoint and selects its disk. */
+  RaftServer start(String self, String host) {
+    servers.put(host, world.join(launch(self, host)));
+    return server(host);
+  }
+
+  /** Begins a start, which a crash may interrupt. */
+  CompletableFuture<RaftServer> launch(String self, String host) {
     SimProcess process = world.newProcess(host);
     processes.put(host, process);
     Disk files = disk(host).mount(process);
     RaftServer.Builder builder =
-        RaftServer.builder(host, DATA, seeds + "," + host + "=" + host)
+        RaftServer.builder(self, DATA, seeds + "," + self + "=" + host)
             .network(new SimEndpoints(network, process))
             .environment(process, files)
             .logStore(path -> FileLogStore.on(files, path, 64 << 10))
@@ -127,8 +138,7 @@ final class Servers {
             .allowAdministration(certificate -> true);
     GROUPS.forEach(group -> builder.group(group, directory -> counterOn(host)));
     settings.accept(host, builder);
-    servers.put(host, world.join(CompletableFuture.supplyAsync(builder::start, process::spawn)));
-    return server(host);
+    return CompletableFuture.supplyAsync(builder::start, process::spawn);
   }
 
   private Counter counterOn(String host) {

@@ -1,0 +1,167 @@
+package io.balsa.raft.lifecycle;
+
+import io.balsa.raft.driver.DirectoryStateCodec;
+import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.HostIdentity;
+import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.protocol.bootstrap.DirectoryState;
+import io.balsa.raft.spi.LogStore;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The endpoint at which a data directory runs (decision 86). A copy has the ids of its original, and its logs name the original's
+ * peers, so only the operator can tell a move from a copy. A crash at any step is safe. Blocks. Used by one thread at a time, which
+ * must hold the directory's lock.
+ *
+ * <pre>
+ *          another endpoint, a move                            settle
+ * SETTLED ──────────────────────────────────────► CONFINED ────────────► SETTLED
+ *    └───────────────────────────► FORKING ──────────┘
+ *          another endpoint, a fork      the log has the new cluster id
+ * </pre>
+ */
+public final class DirectoryLocation {
+  private static final String FILE = "location";
+  private static final Pattern TEXT =
+      Pattern.compile("(SETTLED|CONFINED|FORKING) ([0-9a-f]{16})\n([^\n]+)\n");
+
+  private enum State {
+    SETTLED,
+    CONFINED,
+    FORKING
+  }
+
+  /** @param fork the new cluster id while forking; otherwise 0 */
+  private record Content(State state, long fork, String endpoint) {}
+
+  /**
+   * What the operator has declared. It concerns only directories from the former endpoints, so a declaration that stays in a
+   * configuration doesn't apply to a later copy.
+   *
+   * @param fork the name of the separate cluster that copies become; empty for a move
+   */
+  public record Relocation(List<String> formerEndpoints, Optional<String> fork) {
+    public static final Relocation NONE = new Relocation(List.of(), Optional.empty());
+
+    public Relocation {
+      formerEndpoints = List.copyOf(formerEndpoints);
+    }
+  }
+
+  private final Disk disk;
+  private final Path directory;
+
+  /** Keeps its file {@code location} in this directory. */
+  public DirectoryLocation(Disk disk, Path directory) {
+    this.disk = disk;
+    this.directory = directory;
+  }
+
+  /**
+   * Records the endpoint, and gives a fork its cluster id. Call it at each start, before a host uses the log. A directory that belongs
+   * to no cluster yet may run anywhere.
+   *
+   * @throws InvalidConfigException if the directory has run at another endpoint, which the relocation doesn't name
+   */
+  public void arrive(NodeId self, String endpoint, Relocation declared, LogStore log)
+      throws IOException {
+    DirectoryState identity =
+        log.readIdentity()
+            .map(DirectoryStateCodec::decodeStored)
+            .orElse(DirectoryState.unused(self, 0, 0));
+    if (!identity.node().equals(self)) {
+      return; // The host refuses this log.
+    }
+    Content before = read().orElse(null);
+    Content now =
+        identity.isDecided()
+            ? next(before, endpoint, declared, identity.identity().cluster())
+            : new Content(State.SETTLED, 0, endpoint);
+    if (!now.equals(before)) {
+      write(now);
+    }
+    if (now.state() == State.FORKING) {
+      disk.force(directory); // An interrupted call may have written the file.
+      log.writeIdentity(DirectoryStateCodec.encode(identity.forkedAs(now.fork())));
+      write(new Content(State.CONFINED, 0, endpoint));
+    }
+  }
+
+  private Content next(
+      @Nullable Content before, String endpoint, Relocation declared, long cluster) {
+    if (before == null && declared.fork().isPresent()) {
+      throw new InvalidConfigException(
+          directory.resolve(FILE)
+              + " is missing, so the directory can't be forked. Copy all files of the original");
+    } else if (before == null) {
+      return new Content(State.CONFINED, 0, endpoint);
+    } else if (before.endpoint().equals(endpoint)) {
+      return before;
+    } else if (!declared.formerEndpoints().contains(before.endpoint())) {
+      throw new InvalidConfigException(
+          ("%1$s last ran at %2$s, but is now started at %3$s. If the host has moved, and its original never runs again, set moved-from to %2$s."
+                  + " If this is a copy for a separate cluster, set forked-from to %2$s. In both cases, configure the present endpoints of all hosts."
+                  + " No host was contacted")
+              .formatted(directory, before.endpoint(), endpoint));
+    } else if (before.state() == State.FORKING) {
+      return new Content(State.FORKING, before.fork(), endpoint);
+    }
+    return declared
+        .fork()
+        .map(name -> new Content(State.FORKING, forkId(cluster, name), endpoint))
+        .orElse(new Content(State.CONFINED, 0, endpoint));
+  }
+
+  /** All copies compute the same positive id, without a message. */
+  private static long forkId(long cluster, String name) {
+    UUID hash = UUID.nameUUIDFromBytes(Bytes.utf8(cluster + " " + name).toByteArray());
+    return Math.max(1, hash.getMostSignificantBits() >>> 1);
+  }
+
+  /** Returns whether stored endpoints may be those of an original, so that the host must use only configured ones. */
+  public boolean isConfined() throws IOException {
+    return read().filter(content -> content.state() != State.SETTLED).isPresent();
+  }
+
+  /** Ends the confinement. Call it once the cluster has replaced all former endpoints in this directory. */
+  public void settle(String endpoint) throws IOException {
+    write(new Content(State.SETTLED, 0, endpoint));
+  }
+
+  private Optional<Content> read() throws IOException {
+    Path file = directory.resolve(FILE);
+    if (!disk.exists(file)) {
+      return Optional.empty();
+    }
+    Matcher text = TEXT.matcher(Bytes.wrap(disk.read(file)).toUtf8());
+    if (!text.matches()) {
+      throw new IOException(
+          file + " is invalid. Unless this directory is a copy, delete the file, and start again");
+    }
+    return Optional.of(
+        new Content(
+            State.valueOf(text.group(1)),
+            Long.parseUnsignedLong(text.group(2), 16),
+            text.group(3)));
+  }
+
+  private void write(Content content) throws IOException {
+    String text =
+        content.state()
+            + " "
+            + HostIdentity.format(content.fork())
+            + "\n"
+            + content.endpoint()
+            + "\n";
+    disk.replace(directory, FILE, Bytes.utf8(text).toByteArray());
+  }
+}

@@ -1,0 +1,62 @@
+package io.balsa.raft.server.admin;
+
+import io.balsa.raft.server.admin.ClusterView.Copy;
+import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.wire.ClusterWire.HostReport;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/** Compares the endpoints at which the hosts run with their seeds and with the metadata. */
+record AddressProblems(ClusterView view) {
+  /** Returns sentences for operators. */
+  List<String> list() {
+    Metadata metadata = view.metadata();
+    SortedSet<String> hosts = new TreeSet<>(metadata.hosts().keySet());
+    List<String> current = view.ready(Metadata.GROUP).stream().map(Copy::host).toList();
+    if (current.isEmpty()) {
+      view.membership(Metadata.GROUP).members().forEach(member -> hosts.add(member.value()));
+    }
+    List<String> problems = new ArrayList<>();
+    for (HostReport report : view.reports().values()) {
+      if (hosts.contains(report.getName())) {
+        problemOf(report, current.contains(report.getName()), hosts)
+            .ifPresent(problem -> problems.add(report.getName() + problem));
+      }
+    }
+    return problems;
+  }
+
+  private Optional<String> problemOf(HostReport report, boolean isCurrent, Set<String> hosts) {
+    List<String> lacking =
+        hosts.stream()
+            .filter(other -> lacksSeed(report, other))
+            .map(other -> other + "=" + endpointOf(other).orElse("HOST:PORT"))
+            .toList();
+    if (!lacking.isEmpty() && (report.getConfined() || !isCurrent)) {
+      return Optional.of(" doesn't know where all hosts run. Its seeds must name " + lacking);
+    } else if (report.getConfined()) {
+      return Optional.of(" has moved, and waits until the metadata has the endpoints of its seeds");
+    }
+    String recorded = Metadata.of(report.getMetadata()).host(report.getName()).getEndpoint();
+    return endpointOf(report.getName())
+        .filter(own -> isCurrent && !own.equals(recorded))
+        .map(
+            own ->
+                " runs at %s, but the cluster looks for it at %s. Correct its seeds, or call addHost"
+                    .formatted(own, recorded));
+  }
+
+  private boolean lacksSeed(HostReport report, String other) {
+    String seed = report.getSeedsMap().get(other);
+    return seed == null ? report.getConfined() : !seed.equals(endpointOf(other).orElse(seed));
+  }
+
+  private Optional<String> endpointOf(String host) {
+    return Optional.ofNullable(view.reports().get(host))
+        .map(report -> report.getSeedsMap().get(host));
+  }
+}

@@ -1,0 +1,193 @@
+package io.balsa.raft.server.host;
+
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.lifecycle.DirectoryLocation;
+import io.balsa.raft.message.GroupMessage;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.StorageException;
+import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.settings.ServerSettings;
+import io.balsa.raft.server.wire.ClusterWire.HostRecord;
+import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
+import io.balsa.raft.spi.LogStore;
+import io.balsa.raft.spi.Transport;
+import io.balsa.raft.spi.Transport.ClientHandler;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides at which endpoints this host looks for the others (decision 86), and wraps its transport to enforce that. Thread-safe. The
+ * first source that names a host counts:
+ *
+ * <ol>
+ *   <li>the configured list of hosts, if there is one;
+ *   <li>the metadata, once it has caught up;
+ *   <li>the seeds;
+ *   <li>the memberships in the logs.
+ * </ol>
+ *
+ * <p>A directory that has moved or forked is <i>confined</i> to its seeds, until the metadata agrees with them.
+ */
+final class AddressBook implements Transport {
+  private static final Logger log = LoggerFactory.getLogger(AddressBook.class);
+
+  private final ServerSettings settings;
+  private final Transport transport;
+  private final DirectoryLocation location;
+
+  /** The memberships follow the metadata only later, so they stay ignored until the next start. */
+  private final boolean hasStartedConfined;
+
+  /** The endpoints from the first three sources. Guarded by this object. */
+  private final Map<NodeId, String> known;
+
+  private volatile boolean isConfined;
+
+  /** The snapshot of the metadata that ends the confinement. Used on the lane of the {@link HostAgent}. */
+  private @Nullable CompletableFuture<?> snapshot;
+
+  /** Records where the directory runs. Blocks, and throws like {@link DirectoryLocation#arrive}. */
+  AddressBook(ServerSettings settings, Transport transport, LogStore store) {
+    this.settings = settings;
+    this.transport = transport;
+    location = new DirectoryLocation(settings.disk(), settings.directory());
+    try {
+      location.arrive(settings.self(), settings.endpoint(), settings.relocation(), store);
+      isConfined = location.isConfined();
+    } catch (IOException e) {
+      throw new StorageException("can't use " + settings.directory() + ": " + e, e);
+    }
+    hasStartedConfined = isConfined;
+    known = new TreeMap<>(settings.seeds());
+    known.forEach(transport::setEndpoint);
+    if (isConfined) {
+      log.info(
+          "{}: the directory has a new endpoint; contacting only {} until the cluster has recorded them",
+          settings.self(),
+          known);
+    }
+  }
+
+  boolean isConfined() {
+    return isConfined;
+  }
+
+  /** Returns the metadata for clients, which a confined host directs only to its seeds. Other hosts then have no endpoint. */
+  Metadata forClients(Metadata metadata) {
+    if (!isConfined) {
+      return metadata;
+    }
+    MetadataChange.Builder change = metadata.change();
+    metadata
+        .hosts()
+        .values()
+        .forEach(host -> change.addHosts(host.toBuilder().setEndpoint(seedOf(host))));
+    return metadata.with(change.build(), metadata.version());
+  }
+
+  /** Returns the endpoint with which this host registers. Unless its configuration has the say, only an administrator changes it. */
+  String toRegister(HostRecord own) {
+    return isConfined || !settings.wantedHosts().isEmpty()
+        ? settings.endpoint()
+        : own.getEndpoint();
+  }
+
+  /** Takes the endpoints of metadata that has caught up. Blocks; called on the lane of the {@link HostAgent}. */
+  void follow(Metadata metadata, RaftNode<?> node) {
+    if (!isConfined) {
+      metadata
+          .hosts()
+          .values()
+          .forEach(host -> update(NodeId.of(host.getName()), host.getEndpoint()));
+    } else if (metadata.version() == 0
+        || !metadata.hosts().values().stream()
+            .allMatch(host -> host.getEndpoint().equals(seedOf(host)))) {
+      snapshot = null;
+    } else if (snapshot == null || snapshot.isCompletedExceptionally()) {
+      snapshot = node.takeSnapshot(); // A restart must not replay the former endpoints.
+    } else if (snapshot.isDone()) {
+      settle();
+    }
+  }
+
+  private String seedOf(HostRecord host) {
+    return settings.seeds().getOrDefault(NodeId.of(host.getName()), "");
+  }
+
+  private void settle() {
+    try {
+      location.settle(settings.endpoint());
+    } catch (IOException e) {
+      throw new StorageException("can't use " + settings.directory() + ": " + e, e);
+    }
+    isConfined = false;
+    log.info("{}: the cluster has recorded the new endpoints", settings.self());
+  }
+
+  private synchronized void update(NodeId peer, String endpoint) {
+    boolean isConfigured = peer.equals(settings.self()) || settings.wantedHosts().containsKey(peer);
+    if (!isConfigured && !endpoint.equals(known.put(peer, endpoint))) {
+      transport.setEndpoint(peer, endpoint);
+    }
+  }
+
+  /** Receives the endpoints of the memberships. */
+  @Override
+  public synchronized void setEndpoint(NodeId peer, String endpoint) {
+    if (!hasStartedConfined && !known.containsKey(peer)) {
+      transport.setEndpoint(peer, endpoint);
+    }
+  }
+
+  @Override
+  public void start(Inbound inbound) {
+    transport.start(inbound);
+  }
+
+  @Override
+  public void checkEndpoint(String endpoint) {
+    transport.checkEndpoint(endpoint);
+  }
+
+  @Override
+  public void retainPeer(NodeId peer) {
+    transport.retainPeer(peer);
+  }
+
+  @Override
+  public void releasePeer(NodeId peer) {
+    transport.releasePeer(peer);
+  }
+
+  @Override
+  public void serveClients(ClientHandler handler) {
+    transport.serveClients(handler);
+  }
+
+  @Override
+  public OptionalInt messageBytesMax() {
+    return transport.messageBytesMax();
+  }
+
+  @Override
+  public void send(NodeId to, List<GroupMessage> messages) {
+    transport.send(to, messages);
+  }
+
+  @Override
+  public boolean execute(Runnable task) {
+    return transport.execute(task);
+  }
+
+  @Override
+  public void close() {
+    transport.close();
+  }
+}
