@@ -10,6 +10,7 @@ import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.protocol.CoreObserver;
 import io.balsa.raft.runtime.ThreadRuntime;
@@ -22,11 +23,12 @@ import java.util.Collection;
 import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Runs any number of Raft groups, which share its threads, stores and transport. Thread-safe. If a store fails, all
- * groups stop. If a group's state machine fails, only this group stops; see {@link RaftNode#stopped}.
+ * groups stop. If a group's state machine fails, or a peer reveals that its log is outdated, only this group stops; see {@link RaftNode#stopped}.
  */
 @SuppressWarnings("exports") // Applications don't need the annotations of Error Prone.
 public final class RaftHost implements AutoCloseable {
@@ -166,6 +168,11 @@ public final class RaftHost implements AutoCloseable {
    */
   public void useStores(GroupId group, BiConsumer<LogStore, SnapshotStore> task) {
     driver.useStores(group, task);
+  }
+
+  /** Adds a handler for a failure of the whole host, even a past one. It runs on a thread of its own, and may block. */
+  public void onFailure(Consumer<NodeStoppedException> handler) {
+    driver.onFailure(handler);
   }
 
   /** See {@link RaftNode#runtime}. */

@@ -1,6 +1,7 @@
 package io.balsa.spring;
 
 import io.balsa.raft.RaftNode;
+import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.server.RaftServer;
 import java.util.Map;
@@ -18,13 +19,17 @@ final class RaftHealth {
   /** @param status {@code UP}, {@code OUT_OF_SERVICE} while the server isn't ready, or {@code DOWN} after a failure */
   record Report(String status, Map<String, String> details) {}
 
+  /** Ignores damage, because the server repairs such a replica while it runs. */
   void watch(String group, RaftNode<?> replica) {
     replica.onFailure(
-        cause ->
+        cause -> {
+          if (DataCorruptionException.findIn(cause).isEmpty()) {
             (cause.getCause() instanceof InvalidConfigException ? outdated : failure)
                 .complete(
                     new IllegalStateException(
-                        "the replica of " + group + " has stopped: " + cause.getMessage(), cause)));
+                        "the replica of " + group + " has stopped: " + cause.getMessage(), cause));
+          }
+        });
   }
 
   /** Also watches the server itself. Calls the listener at the first failure, even if that is in the past. */

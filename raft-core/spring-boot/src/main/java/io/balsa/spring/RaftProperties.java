@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -23,6 +24,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param seeds the names and endpoints of this host and of others, such as n1=a:2380,n2=b:2380,n3=c:2380
  * @param servers the comma-separated endpoints of a cluster of which this process is only a client
  * @param dataDir the data directory of this host. Never share it
+ * @param refillEmptyDirectory whether the cluster refills a host that has lost its data. By default, only in a StatefulSet, whose
+ *     pods never start without their volumes
  * @param movedFrom the former endpoints, if hosts have moved here with their directories
  * @param forkedFrom the endpoints of the original, if the directories are copies that become a separate cluster
  * @param forkName the name of that cluster: the same on all copies, and a new one for each fork
@@ -39,6 +42,7 @@ public record RaftProperties(
     @Nullable Pods statefulSet,
     @DefaultValue("") String servers,
     @DefaultValue("raft") Path dataDir,
+    @Nullable Boolean refillEmptyDirectory,
     @DefaultValue("") String movedFrom,
     @DefaultValue("") String forkedFrom,
     @DefaultValue("") String forkName,
@@ -71,6 +75,9 @@ public record RaftProperties(
         forkedFrom.isEmpty() == forkName.isEmpty(),
         "set both balsa.raft.forked-from and balsa.raft.fork-name");
     RaftServer.Builder server = statefulSet == null ? host() : pod(statefulSet);
+    if (Objects.requireNonNullElse(refillEmptyDirectory, statefulSet != null)) {
+      server.refillEmptyDirectory();
+    }
     if (!movedFrom.isEmpty()) {
       server.movedFrom(movedFrom);
     }

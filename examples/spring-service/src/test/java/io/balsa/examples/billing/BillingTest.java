@@ -93,6 +93,7 @@ final class BillingTest {
                 IntStream.range(0, hosts)
                     .mapToObj(BillingTest::seed)
                     .collect(Collectors.joining(",")))
+            .refillEmptyDirectory()
             .network(new SimEndpoints(network, process))
             .environment(process, files)
             .logStore(path -> FileLogStore.on(files, path, 64 << 10));

@@ -6,6 +6,7 @@ import io.balsa.raft.message.Message.InstallSnapshotRequest;
 import io.balsa.raft.message.Message.InstallSnapshotResponse;
 import io.balsa.raft.message.Message.ProposeRequest;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Membership;
@@ -102,6 +103,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
 
   private volatile boolean awaitsStart = true;
   private boolean touched;
+  private boolean isDamaged;
   private long nextProblemLogAt;
   private long deadline;
 
@@ -318,8 +320,20 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     } else if (!receiveForwardedChange(from, message, now)) {
       kindCheck.onMessage(message);
 
-      step(new Input.Received(from, directory, message), now);
+      stepUnlessDamaged(new Input.Received(from, directory, message), now);
       core.takeProblem().ifPresent(problem -> logProblem(problem, now));
+    }
+  }
+
+  /** A message can reveal that this replica was rolled back, or has another history. The host's other groups may still be intact. */
+  private void stepUnlessDamaged(Input.Received message, long now) {
+    try {
+      if (!isDamaged) {
+        step(message, now);
+      }
+    } catch (DataCorruptionException e) {
+      isDamaged = true;
+      context.failStop().fail(group() + ": " + e.getMessage(), e);
     }
   }
 

@@ -85,6 +85,7 @@ public final class HostDriver implements AutoCloseable {
   private final AtomicReference<NodeStoppedException> stopReason = new AtomicReference<>();
 
   private final CompletableFuture<Void> terminated = new CompletableFuture<>();
+  private final CompletableFuture<NodeStoppedException> failed = new CompletableFuture<>();
   private final AtomicBoolean waitReported = new AtomicBoolean();
 
   /** Whether the host exists only for one group, and therefore stops if this group fails. */
@@ -413,7 +414,7 @@ public final class HostDriver implements AutoCloseable {
     return reason != null ? reason : new NodeStoppedException("the node is stopping");
   }
 
-  /** Stops a group whose state machine has failed. An error like {@link OutOfMemoryError} stops the whole host. */
+  /** Stops a group that is damaged, or whose state machine has failed. An error like {@link OutOfMemoryError} stops the whole host. */
   void failGroup(GroupId id, String description, Throwable cause) {
     GroupDriver<?> group = groups.get(id);
     boolean isJvmFailure =
@@ -439,9 +440,15 @@ public final class HostDriver implements AutoCloseable {
     log.error("{}: stopping the node after a fatal error: {}", context.self(), description, cause);
     stopLane.execute(
         () -> {
+          failed.complete(reason);
           groups.values().forEach(group -> group.stopped().onFailed(reason));
           terminate(idle);
         });
+  }
+
+  /** See {@link io.balsa.raft.RaftHost#onFailure}. */
+  public void onFailure(Consumer<NodeStoppedException> handler) {
+    var unused = failed.thenAccept(reason -> runFailureHandler(() -> handler.accept(reason)));
   }
 
   /** Runs a handler of the application on a thread of its own. */

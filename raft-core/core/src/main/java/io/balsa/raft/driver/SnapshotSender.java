@@ -4,6 +4,7 @@ import io.balsa.raft.driver.SnapshotTransfer.AbortedException;
 import io.balsa.raft.failpoint.Failpoints;
 import io.balsa.raft.failpoint.library.RaftFailpoint;
 import io.balsa.raft.message.Message.InstallSnapshotResponse;
+import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.SnapshotMeta;
@@ -239,7 +240,10 @@ final class SnapshotSender {
             peer,
             failure);
       } else if (failure instanceof StorageException && capture == null) {
-        host.failStop().fail(group + ": can't read the stored snapshot", failure);
+        // Damage concerns one group's file, but an I/O error concerns the store.
+        FatalErrorHandler scope =
+            failure instanceof DataCorruptionException ? context.failStop() : host.failStop();
+        scope.fail(group + ": can't read the stored snapshot", failure);
       } else if (failure instanceof AbortedException) {
         log.info("{}: aborted the snapshot transfer to {}: {}", group, peer, failure.getMessage());
       } else if (failure instanceof StorageException || failure instanceof Error) {

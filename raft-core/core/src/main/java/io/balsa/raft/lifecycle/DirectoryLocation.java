@@ -127,6 +127,11 @@ public final class DirectoryLocation {
     return Math.max(1, hash.getMostSignificantBits() >>> 1);
   }
 
+  /** Returns whether the directory has last run at another endpoint, so that it may be a copy. Needs no log. */
+  public boolean isElsewhere(String endpoint) throws IOException {
+    return read().filter(content -> !content.endpoint().equals(endpoint)).isPresent();
+  }
+
   /** Returns whether stored endpoints may be those of an original, so that the host must use only configured ones. */
   public boolean isConfined() throws IOException {
     return read().filter(content -> content.state() != State.SETTLED).isPresent();

@@ -88,6 +88,38 @@ public final class RaftConfig {
     return new Builder();
   }
 
+  /** Returns a builder that begins with these settings. */
+  public Builder toBuilder() {
+    Builder builder = new Builder();
+    builder.electionTimeout = Duration.ofNanos(electionTimeoutNanos);
+    builder.heartbeatInterval = Duration.ofNanos(heartbeatIntervalNanos);
+    builder.proposalTimeout = Duration.ofNanos(proposalTimeoutNanos);
+    builder.readTimeout = Duration.ofNanos(readTimeoutNanos);
+    builder.commandBytesMax = commandBytesMax;
+    builder.appendBytesMax = appendBytesMax;
+    builder.appendEntriesMax = appendEntriesMax;
+    builder.inflightAppendsMax = inflightAppendsMax;
+    builder.inflightBytesMax = inflightBytesMax;
+    builder.uncommittedBytesMax = uncommittedBytesMax;
+    builder.inboxBytesMax = inboxBytesMax;
+    builder.entryCacheBytesMax = entryCacheBytesMax;
+    builder.applyEntriesMax = applyEntriesMax;
+    builder.unappliedEntriesMax = unappliedEntriesMax;
+    builder.snapshotEveryEntries = snapshotEveryEntries;
+    builder.keepEntries = keepEntries;
+    builder.keepBytes = keepBytes;
+    builder.logBytesMax = logBytesMax;
+    builder.logEntriesMax = logEntriesMax;
+    builder.snapshotChunkBytes = snapshotChunkBytes;
+    builder.inflightChunksMax = inflightChunksMax;
+    builder.snapshotBytesPerSecond = snapshotBytesPerSecond;
+    builder.leaseClockDriftPpm = leaseClockDriftPpm;
+    builder.quiesceAfter = Duration.ofNanos(quiesceAfterNanos);
+    builder.bootstrapQuorum = bootstrapQuorum;
+    builder.refillEmptyDirectory = refillEmptyDirectory;
+    return builder;
+  }
+
   /** Returns the election timeout, from which applications can derive their own timeouts. */
   public Duration electionTimeout() {
     return Duration.ofNanos(electionTimeoutNanos);

@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A host of a cluster. It keeps replicas of any number of groups in one directory, serves them to clients, and is a client
- * itself. A metadata group records the hosts and groups; the hosts follow it, and refill lost disks by themselves. Thread-safe. A
+ * itself. A metadata group records the hosts and groups; the hosts follow it, and repair damaged replicas by themselves. Thread-safe. A
  * running server keeps the JVM alive.
  *
  * <pre>{@code
@@ -145,7 +145,7 @@ public final class RaftServer implements RaftService {
 
   /**
    * Returns a future that completes when the server is closed, and fails if a disk or the metadata group has failed. Most
-   * applications then end their process. A failed state machine stops only its replica; see {@link Builder#onOpen}.
+   * applications then end their process; the next start repairs a damaged log. A failed state machine stops only its replica; see {@link Builder#onOpen}.
    */
   public CompletableFuture<Void> stopped() {
     return host.stopped().copy();
@@ -178,6 +178,7 @@ public final class RaftServer implements RaftService {
     private Relocation relocation = Relocation.NONE;
     private int replicas = 3;
     private boolean isWitness;
+    private boolean refillsEmptyDirectory;
     private RaftConfig config = RaftConfig.DEFAULT;
     private Duration timeout = RaftClient.TIMEOUT;
     private Duration sessionTtl = SessionLimits.DEFAULT.ttl();
@@ -287,6 +288,15 @@ public final class RaftServer implements RaftService {
       return this;
     }
 
+    /**
+     * Lets the cluster refill this host if it has voted before, but now starts with an empty directory. By default, it waits,
+     * because its volume may merely be unmounted. Enables {@link RaftConfig#refillEmptyDirectory} in any {@link #config}.
+     */
+    public Builder refillEmptyDirectory() {
+      refillsEmptyDirectory = true;
+      return this;
+    }
+
     /** Makes this host a {@linkplain io.balsa.raft.RaftWitness witness}, which gets places only while data hosts are missing. */
     public Builder witness() {
       isWitness = true;
@@ -372,12 +382,13 @@ public final class RaftServer implements RaftService {
     }
 
     /**
-     * Starts the server, and blocks until it has opened its replicas. Doesn't wait for other hosts. Closes everything on failure.
+     * Starts the server, and blocks until it has opened its replicas. Closes everything on failure. Waits for other hosts only to
+     * repair a damaged log, at most for the {@link #timeout}.
      * A replica that can't be opened is logged, and shown by {@link RaftAdmin#status}.
      *
      * @throws InvalidConfigException if the directory belongs to another host or kind of host, has run at another
      *     endpoint (see {@link #movedFrom}), or the server can't listen on its endpoint
-     * @throws io.balsa.raft.model.StorageException if the directory is in use or damaged
+     * @throws io.balsa.raft.model.StorageException if the directory is in use, or is damaged and can't be repaired
      */
     public RaftServer start() {
       return Startup.run(this::startServer);
@@ -408,7 +419,8 @@ public final class RaftServer implements RaftService {
           otherMachines,
           replicas,
           isWitness,
-          config,
+          refillsEmptyDirectory ? config.toBuilder().refillEmptyDirectory(true).build() : config,
+          timeout,
           sessionTtl,
           retention,
           network == null ? Network.byDefault() : network,

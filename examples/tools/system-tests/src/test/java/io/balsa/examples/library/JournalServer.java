@@ -72,6 +72,7 @@ final class JournalServer {
         .logStore(path -> FileLogStore.on(Disk.ofSystem(), path, 1 << 20))
         .archive(root.resolve("archive"))
         // New replicas must need snapshots.
+        .refillEmptyDirectory()
         .config(RaftConfig.builder().snapshotEveryEntries(20).keepEntries(5).build())
         .start();
   }

@@ -258,6 +258,10 @@ public record ClusterView(
               + ": "
               + problems.getOrDefault(host.getEndpoint(), "another host answers there")
               + (foreign.contains(host.getEndpoint()) ? adviceOnForeignHosts() : ""));
+    } else if (waitsForItsVolume(report)) {
+      pending.add(
+          host.getName()
+              + " has voted with another directory. Mount its volume, or restart it with refill-empty-directory if the data is lost");
     } else if (leftBehind().stream().anyMatch(copy -> copy.source().equals(report))) {
       pending.add(host.getName() + " has missed a recovery; call recover again");
     } else if (current().isEmpty()) {
@@ -270,6 +274,16 @@ public record ClusterView(
     } else if (host.getReplaced()) {
       pending.add(host.getName() + " has a new directory, which not all groups have admitted yet");
     }
+  }
+
+  private boolean waitsForItsVolume(HostReport host) {
+    return !host.getRefillsEmptyDirectory()
+        && host.getReplicasList().stream()
+            .filter(ReplicaReport::getBlank)
+            .map(
+                replica ->
+                    membership(replica.getGroup()).directories().get(NodeId.of(host.getName())))
+            .anyMatch(recorded -> recorded != null && recorded != host.getDirectory());
   }
 
   private static String whyItStays(Metadata metadata, String host) {

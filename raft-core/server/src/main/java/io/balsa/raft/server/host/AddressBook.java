@@ -2,7 +2,6 @@ package io.balsa.raft.server.host;
 
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.lifecycle.DirectoryLocation;
-import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.server.metadata.Metadata;
@@ -11,11 +10,8 @@ import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.Transport;
-import io.balsa.raft.spi.Transport.ClientHandler;
 import java.io.IOException;
-import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides at which endpoints this host looks for the others (decision 86), and wraps its transport to enforce that. Thread-safe. The
+ * Decides at which endpoints this host looks for the others (decision 86), and tells its transport. Thread-safe. The
  * first source that names a host counts:
  *
  * <ol>
@@ -35,7 +31,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A directory that has moved or forked is <i>confined</i> to its seeds, until the metadata agrees with them.
  */
-final class AddressBook implements Transport {
+final class AddressBook {
   private static final Logger log = LoggerFactory.getLogger(AddressBook.class);
 
   private final ServerSettings settings;
@@ -139,55 +135,9 @@ final class AddressBook implements Transport {
   }
 
   /** Receives the endpoints of the memberships. */
-  @Override
-  public synchronized void setEndpoint(NodeId peer, String endpoint) {
+  synchronized void onMembership(NodeId peer, String endpoint) {
     if (!hasStartedConfined && !known.containsKey(peer)) {
       transport.setEndpoint(peer, endpoint);
     }
-  }
-
-  @Override
-  public void start(Inbound inbound) {
-    transport.start(inbound);
-  }
-
-  @Override
-  public void checkEndpoint(String endpoint) {
-    transport.checkEndpoint(endpoint);
-  }
-
-  @Override
-  public void retainPeer(NodeId peer) {
-    transport.retainPeer(peer);
-  }
-
-  @Override
-  public void releasePeer(NodeId peer) {
-    transport.releasePeer(peer);
-  }
-
-  @Override
-  public void serveClients(ClientHandler handler) {
-    transport.serveClients(handler);
-  }
-
-  @Override
-  public OptionalInt messageBytesMax() {
-    return transport.messageBytesMax();
-  }
-
-  @Override
-  public void send(NodeId to, List<GroupMessage> messages) {
-    transport.send(to, messages);
-  }
-
-  @Override
-  public boolean execute(Runnable task) {
-    return transport.execute(task);
-  }
-
-  @Override
-  public void close() {
-    transport.close();
   }
 }

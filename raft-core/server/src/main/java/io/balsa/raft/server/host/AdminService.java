@@ -141,6 +141,7 @@ final class AdminService {
                       .setCluster(identity.cluster())
                       .setDirectory(identity.directory())
                       .setNanos(server.runtime().nanoTime())
+                      .setRefillsEmptyDirectory(server.settings().config().refillEmptyDirectory())
                       .setConfined(server.addresses().isConfined())
                       .setMetadata(server.metadataForClients().toReport());
               server
@@ -255,7 +256,7 @@ final class AdminService {
 
   private String addHost(Metadata metadata, MetadataChange.Builder change, HostRecord host) {
     requireFreeHosts();
-    server.addresses().checkEndpoint(host.getEndpoint());
+    server.transport().checkEndpoint(host.getEndpoint());
     HostRecord old = metadata.host(NodeId.of(host.getName()).value());
     for (HostRecord other : metadata.hosts().values()) {
       if (other.getEndpoint().equals(host.getEndpoint())

@@ -5,7 +5,9 @@ import io.balsa.raft.RaftNode;
 import io.balsa.raft.archive.Archiver;
 import io.balsa.raft.file.FileSnapshotStore;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.HostIdentity;
+import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.RaftException;
 import io.balsa.raft.server.controller.Controller;
@@ -23,12 +25,12 @@ import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.SnapshotStore;
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.spi.Transport;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -38,6 +40,7 @@ import org.jspecify.annotations.Nullable;
 public final class Host implements AutoCloseable {
   private static final Duration ARCHIVE_PATIENCE = Duration.ofSeconds(5);
 
+  private final HostDirectory directory;
   private final ServerContext context;
   private final RaftRuntime.Lane lane;
   private final RaftRuntime.Lane timers;
@@ -51,7 +54,8 @@ public final class Host implements AutoCloseable {
   /** After the start, only {@link #lane} uses it. */
   private BiConsumer<String, RaftNode<?>> onOpen;
 
-  private Host(ServerContext context) {
+  private Host(HostDirectory directory, ServerContext context) {
+    this.directory = directory;
     this.context = context;
     onOpen = context.settings().onOpen();
     lane = context.runtime().lane("balsa-agent");
@@ -69,21 +73,31 @@ public final class Host implements AutoCloseable {
   public static Host open(ServerSettings settings, RaftRuntime runtime) {
     return Startup.run(
         startup -> {
-          Host host = startup.add(new Host(openStores(settings, runtime, startup)));
-          host.start();
-          return host;
+          HostDirectory directory = startup.add(new HostDirectory(settings, runtime));
+          return directory.openRepaired(
+              () -> Startup.run(attempt -> open(settings, runtime, directory, attempt)));
         });
   }
 
+  private static Host open(
+      ServerSettings settings, RaftRuntime runtime, HostDirectory directory, Startup startup) {
+    Host host = new Host(directory, openStores(settings, runtime, directory, startup));
+    startup.<AutoCloseable>add(host::closeParts);
+    host.start();
+    return host;
+  }
+
   private static ServerContext openStores(
-      ServerSettings settings, RaftRuntime runtime, Startup startup) {
-    Path directory = settings.directory();
+      ServerSettings settings, RaftRuntime runtime, HostDirectory directory, Startup startup) {
     Transport transport =
         startup.add(settings.network().transport(settings.self(), settings.endpoint()));
-    LogStore log = startup.add(settings.logStores().apply(directory.resolve("log")));
+    LogStore log = startup.add(settings.logStores().apply(directory.log()));
+    directory.requireLogOfReplicas(log);
     SnapshotStore snapshots =
-        startup.add(FileSnapshotStore.on(settings.disk(), directory.resolve("snapshots")));
-    AddressBook peers = new AddressBook(settings, transport, log);
+        startup.add(FileSnapshotStore.on(settings.disk(), directory.snapshots()));
+    HostTransport peers =
+        new HostTransport(
+            transport, new AddressBook(settings, transport, log), new ConcurrentHashMap<>());
     RaftHost.Builder host =
         RaftHost.builder(settings.self())
             .runtime(runtime)
@@ -98,8 +112,7 @@ public final class Host implements AutoCloseable {
   private void start() {
     context.metadata().onChange(agent::wake);
     replicas.openStored();
-    CompletableFuture<Void> opened =
-        context.host().cluster().thenAcceptAsync(replicas::openMetadata, lane);
+    CompletableFuture<Void> opened = context.host().cluster().thenAcceptAsync(this::onJoined, lane);
     if (identity().cluster() != 0) {
       try {
         context.runtime().join(opened);
@@ -108,9 +121,22 @@ public final class Host implements AutoCloseable {
       }
     }
     var unused = opened.exceptionally(this::fail);
+    context.host().onFailure(this::onHostFailure);
     // Only now: an administrator must not act on an incomplete list of replicas.
-    context.addresses().serveClients(service);
+    context.transport().serveClients(service);
     timers.repeat(context.electionTimeouts(1).dividedBy(2), agent::wake);
+  }
+
+  private void onJoined(Membership founders) {
+    replicas.openMetadata(founders);
+    directory.recordCluster(identity().cluster());
+  }
+
+  private void onHostFailure(NodeStoppedException failure) {
+    if (!isClosing) {
+      DataCorruptionException.findIn(failure).ifPresent(directory::recordDamage);
+    }
+    var unused = fail(failure);
   }
 
   private @Nullable Void fail(Throwable failure) {
@@ -164,6 +190,12 @@ public final class Host implements AutoCloseable {
   /** Blocks. If it throws an exception, it can be repeated. */
   @Override
   public void close() {
+    closeParts();
+    directory.close();
+    stopped.complete(null);
+  }
+
+  private void closeParts() {
     isClosing = true;
     archives.reads.close();
     flushArchives();
@@ -172,7 +204,6 @@ public final class Host implements AutoCloseable {
     lane.close();
     replicas.closeAll();
     timers.close();
-    stopped.complete(null);
   }
 
   /** If the whole cluster stops, no later leader uploads the last commands. */

@@ -38,6 +38,7 @@ final class HostAgent {
   private final ServerContext server;
   private final Replicas replicas;
   private final Controller controller;
+  private final ReplicaRepairs repairs;
   private final RaftRuntime.Lane lane;
   private final AtomicBoolean isScheduled = new AtomicBoolean();
 
@@ -52,6 +53,7 @@ final class HostAgent {
     this.server = server;
     this.replicas = replicas;
     this.controller = controller;
+    this.repairs = new ReplicaRepairs(server, replicas);
     this.lane = lane;
   }
 
@@ -67,9 +69,10 @@ final class HostAgent {
     try {
       replicas.reopenMetadata();
       replicas.finishClosing();
+      repairs.advance();
       replicas.open.values().forEach(replica -> replica.catchUp(this::wake));
       Replica metadata = replicas.open.get(Metadata.GROUP);
-      if (metadata != null && metadata.hasCaughtUp()) {
+      if (metadata != null && metadata.isRunning() && metadata.hasCaughtUp()) {
         reconcile(replicas.metadataNode().orElseThrow());
       }
       lastProblem = "";

@@ -2,6 +2,7 @@ package io.balsa.raft.server.host;
 
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.RaftNode;
+import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.Participation;
@@ -42,6 +43,13 @@ record Replica(
 
   boolean isRunning() {
     return !stopped.isDone();
+  }
+
+  boolean isDamaged() {
+    return stopped.isCompletedExceptionally()
+        && stopped
+            .handle((done, failure) -> DataCorruptionException.findIn(failure).isPresent())
+            .getNow(false);
   }
 
   boolean isBlank() {

@@ -24,7 +24,10 @@ final class ReplicaFiles {
    *   deleted/ID         the same for a deleted group, whose data is kept for a while, and during a restore
    *   kind               whether the replicas are those of a data host or of a witness
    *   superseded/        see SupersededReplicas
+   *
+   * HostDirectory, DirectoryRepair and DirectoryLocation describe the other files.
    */
+  static final String STATE = "state";
   private static final String RUNNING = "groups";
   private static final String DELETED = "deleted";
   private static final String KIND = "kind";
@@ -47,8 +50,8 @@ final class ReplicaFiles {
     this.disk = server.settings().disk();
     this.root = server.settings().directory();
     this.superseded = onDisk(() -> SupersededReplicas.open(server, lane, isHealthy));
-    this.running = onDisk(() -> list(root.resolve(RUNNING)));
-    this.deleted = onDisk(() -> list(root.resolve(DELETED)));
+    this.running = onDisk(() -> listRunning(disk, root));
+    this.deleted = onDisk(() -> list(disk, root.resolve(DELETED)));
     running.keySet().forEach(group -> unmark(DELETED, deleted, group)); // A crash can leave both.
     String kind = server.settings().isWitness() ? "witness" : "data host";
     String stored = onDisk(() -> storedKind(kind));
@@ -69,7 +72,22 @@ final class ReplicaFiles {
     return Bytes.wrap(disk.read(root.resolve(KIND))).toUtf8();
   }
 
-  private SortedMap<Long, String> list(Path directory) throws IOException {
+  static SortedMap<Long, String> listRunning(Disk disk, Path root) throws IOException {
+    return list(disk, root.resolve(RUNNING));
+  }
+
+  static boolean hasDeleted(Disk disk, Path root) throws IOException {
+    return !list(disk, root.resolve(DELETED)).isEmpty();
+  }
+
+  /** Forgets all replicas of a directory that no host uses. */
+  static void deleteMarks(Disk disk, Path root) throws IOException {
+    disk.deleteAll(root.resolve(RUNNING));
+    disk.deleteAll(root.resolve(DELETED));
+    disk.force(root);
+  }
+
+  private static SortedMap<Long, String> list(Disk disk, Path directory) throws IOException {
     disk.createDirectories(directory);
     SortedMap<Long, String> names = new TreeMap<>();
     for (String file : disk.list(directory)) {
@@ -99,7 +117,7 @@ final class ReplicaFiles {
 
   /** Returns the directory of a state machine, and creates it if necessary. */
   Path state(long group) {
-    Path directory = root.resolve("state").resolve(Long.toString(group));
+    Path directory = root.resolve(STATE).resolve(Long.toString(group));
     return onDisk(
         () -> {
           disk.createDirectories(directory);

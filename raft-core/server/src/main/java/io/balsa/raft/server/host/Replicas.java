@@ -6,6 +6,7 @@ import io.balsa.raft.RaftHost;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.RaftWitness;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.InvalidConfigException;
@@ -28,11 +29,15 @@ import io.balsa.raft.spi.DurableStateMachine;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.StateMachine;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -72,7 +77,11 @@ final class Replicas {
   /** The open replicas that are being closed. */
   private final Map<Long, Closing> closing = new TreeMap<>();
 
+  /** The {@link #failures} that damage has caused. */
+  private final Set<Long> unreadable = new HashSet<>();
+
   private volatile Optional<RaftNode<Boolean>> metadataNode = Optional.empty();
+  private boolean hasJoined;
 
   private record Closing(CompletableFuture<Void> closed, Runnable next) {}
 
@@ -86,7 +95,7 @@ final class Replicas {
 
     void onStatusChange();
 
-    /** Called if the metadata group or the whole host has failed. */
+    /** Called if the metadata group has failed, for another reason than damage. */
     void onFailure(NodeStoppedException failure);
   }
 
@@ -115,8 +124,24 @@ final class Replicas {
     GroupId id = GroupId.of(Metadata.GROUP);
 
     server.metadata().reset();
-    RaftNode<Boolean> node = host.createGroup(id, server.metadata(), ifFirstVoter(id, founders));
-    node.onFailure(listener::onFailure);
+    hasJoined = true;
+    finishDeletion(id);
+    RaftNode<Boolean> node;
+    try {
+      node = host.createGroup(id, server.metadata(), ifFirstVoter(id, founders));
+    } catch (StorageException e) {
+      if (DataCorruptionException.findIn(e).isEmpty()) {
+        throw e;
+      }
+      onFailure(Metadata.GROUP, Metadata.NAME, "open", e);
+      return;
+    }
+    node.onFailure(
+        failure -> {
+          if (DataCorruptionException.findIn(failure).isEmpty()) {
+            listener.onFailure(failure);
+          }
+        });
     node.onRemoved(
         () -> log.info("{}: this host isn't a part of the cluster at present", server.name()));
     register(id, node::status, node::addListener, Optional.of(node), node.stopped(), node::close);
@@ -211,16 +236,33 @@ final class Replicas {
     } catch (NodeStoppedException e) {
       throw e;
     } catch (RuntimeException | LinkageError e) {
-      log.error("{}: can't {} its replica of {} (g{})", server.name(), action, name, group, e);
-      if (!StorageException.isShortage(e)) {
-        String failure = "can't " + action + " it: " + e.getMessage();
-        failures.put(group, failure);
-        if (e.getCause() instanceof ArchiveReads.UnavailableException) {
-          timers.schedule(RESTORE_RETRY_PAUSE, () -> failures.remove(group, failure));
-        }
-      }
+      onFailure(group, name, action, e);
       return false;
     }
+  }
+
+  private void onFailure(long group, String name, String action, Throwable e) {
+    log.error("{}: can't {} its replica of {} (g{})", server.name(), action, name, group, e);
+    if (!StorageException.isShortage(e)) {
+      String failure = "can't " + action + " it: " + e.getMessage();
+      failures.put(group, failure);
+      if (e.getCause() instanceof ArchiveReads.UnavailableException) {
+        timers.schedule(RESTORE_RETRY_PAUSE, () -> failures.remove(group, failure));
+      } else if (DataCorruptionException.findIn(e).isPresent()
+          && !files.deleted.containsKey(group)) {
+        unreadable.add(group);
+      }
+    }
+  }
+
+  /** Returns the groups whose replicas don't run because of damage, unless they are being closed. */
+  SortedSet<Long> damaged() {
+    SortedSet<Long> groups = new TreeSet<>(unreadable);
+    open.values().stream()
+        .filter(Replica::isDamaged)
+        .forEach(replica -> groups.add(replica.id().value()));
+    groups.removeIf(this::isClosing);
+    return groups;
   }
 
   private void open(GroupId id, String name, Membership initial) {
@@ -235,9 +277,7 @@ final class Replicas {
           witness::close);
       return;
     }
-    if (host.deletedGroups().contains(id)) {
-      files.deleteState(id.value()); // A crash may have interrupted the deletion.
-    }
+    finishDeletion(id);
     StateMachine<Bytes> machine = newMachine(id.value(), name);
     LongPolls polls = new LongPolls(machine, timers);
     RaftNode<SessionResult<Bytes>> node;
@@ -269,6 +309,13 @@ final class Replicas {
     archives.startArchiver(name, node);
   }
 
+  /** A crash may have interrupted the deletion of a replica. */
+  private void finishDeletion(GroupId id) {
+    if (host.deletedGroups().contains(id)) {
+      files.deleteState(id.value());
+    }
+  }
+
   private void register(
       GroupId id,
       Supplier<NodeStatus> statuses,
@@ -292,8 +339,11 @@ final class Replicas {
 
   /** See {@code RaftServer.whyNotReady}. Thread-safe. */
   Optional<String> whyNotReady(Metadata metadata) {
-    if (metadata.host(server.name()).getDirectory() != host.identity().directory()) {
-      return Optional.of("it hasn't joined a cluster; see RaftAdmin.bootstrap and addHost");
+    if (failures.containsKey(Metadata.GROUP)) {
+      return Optional.of("its replica of " + Metadata.NAME + " is damaged");
+    } else if (metadata.host(server.name()).getDirectory() != host.identity().directory()) {
+      return Optional.of(
+          "it hasn't joined a cluster; see RaftAdmin.bootstrap and addHost, or, after a loss of data, refillEmptyDirectory");
     }
     String recorded = metadata.host(server.name()).getEndpoint();
     if (!recorded.equals(server.settings().endpoint())) {
@@ -376,6 +426,7 @@ final class Replicas {
     Optional.ofNullable(open.get(group)).map(Replica::closer).ifPresent(Runnable::run);
     open.remove(group);
     failures.remove(group);
+    unreadable.remove(group);
   }
 
   void closeAll() {
@@ -390,7 +441,7 @@ final class Replicas {
     files.forget(group);
   }
 
-  /** Deletes a replica whose history a recovery has replaced, and keeps a copy for a while. */
+  /** Deletes a replica that is damaged, or whose history a recovery has replaced, and keeps a copy for a while. */
   void setAside(long group) {
     GroupId id = GroupId.of(group);
     closeThen(
@@ -483,9 +534,9 @@ final class Replicas {
     reopenMetadata();
   }
 
-  /** Opens the metadata group if a recovery has closed it. A full disk can make several calls necessary. */
+  /** Opens the metadata group if a recovery or a repair has closed it. A full disk can make several calls necessary. */
   void reopenMetadata() {
-    if (metadataNode.isPresent() && !open.containsKey(Metadata.GROUP)) {
+    if (hasJoined && !failures.containsKey(Metadata.GROUP) && !open.containsKey(Metadata.GROUP)) {
       openMetadata(server.runtime().join(host.cluster()));
     }
   }

@@ -9,13 +9,17 @@ import java.time.Duration;
 
 /** The parts of a server that its components share. */
 record ServerContext(
-    ServerSettings settings, RaftHost host, AddressBook addresses, MetadataMachine metadata) {
+    ServerSettings settings, RaftHost host, HostTransport transport, MetadataMachine metadata) {
   String name() {
     return settings.self().value();
   }
 
+  AddressBook addresses() {
+    return transport.addresses();
+  }
+
   Metadata metadataForClients() {
-    return addresses.forClients(metadata.state());
+    return addresses().forClients(metadata.state());
   }
 
   RaftRuntime runtime() {

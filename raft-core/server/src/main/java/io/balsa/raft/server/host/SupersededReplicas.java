@@ -4,6 +4,7 @@ import io.balsa.raft.file.FileLogStore;
 import io.balsa.raft.file.FileSnapshotStore;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.PersistBatch;
@@ -24,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the replicas that a recovery has replaced for a while, because they may have the only copy of the commands that it has
- * lost. Each becomes a directory with {@code log}, {@code snapshots} and {@code state}. Runs on the lane of the {@link HostAgent}.
+ * Keeps the replicas that a recovery or a repair has replaced for a while, because they may have the only copy of lost
+ * commands. Each becomes a directory with {@code log}, {@code snapshots} and {@code state}. Runs on the lane of the {@link HostAgent}.
  */
 final class SupersededReplicas {
   private static final Logger log = LoggerFactory.getLogger(SupersededReplicas.class);
@@ -56,16 +57,24 @@ final class SupersededReplicas {
     return copies;
   }
 
-  /** Copies the log and the snapshot of a closed replica. {@link #finish} must follow its deletion from the stores. */
+  /** Copies the log and the snapshot of a closed replica, as far as they are readable. {@link #finish} must follow its deletion from the stores. */
   void begin(GroupId group, LogStore store, SnapshotStore snapshots) {
     Path copy = unfinished(group);
     try {
       disk.deleteAll(copy);
       try (LogStore target = FileLogStore.on(disk, copy.resolve("log"), CHUNK_BYTES)) {
         copyLog(group, store, target);
+      } catch (DataCorruptionException e) {
+        log.warn(
+            "{}: keeps only a part of the log of {}: {}", server.name(), group, e.getMessage());
       }
       try (SnapshotStore target = FileSnapshotStore.on(disk, copy.resolve("snapshots"))) {
         copySnapshot(group, snapshots, target);
+      } catch (IOException | StorageException e) {
+        if (DataCorruptionException.findIn(e).isEmpty()) {
+          throw e;
+        }
+        log.warn("{}: keeps no snapshot of {}: {}", server.name(), group, e.getMessage());
       }
     } catch (IOException e) {
       throw new StorageException("can't write " + copy + ": " + e, e);
@@ -92,6 +101,18 @@ final class SupersededReplicas {
         finished,
         server.settings().retention());
     deleteLater(finished);
+  }
+
+  /** Returns the finished copies of a group. */
+  List<Path> copiesOf(GroupId group) {
+    try {
+      return disk.list(root).stream()
+          .filter(name -> name.startsWith(group + "-"))
+          .map(root::resolve)
+          .toList();
+    } catch (IOException e) {
+      throw new StorageException("can't list " + root + ": " + e, e);
+    }
   }
 
   private Path unfinished(GroupId group) {

@@ -45,6 +45,7 @@ public record ServerSettings(
     int replicas,
     boolean isWitness,
     RaftConfig config,
+    Duration timeout,
     Duration sessionTtl,
     Duration retention,
     Network network,

@@ -25,6 +25,7 @@ public final class ClusterSeeds extends WorldRunner {
         "COPY_REFUSED",
         "COPY_SERVES",
         "DIRECTORY_OF_OTHER_HOST_REFUSED",
+        "DIRECTORY_REPAIRED",
         "EARLIER_DIRECTORY_RETURNED",
         "FOREIGN_DIRECTORY_RUNS",
         "GROUP_RECOVERED",
@@ -36,6 +37,8 @@ public final class ClusterSeeds extends WorldRunner {
         "MINORITY_OF_DISKS_LOST",
         "MOVE_DECLARED",
         "NEW_COMMAND_APPLIED",
-        "READY_WITHOUT_RECOVERY");
+        "READY_WITHOUT_RECOVERY",
+        "REFILL_ALLOWED",
+        "REPLICA_REPAIRED");
   }
 }

@@ -1,5 +1,6 @@
 package io.balsa.raft.testkit.cluster;
 
+import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.testkit.invariant.PropertyViolation;
@@ -34,6 +35,8 @@ final class Datacenter {
 
   final Histories histories = new Histories(this);
 
+  boolean hasFlippedBits;
+
   Datacenter(World world) {
     this.world = world;
     random = world.random("datacenter");
@@ -52,7 +55,6 @@ final class Datacenter {
     sessionTtl = Duration.ofSeconds(world.isEnabled("short-sessions", 0.3) ? 3 : 60);
     config =
         RaftConfig.builder()
-            .refillEmptyDirectory(true)
             .electionTimeout(Duration.ofNanos(ELECTION_NANOS))
             .heartbeatInterval(Duration.ofNanos(ELECTION_NANOS / 5))
             .proposalTimeout(Duration.ofSeconds(3))
@@ -70,7 +72,9 @@ final class Datacenter {
       if (cause instanceof IOException
           || cause instanceof InvalidConfigException
           || cause instanceof ProcessKilled
-          || Directory.isOutdated(cause)) {
+          || (cause instanceof DataCorruptionException && hasFlippedBits)
+          || (Directory.isOutdated(cause)
+              && sites.stream().anyMatch(site -> !site.damage.replaced.isEmpty()))) {
         return;
       }
     }

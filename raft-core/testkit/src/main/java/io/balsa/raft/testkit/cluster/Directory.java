@@ -21,8 +21,10 @@ final class Directory {
 
   long cluster;
 
-  /** Whether its server has stopped with a failure that {@link #isOutdated(Throwable)} accepts. */
-  boolean isOutdated;
+  /** Whether a bit was ever flipped, and whether the last start has failed because it couldn't repair that. */
+  boolean wasDamaged;
+
+  boolean isBeyondRepair;
 
   Directory(World world, String label) {
     disk = new SimDisk(world, label);
@@ -35,10 +37,16 @@ final class Directory {
             || isOutdated(failure.getCause()));
   }
 
+  /** Returns whether the server has set files aside under this name. */
+  boolean has(String name) {
+    return disk.files().files().stream().anyMatch(file -> file.startsWith(ROOT.resolve(name)));
+  }
+
   Directory copy(World world) {
     Directory copy = new Directory(world, "copy");
     copy.disk.restore(disk.copy());
     copy.owner = owner;
+    copy.wasDamaged = wasDamaged;
     return copy;
   }
 }

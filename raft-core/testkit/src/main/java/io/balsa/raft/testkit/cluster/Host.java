@@ -41,6 +41,7 @@ final class Host {
   boolean hasLeftHome;
 
   int version = 1;
+  boolean refills;
   List<Host> seeds = List.of();
 
   /** The wanted hosts in the configuration of the running server. */
@@ -65,6 +66,7 @@ final class Host {
     this.isWitness = isWitness;
     endpoint = site.name + name;
     address = endpoint;
+    refills = center.world.isEnabled("automatic-refills", 0.75);
     directory = new Directory(center.world, endpoint);
   }
 
@@ -127,6 +129,9 @@ final class Host {
     if (!wanted.isEmpty()) {
       builder.hosts(Site.seeds(wanted));
     }
+    if (refills) {
+      builder.refillEmptyDirectory();
+    }
     if (!movedFrom.isEmpty()) {
       builder.movedFrom(movedFrom);
     }
@@ -147,6 +152,7 @@ final class Host {
       center.check(
           isOwn, "OwnDirectory", () -> this + " has started with the directory of " + used.owner);
       used.owner = name;
+      used.isBeyondRepair = false;
       server = running;
       var unused =
           running
@@ -173,9 +179,9 @@ final class Host {
 
   private @Nullable Void onFailure(SimProcess failed, Throwable failure, boolean hadDiskErrors) {
     if (failed.isAlive() && !hadDiskErrors) {
-      directory.isOutdated = Directory.isOutdated(failure);
-      if (!directory.isOutdated
-          || !center.siteOf(directory.cluster).orElse(site).damage.replaced.contains(name)) {
+      directory.isBeyondRepair =
+          String.valueOf(failure.getMessage()).contains("To give up its data");
+      if (!directory.wasDamaged || !directory.isBeyondRepair) {
         center.world.fail(failure);
       }
     }

@@ -28,6 +28,7 @@ final class Mistakes {
     this.center = center;
     losesMajorities = center.world.isEnabled("reckless-losses", 0.25);
     offer("emptied-directories", 0.7, this::emptyDirectory);
+    offer("flipped-bits", 0.3, () -> anyHost().filter(this::mayLose).ifPresent(this::flipBit));
     offer("earlier-directories", 0.4, this::returnEarlierDirectory);
     offer("swapped-directories", 0.4, this::swapDirectories);
     offer("copied-directories", 0.2, this::copyDirectory);
@@ -86,6 +87,32 @@ final class Mistakes {
               }
               earlier.put(host, host.empty(center.someNanos() / 4));
             });
+  }
+
+  /** Damages the log's identity, which all replicas need, or one snapshot. The next start reads both. */
+  private void flipBit(Host host) {
+    Directory directory = host.directory;
+    if (host.server().isEmpty() || host.cluster() != host.site.cluster) {
+      return;
+    }
+    // A repair may discard a voter only after another replica has seen its demotion.
+    directory
+        .replicas
+        .values()
+        .forEach(
+            replica ->
+                replica.wasNeeded = replica.isRunning() && center.histories.isNeeded(replica));
+    host.stop(0);
+    host.site.damage.onLoss(host.name);
+    directory.wasDamaged = true;
+    center.hasFlippedBits = true;
+    boolean mayHitSnapshot = !center.oneIn(3);
+    directory
+        .disk
+        .flipBit(
+            file -> mayHitSnapshot && file.toString().matches("/data/snapshots/\\d+\\.snapshot"))
+        .or(() -> directory.disk.flipBit(Directory.ROOT.resolve("log/identity")::equals))
+        .ifPresent(file -> center.note(host, "has a flipped bit in " + file));
   }
 
   /** Destroys all data of a host, which may stay down. */

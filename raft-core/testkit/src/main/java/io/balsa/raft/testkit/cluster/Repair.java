@@ -25,6 +25,8 @@ final class Repair {
   private static final Pattern FENCED = Pattern.compile("(n\\d) was fenced");
   private static final Pattern LACKS_SEEDS = Pattern.compile("(?m)^(n\\d) .*seeds must name");
   private static final Pattern UNRECORDED = Pattern.compile("(n\\d) runs at .* call addHost");
+  private static final Pattern UNMOUNTED =
+      Pattern.compile("(n\\d) has voted with another directory");
   private static final Pattern STOPPED = Pattern.compile("on (n\\d) has stopped");
   private static final Pattern UNRESTORABLE =
       Pattern.compile("replica of (\\S+) on n\\d has stopped: can't restore");
@@ -117,7 +119,7 @@ final class Repair {
             .toList();
     wrong.forEach(name -> site.host(name).empty(0));
     site.hosts.stream()
-        .filter(host -> host.directory.isOutdated && advice.contains(host.name + " at "))
+        .filter(host -> host.directory.isBeyondRepair && advice.contains(host.name + " at "))
         .forEach(host -> host.empty(0));
     matches(LACKS_SEEDS, advice)
         .map(site::host)
@@ -126,6 +128,7 @@ final class Repair {
     if (advice.contains("lower the number of replicas")) {
       operator.attempt("replicas 1", admin -> admin.setReplicas(1));
     }
+    matches(UNMOUNTED, advice).map(site::host).forEach(this::allowRefill);
     matches(MISPLACED, advice).map(site::host).forEach(this::moveDirectoryBack);
     matches(FENCED, advice).forEach(name -> site.host(name).stop(0));
     matches(STOPPED, advice).map(site::host).forEach(this::upgrade);
@@ -169,6 +172,12 @@ final class Repair {
         home.swapDirectories(other);
       }
     }
+  }
+
+  private void allowRefill(Host host) {
+    center.world.reached("REFILL_ALLOWED");
+    host.refills = true;
+    host.stop(0);
   }
 
   private void completeSeeds(Host host) {

@@ -53,6 +53,7 @@ final class Servers {
   final World world;
   final SimNetwork network;
   BiConsumer<String, RaftServer.Builder> settings = (host, builder) -> {};
+  boolean refillsEmptyDirectories = true;
   String seeds = "n1=n1,n2=n2,n3=n3";
 
   /** The hosts on which a command of {@link #GROUPS} with a negative amount never returns. */
@@ -128,15 +129,13 @@ final class Servers {
             .network(new SimEndpoints(network, process))
             .environment(process, files)
             .logStore(path -> FileLogStore.on(files, path, 64 << 10))
-            .config(
-                RaftConfig.builder()
-                    .refillEmptyDirectory(true)
-                    .snapshotEveryEntries(20)
-                    .keepEntries(5)
-                    .build())
+            .config(RaftConfig.builder().snapshotEveryEntries(20).keepEntries(5).build())
             .groups((name, directory) -> new Counter())
             .allowAdministration(certificate -> true);
     GROUPS.forEach(group -> builder.group(group, directory -> counterOn(host)));
+    if (refillsEmptyDirectories) {
+      builder.refillEmptyDirectory();
+    }
     settings.accept(host, builder);
     return CompletableFuture.supplyAsync(builder::start, process::spawn);
   }

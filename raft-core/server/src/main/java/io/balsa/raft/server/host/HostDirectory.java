@@ -1,0 +1,208 @@
+package io.balsa.raft.server.host;
+
+import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.lifecycle.DirectoryLocation;
+import io.balsa.raft.lifecycle.DirectoryRepair;
+import io.balsa.raft.lifecycle.QuorumProbe;
+import io.balsa.raft.model.DataCorruptionException;
+import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.RaftException;
+import io.balsa.raft.model.StorageException;
+import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.settings.ServerSettings;
+import io.balsa.raft.spi.LogStore;
+import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.Transport;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Locks the directory of a server, and repairs it at the start if the damage concerns all replicas, as that of their common log
+ * does (decision 85). {@link ReplicaRepairs} handles the damage of a single replica. Methods block.
+ */
+final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
+  private static final Logger log = LoggerFactory.getLogger(HostDirectory.class);
+
+  private final ServerSettings settings;
+  private final RaftRuntime runtime;
+  private final Disk disk;
+  private final Path root;
+  private final DirectoryRepair repair;
+  private final Closeable lock;
+
+  HostDirectory(ServerSettings settings, RaftRuntime runtime) {
+    this.settings = settings;
+    this.runtime = runtime;
+    disk = settings.disk();
+    root = settings.directory();
+    repair = new DirectoryRepair(disk, root);
+    try {
+      disk.createDirectories(root);
+      lock =
+          disk.lock(root.resolve("lock"))
+              .orElseThrow(() -> new StorageException(root + " is in use by another server"));
+    } catch (IOException e) {
+      throw unusable(e);
+    }
+  }
+
+  Path log() {
+    return root.resolve("log");
+  }
+
+  Path snapshots() {
+    return root.resolve("snapshots");
+  }
+
+  /** Returns the result of the opener, after a repair if one is necessary. The opener must close everything if it fails. */
+  <T> T openRepaired(Supplier<T> opener) {
+    Optional<IOException> refusal = repairRecordedDamage();
+    try {
+      return opener.get();
+    } catch (RaftException e) {
+      if (DataCorruptionException.findIn(e).isEmpty()) {
+        throw e;
+      }
+      String description = String.valueOf(e.getMessage());
+      refusal = refusal.or(() -> tryRepair(description));
+      if (refusal.isPresent()) {
+        throw unrepaired(description, refusal.get());
+      }
+      return opener.get();
+    }
+  }
+
+  /** Returns why a repair has failed, if it has changed nothing. The host then tries to run: it may have a group's only copy. */
+  private Optional<IOException> repairRecordedDamage() {
+    try {
+      Optional<IOException> refusal =
+          repair.state() == DirectoryRepair.State.USABLE
+              ? Optional.empty()
+              : tryRepair(repair.damage());
+      if (refusal.isPresent() && repair.state() == DirectoryRepair.State.CLEARING) {
+        throw unrepaired(repair.damage(), refusal.get());
+      }
+      repair.forgetDamage();
+      return refusal;
+    } catch (IOException e) {
+      throw unusable(e);
+    }
+  }
+
+  private Optional<IOException> tryRepair(String damage) {
+    log.warn(
+        "{}: {} is damaged: {}. Waiting until all its groups confirm a quorum without it",
+        settings.self(),
+        root,
+        damage);
+    try {
+      repair.run(damage, runtime.currentTimeMillis(), this);
+      log.warn(
+          "{}: has set its log aside in {}; the cluster refills the replicas",
+          settings.self(),
+          root);
+      return Optional.empty();
+    } catch (IOException e) {
+      log.warn("{}: can't repair {}: {}", settings.self(), root, e.getMessage());
+      return Optional.of(e);
+    }
+  }
+
+  @Override
+  public void confirmQuorum(long cluster) throws IOException {
+    if (new DirectoryLocation(disk, root).isElsewhere(settings.endpoint())) {
+      throw new IOException("it has last run at another endpoint, so it may be a copy");
+    }
+    SortedMap<Long, String> groups = ReplicaFiles.listRunning(disk, root);
+    groups.put(Metadata.GROUP, Metadata.NAME);
+    try (Transport transport = settings.network().transport(settings.self(), settings.endpoint())) {
+      QuorumProbe probe =
+          new QuorumProbe(
+              transport, runtime, cluster, groups.keySet().stream().map(GroupId::of).toList());
+      settings.seeds().forEach(transport::setEndpoint);
+      transport.start(probe);
+      if (!runtime.awaitQuietly(probe.confirmed(), settings.timeout())) {
+        throw new IOException(
+            "no leader of "
+                + probe.unconfirmed().stream().map(id -> groups.get(id.value())).toList()
+                + " has confirmed a quorum without this host");
+      }
+    }
+  }
+
+  /** No leader can confirm anything for a deleted group. If there is one, the snapshots and states are therefore kept with the log. */
+  @Override
+  public void clear() throws IOException {
+    for (Path part : List.of(snapshots(), root.resolve(ReplicaFiles.STATE))) {
+      if (ReplicaFiles.hasDeleted(disk, root) && disk.exists(part)) {
+        disk.createDirectories(log());
+        disk.rename(part, log().resolve(part.getFileName()));
+        disk.force(log());
+      }
+      disk.deleteAll(part);
+    }
+    repair.setLogAside(log());
+    ReplicaFiles.deleteMarks(disk, root);
+  }
+
+  /** A new log in place of a lost one could join another cluster. */
+  void requireLogOfReplicas(LogStore store) {
+    try {
+      if (store.readIdentity().isEmpty() && !ReplicaFiles.listRunning(disk, root).isEmpty()) {
+        throw new DataCorruptionException(log() + " is empty, although the directory has replicas");
+      }
+    } catch (IOException e) {
+      throw unusable(e);
+    }
+  }
+
+  /** Records whose quorum may replace the data. A full disk must not prevent the start, so a failure is only logged. */
+  void recordCluster(long cluster) {
+    try {
+      repair.recordCluster(cluster);
+    } catch (IOException e) {
+      log.warn(
+          "{}: can't record its cluster in {}; the next start tries again",
+          settings.self(),
+          root,
+          e);
+    }
+  }
+
+  /** Leaves damage that has stopped the running host to the next start. */
+  void recordDamage(DataCorruptionException damage) {
+    try {
+      repair.recordDamage(String.valueOf(damage.getMessage()));
+    } catch (IOException e) {
+      log.warn("{}: can't record the damage in {}", settings.self(), root, e);
+    }
+  }
+
+  private DataCorruptionException unrepaired(String damage, IOException reason) {
+    return new DataCorruptionException(
+        ("%s is damaged (%s), and can't be repaired: %s. Start this host again when the others run. To give up its data,"
+                + " start it with an empty directory and refill-empty-directory; RaftAdmin.status then tells whether a group needs a recovery")
+            .formatted(root, damage, reason.getMessage()),
+        reason);
+  }
+
+  private StorageException unusable(IOException cause) {
+    return new StorageException("can't use " + root + ": " + cause, cause);
+  }
+
+  @Override
+  public void close() {
+    try {
+      lock.close();
+    } catch (IOException e) {
+      log.warn("{}: can't unlock {}", settings.self(), root, e);
+    }
+  }
+}

@@ -1,0 +1,52 @@
+package io.balsa.raft.server.host;
+
+import io.balsa.raft.lifecycle.QuorumProbe;
+import io.balsa.raft.message.GroupMessage;
+import io.balsa.raft.model.HostIdentity;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.spi.Transport;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/** Passes the messages of damaged replicas to their probes, and all others to the host. Thread-safe. */
+record ProbedInbound(Transport.Inbound host, Map<Long, QuorumProbe> probes)
+    implements Transport.Inbound {
+  @Override
+  public void onMessages(NodeId from, List<GroupMessage> messages) {
+    host.onMessages(from, probes.isEmpty() ? messages : divert(from, messages));
+  }
+
+  private List<GroupMessage> divert(NodeId from, List<GroupMessage> messages) {
+    List<GroupMessage> others = new ArrayList<>();
+    for (GroupMessage message : messages) {
+      QuorumProbe probe = probes.get(message.group().value());
+      if (probe == null) {
+        others.add(message);
+      } else {
+        probe.onMessages(from, List.of(message));
+      }
+    }
+    return others;
+  }
+
+  @Override
+  public HostIdentity identity() {
+    return host.identity();
+  }
+
+  @Override
+  public void onPeerUnreachable(NodeId peer) {
+    host.onPeerUnreachable(peer);
+  }
+
+  @Override
+  public void onDiscarded(NodeId to, GroupMessage message) {
+    host.onDiscarded(to, message);
+  }
+
+  @Override
+  public List<GroupMessage> messagesToStranger(NodeId node) {
+    return host.messagesToStranger(node);
+  }
+}

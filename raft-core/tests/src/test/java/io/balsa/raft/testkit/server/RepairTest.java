@@ -1,0 +1,229 @@
+package io.balsa.raft.testkit.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.lifecycle.DirectoryRepair;
+import io.balsa.raft.testkit.world.SimDisk;
+import io.balsa.raft.testkit.world.World;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Directories and replicas that are damaged, rolled back or empty. */
+@Tag("slow")
+final class RepairTest {
+  private final World world = new World(1);
+  private final Servers servers = new Servers(world);
+  private final Map<String, RaftNode<?>> replicasOfN3 = new HashMap<>();
+
+  @BeforeEach
+  void install() {
+    world.onLoggedFailure(failure -> {});
+    servers.refillsEmptyDirectories = false;
+    servers.settings =
+        (host, builder) ->
+            builder.onOpen(host.equals("n3") ? replicasOfN3::put : (group, node) -> {});
+    servers.install();
+  }
+
+  @AfterEach
+  void closeWorld() {
+    world.close();
+  }
+
+  private void damage(String suffix) {
+    servers.crash("n3");
+    assertThat(servers.disk("n3").flipBit(file -> file.toString().endsWith(suffix))).isPresent();
+  }
+
+  /** Returns the name of the file. */
+  private String takeSnapshot(String group) {
+    servers.add(group, 0);
+    RaftNode<?> node = Objects.requireNonNull(replicasOfN3.get(group));
+    world.join(node.takeSnapshot());
+    return "/data/snapshots/" + node.status().group().value() + ".snapshot";
+  }
+
+  private List<String> files(String directory) throws IOException {
+    return servers.disk("n3").files().list(Servers.DATA.resolve(directory));
+  }
+
+  private void assertVotesAgain() {
+    servers.awaitReady();
+    assertThat(servers.server("n3").whyNotReady()).isEmpty();
+    servers.crash("n1");
+    assertThat(servers.sums()).containsOnly(1000L);
+  }
+
+  @Test
+  void damagedLogIsSetAsideAndRefilled() throws IOException {
+    world.sleep(12 * World.SECOND); // The metadata group becomes quiescent.
+    damage("log/identity");
+
+    servers.start("n3");
+
+    assertVotesAgain();
+    assertThat(files("log.damaged-1")).contains("identity");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void damageThatStopsTheHostIsRepairedAtTheNextStartUnlessAGroupNeedsTheHost(boolean hasQuorum)
+      throws IOException {
+
+    servers.crash("n3");
+    new DirectoryRepair(servers.disk("n3").files(), Servers.DATA).recordDamage("a test");
+    if (!hasQuorum) {
+      servers.crash("n2");
+    }
+
+    servers.start("n3");
+
+    assertThat(servers.sums()).containsOnly(1000L);
+    assertThat(files("").contains("log.damaged-1")).isEqualTo(hasQuorum);
+  }
+
+  @Test
+  void vanishedLogIsRepaired() throws IOException {
+    servers.crash("n3");
+    servers.disk("n3").files().deleteAll(Servers.DATA.resolve("log"));
+
+    servers.start("n3");
+
+    assertVotesAgain();
+  }
+
+  @Test
+  void repairContinuesAfterPowerFailuresAndKeepsADeletedGroup() throws IOException {
+    servers.admin().createGroup("old");
+    servers.awaitReady();
+    Path snapshot = Path.of(takeSnapshot("old"));
+    servers.admin().deleteGroup("old");
+    servers.awaitReady();
+    damage("log/identity");
+    SimDisk disk = servers.disk("n3");
+
+    boolean hasStarted = false;
+    for (int change = 1; !hasStarted; change += 2) {
+      assertThat(change).isLessThan(200);
+      disk.beforeChange(change, disk::losePower);
+      var start = servers.launch("n3", "n3");
+      world.sleep(World.SECOND / 2);
+      hasStarted = start.isDone() && !start.isCompletedExceptionally();
+      disk.heal();
+      disk.losePower();
+    }
+
+    servers.start("n3");
+    assertVotesAgain();
+    assertThat(files("log.damaged-1/snapshots")).contains(String.valueOf(snapshot.getFileName()));
+  }
+
+  @Test
+  void logWithTheOnlyCopyOfAGroupStaysInPlace() throws IOException {
+    servers.admin().setReplicas(1);
+    servers.awaitReady();
+    List<String> states = files("state");
+    damage("log/identity");
+
+    assertThatThrownBy(() -> servers.start("n3"))
+        .hasMessageContainingAll("can't be repaired", "no leader of");
+
+    assertThat(files("state")).isNotEmpty().isEqualTo(states);
+    assertThat(files("log")).contains("identity");
+  }
+
+  @Test
+  void damagedCopyIsNotRepaired() {
+    damage("log/identity");
+    servers.disk("copy").restore(servers.disk("n3").copy());
+    servers.seeds = "n1=n1,n2=n2";
+
+    assertThatThrownBy(() -> servers.start("n3", "copy")).hasMessageContaining("may be a copy");
+  }
+
+  @Test
+  void damagedReplicaWaitsForAQuorumWhileTheOthersServe() throws IOException {
+    damage(takeSnapshot("a"));
+    servers.crash("n2");
+
+    servers.start("n3");
+    world.sleep(10 * World.SECOND);
+    assertThat(servers.add("b", 0)).isEqualTo(1000);
+    assertThat(files("superseded")).isEmpty();
+
+    servers.start("n2");
+    assertVotesAgain();
+    assertThat(files("superseded")).hasSize(1);
+  }
+
+  @Test
+  void damagedMetadataIsRepairedLikeAnyReplica() {
+    IntStream.range(0, 25).forEach(change -> servers.admin().setReplicas(3));
+    world.sleep(15 * World.SECOND);
+    damage("/0.snapshot");
+
+    assertThat(servers.start("n3").whyNotReady()).isPresent();
+
+    assertVotesAgain();
+  }
+
+  @Test
+  void thirdRepairOfAReplicaWaitsForTheOperator() throws IOException {
+    for (int round = 1; round <= 3; round++) {
+      servers.awaitReady();
+      damage(takeSnapshot("a"));
+      servers.start("n3");
+    }
+    world.sleep(10 * World.SECOND);
+    assertThat(files("superseded")).hasSize(2);
+
+    servers
+        .disk("n3")
+        .files()
+        .deleteAll(Servers.DATA.resolve("superseded").resolve(files("superseded").get(0)));
+
+    assertVotesAgain();
+  }
+
+  @Test
+  void rolledBackReplicasAreRepairedWithoutARestart() throws IOException {
+    var image = servers.disk("n3").copy();
+    servers.sums();
+    servers.admin().setReplicas(3);
+    world.sleep(World.SECOND);
+    servers.disk("n3").restore(image);
+
+    servers.start("n3");
+
+    assertVotesAgain();
+    assertThat(files("superseded")).isNotEmpty();
+  }
+
+  @Test
+  void emptyDirectoryIsRefilledOnlyWithTheSetting() {
+    servers.wipe("n3");
+    world.sleep(10 * World.SECOND);
+    assertThat(servers.server("n3").whyNotReady()).isPresent();
+    assertThat(servers.admin().status().pending())
+        .anyMatch(line -> line.contains("Mount its volume"));
+
+    servers.crash("n3");
+    servers.refillsEmptyDirectories = true;
+    servers.start("n3");
+
+    assertVotesAgain();
+  }
+}
