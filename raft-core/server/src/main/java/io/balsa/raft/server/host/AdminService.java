@@ -39,6 +39,7 @@ final class AdminService {
 
   private final ServerContext server;
   private final Replicas replicas;
+  private final ReplicaRepairs repairs;
   private final Archives archives;
   private final RaftRuntime.Lane lane;
   private final RaftRuntime.Lane timers;
@@ -52,11 +53,13 @@ final class AdminService {
   AdminService(
       ServerContext server,
       Replicas replicas,
+      ReplicaRepairs repairs,
       Archives archives,
       RaftRuntime.Lane lane,
       RaftRuntime.Lane timers) {
     this.server = server;
     this.replicas = replicas;
+    this.repairs = repairs;
     this.archives = archives;
     this.lane = lane;
     this.timers = timers;
@@ -159,6 +162,7 @@ final class AdminService {
               replicas.failures.forEach(
                   (group, failure) ->
                       report.addReplicasBuilder().setGroup(group).setFailure(failure));
+              report.getReplicasBuilderList().forEach(repairs::explain);
               return Protobuf.encode(report);
             });
   }

@@ -64,9 +64,11 @@ public final class Host implements AutoCloseable {
     replicas = new Replicas(context, archives, lane, timers, new ReplicaListener());
     Controller controller =
         new Controller(context.settings(), context.runtime(), archives::allowsNewGroup);
-    agent = new HostAgent(context, replicas, controller, lane);
+    ReplicaRepairs repairs = new ReplicaRepairs(context, replicas);
+    agent = new HostAgent(context, replicas, repairs, controller, lane);
     service =
-        new ClientService(context, new AdminService(context, replicas, archives, lane, timers));
+        new ClientService(
+            context, new AdminService(context, replicas, repairs, archives, lane, timers));
   }
 
   /** Starts a host, and blocks until it has opened its replicas. Closes everything on failure. */

@@ -49,11 +49,16 @@ final class HostAgent {
 
   private String lastProblem = "";
 
-  HostAgent(ServerContext server, Replicas replicas, Controller controller, RaftRuntime.Lane lane) {
+  HostAgent(
+      ServerContext server,
+      Replicas replicas,
+      ReplicaRepairs repairs,
+      Controller controller,
+      RaftRuntime.Lane lane) {
     this.server = server;
     this.replicas = replicas;
     this.controller = controller;
-    this.repairs = new ReplicaRepairs(server, replicas);
+    this.repairs = repairs;
     this.lane = lane;
   }
 

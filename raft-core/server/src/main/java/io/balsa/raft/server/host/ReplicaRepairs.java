@@ -2,11 +2,12 @@ package io.balsa.raft.server.host;
 
 import io.balsa.raft.lifecycle.QuorumProbe;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
 import java.nio.file.Path;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,7 +24,7 @@ final class ReplicaRepairs {
 
   private final ServerContext server;
   private final Replicas replicas;
-  private final Set<Long> refused = new HashSet<>();
+  private final Map<Long, String> refusals = new ConcurrentHashMap<>();
 
   ReplicaRepairs(ServerContext server, Replicas replicas) {
     this.server = server;
@@ -35,7 +36,7 @@ final class ReplicaRepairs {
     Map<Long, QuorumProbe> probes = server.transport().probes();
     Set<Long> damaged = replicas.damaged();
     probes.keySet().retainAll(damaged);
-    refused.retainAll(damaged);
+    refusals.keySet().retainAll(damaged);
     for (long group : damaged) {
       QuorumProbe probe = probes.get(group);
       if (probe == null && mayRepair(group)) {
@@ -57,15 +58,29 @@ final class ReplicaRepairs {
     }
   }
 
+  /** Adds to the report of a damaged replica what its repair waits for. Thread-safe. */
+  void explain(ReplicaReport.Builder report) {
+    String advice =
+        server.transport().probes().containsKey(report.getGroup())
+            ? "It is repaired once its group has a quorum without it"
+            : refusals.get(report.getGroup());
+    if (advice != null && !report.getFailure().isEmpty()) {
+      report.setFailure(report.getFailure() + ". " + advice);
+    }
+  }
+
   private boolean mayRepair(long group) {
     List<Path> kept = replicas.files.superseded.copiesOf(GroupId.of(group));
-    if (kept.size() >= KEPT_MAX && refused.add(group)) {
-      log.error(
-          "{}: not repairing its replica of g{} again, because the disk may be failing. Replace the disk, or delete {}",
-          server.name(),
-          group,
-          kept);
+    if (kept.size() < KEPT_MAX) {
+      refusals.remove(group);
+      return true;
     }
-    return kept.size() < KEPT_MAX;
+    String advice =
+        "It isn't repaired again, because the disk may be failing. Replace the disk, or delete "
+            + kept;
+    if (refusals.put(group, advice) == null) {
+      log.error("{}: its replica of g{} is damaged. {}", server.name(), group, advice);
+    }
+    return false;
   }
 }

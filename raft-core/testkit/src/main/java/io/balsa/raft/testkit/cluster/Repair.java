@@ -27,6 +27,8 @@ final class Repair {
   private static final Pattern UNRECORDED = Pattern.compile("(n\\d) runs at .* call addHost");
   private static final Pattern UNMOUNTED =
       Pattern.compile("(n\\d) has voted with another directory");
+  private static final Pattern WORN_OUT =
+      Pattern.compile("on (n\\d) has stopped: .*Replace the disk");
   private static final Pattern STOPPED = Pattern.compile("on (n\\d) has stopped");
   private static final Pattern UNRESTORABLE =
       Pattern.compile("replica of (\\S+) on n\\d has stopped: can't restore");
@@ -130,6 +132,7 @@ final class Repair {
     }
     matches(UNMOUNTED, advice).map(site::host).forEach(this::allowRefill);
     matches(MISPLACED, advice).map(site::host).forEach(this::moveDirectoryBack);
+    matches(WORN_OUT, advice).forEach(name -> site.host(name).empty(0));
     matches(FENCED, advice).forEach(name -> site.host(name).stop(0));
     matches(STOPPED, advice).map(site::host).forEach(this::upgrade);
     matches(UNRESTORABLE, advice).forEach(name -> site.groups.delete(operator, name));

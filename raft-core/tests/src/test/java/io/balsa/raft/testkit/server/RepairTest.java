@@ -189,6 +189,8 @@ final class RepairTest {
     }
     world.sleep(10 * World.SECOND);
     assertThat(files("superseded")).hasSize(2);
+    assertThat(servers.admin().status().pending())
+        .anyMatch(line -> line.contains("Replace the disk"));
 
     servers
         .disk("n3")
