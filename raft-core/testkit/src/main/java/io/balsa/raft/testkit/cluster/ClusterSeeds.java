@@ -31,6 +31,7 @@ public final class ClusterSeeds extends WorldRunner {
         "GROUP_RECOVERED",
         "GROUP_REPLACED",
         "GROUP_RESTORED",
+        "IMAGE_RESTORED",
         "LOCK_ACQUIRED",
         "LOCK_ACQUIRED_AFTER_RECOVERY",
         "LOCK_LOST",
