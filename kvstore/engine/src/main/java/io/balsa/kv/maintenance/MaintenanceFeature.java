@@ -18,6 +18,7 @@ import org.slf4j.LoggerFactory;
 public final class MaintenanceFeature implements Feature {
   private static final Logger LOG = LoggerFactory.getLogger(MaintenanceFeature.class);
   private static final Duration MEASUREMENT_INTERVAL = Duration.ofMillis(250);
+  private static final Duration FILE_CHECK_INTERVAL = Duration.ofSeconds(5);
 
   private final QuotaEnforcer quota;
   private final DiskMonitor disk;
@@ -73,6 +74,7 @@ public final class MaintenanceFeature implements Feature {
     measure();
     counting.repeat(MEASUREMENT_INTERVAL, quota::measure);
     measuring.repeat(MEASUREMENT_INTERVAL, this::measure);
+    measuring.repeat(FILE_CHECK_INTERVAL, space::checkFiles);
   }
 
   private void measure() {

@@ -98,6 +98,11 @@ public final class StateSpace {
     return store.sizeBytes();
   }
 
+  /** Fails {@link KvStateMachine#damaged} if a file has vanished. May block. */
+  public void checkFiles() {
+    store.checkFiles();
+  }
+
   /** Updates {@link #totalBytes}. May block. */
   public void measure() {
     storedBytes = store.appendOnlyBytes();

@@ -107,6 +107,11 @@ final class ConvertedLog implements LogStore {
   }
 
   @Override
+  public void checkFiles() {
+    log.checkFiles();
+  }
+
+  @Override
   public void close() {
     log.close();
   }

@@ -119,7 +119,7 @@ final class LogCommandTest {
   @Test
   void verifyDetectsEveryFlippedBitOfFileLog() throws IOException {
     Path log = filesIn(member(0)).resolve("log");
-    Path segment = log.resolve("0000000000000001.log");
+    Path segment = log.resolve("0000000000000001.wal");
     byte[] whole = Files.readAllBytes(segment);
     int end = end(whole);
     Random random = new Random(5);
@@ -150,7 +150,7 @@ final class LogCommandTest {
   @Test
   void incompleteLastWriteIsNotDamage() throws IOException {
     Path log = filesIn(member(0)).resolve("log");
-    Path segment = log.resolve("0000000000000001.log");
+    Path segment = log.resolve("0000000000000001.wal");
     byte[] torn = Files.readAllBytes(segment);
     int end = end(torn);
     torn[end + 8 - end % 8] = 77;
@@ -280,7 +280,7 @@ final class LogCommandTest {
   }
 
   private static void damageEntry(Path log, int index) throws IOException {
-    Path segment = log.resolve("0000000000000001.log");
+    Path segment = log.resolve("0000000000000001.wal");
     byte[] bytes = Files.readAllBytes(segment);
     bytes[new String(bytes, StandardCharsets.ISO_8859_1).indexOf("pod" + index)] ^= 1;
     Files.write(segment, bytes);

@@ -118,7 +118,7 @@ final class SelfRepairTest {
 
   /** Flips a bit in the middle of the log. */
   private void corruptLog() throws IOException {
-    flip(largest(data("log"), ".log"), 20_000);
+    flip(largest(data("log"), ".wal"), 20_000);
   }
 
   private StartupException startupFailure(String... flags) {

@@ -186,6 +186,7 @@ public final class HostDriver implements AutoCloseable {
       host.storedGroups.recover();
       transport.start(host.new InboundHandler());
       host.admission.start();
+      host.context.writer().startFileChecks();
     } catch (RuntimeException | Error e) {
       host.close();
       throw e;

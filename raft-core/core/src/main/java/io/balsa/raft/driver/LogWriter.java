@@ -10,6 +10,7 @@ import io.balsa.raft.protocol.Send;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.RaftRuntime.Lane;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -30,6 +31,8 @@ import org.jspecify.annotations.Nullable;
  * ({@link StorageRetry}).
  */
 final class LogWriter {
+  private static final Duration FILE_CHECK_INTERVAL = Duration.ofSeconds(5);
+
   /** Bounded by {@link HostMemory#isLogBacklogFull}. */
   private final Queue<Item> waiting = new ConcurrentLinkedQueue<>();
 
@@ -91,6 +94,11 @@ final class LogWriter {
     this.tryRunLoop = tryRunLoop;
     this.outbox = new OutboundBatch(peerSender);
     this.failStop = failStop;
+  }
+
+  /** Lets even an idle host notice that its log has vanished. Called once, after the recovery. */
+  void startFileChecks() {
+    lane.repeat(FILE_CHECK_INTERVAL, () -> run(store::checkFiles));
   }
 
   /** Adds an item. Thread-safe, but each group must add its items in order, from one thread at a time. */

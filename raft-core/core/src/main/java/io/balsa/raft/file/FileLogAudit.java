@@ -92,7 +92,7 @@ public final class FileLogAudit implements AutoCloseable {
 
   /** Returns the bytes of {@link FileLogStore#readIdentity}, and throws like it. */
   public Optional<Bytes> identity() {
-    return IdentityFile.read(directory.disk(), directory.path());
+    return new IdentityFile(directory.disk(), directory.path()).read();
   }
 
   public boolean isDamaged() {

@@ -1,6 +1,7 @@
 package io.balsa.raft.file;
 
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.file.format.FileGuard;
 import io.balsa.raft.file.format.IdentityFile;
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Bytes;
@@ -39,10 +40,10 @@ public final class FileLogStore implements LogStore {
    *   lock                   locked while the log is open
    *   identity               the node, directory and cluster (IdentityFile)
    *   tail                   the position up to which the log is durable (TailMark)
-   *   0000000000000001.log   segments, in order (Segment, RecordFrame, RecordBody, EntryLayout)
-   *   0000000000000002.log
+   *   0000000000000001.wal   segments, in order (Segment, RecordFrame, RecordBody, EntryLayout)
+   *   0000000000000002.wal
    *   spare.tmp              the preallocated file of the next segment
-   *   0000000000000001.log.used  a recycled file (SegmentPreallocator)
+   *   0000000000000001.wal.used  a recycled file (SegmentPreallocator)
    *
    * The head of each segment contains the state of every group, except for the log entries. A segment can therefore be
    * deleted as soon as all entries in this segment and in all earlier ones are obsolete. LogCleaner deletes them, and
@@ -58,6 +59,8 @@ public final class FileLogStore implements LogStore {
   private final SegmentPreallocator spare;
   private final LogAppender appender;
   private final LogCleaner cleaner;
+  private final LogGuard guard;
+  private final IdentityFile identityFile;
 
   /** Guards the group indexes, and prevents the deletion of a segment while a reader looks it up. */
   private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
@@ -85,6 +88,8 @@ public final class FileLogStore implements LogStore {
     this.segments = segments;
     this.tailMark = tailMark;
     this.spare = spare;
+    this.guard = new LogGuard(segments);
+    this.identityFile = new IdentityFile(directory.disk(), directory.path());
     this.groups = new TreeMap<>(groups);
     this.appender = new LogAppender(directory, segments, this.groups::values, tailMark, spare);
     this.cleaner =
@@ -137,13 +142,13 @@ public final class FileLogStore implements LogStore {
   @Override
   public Optional<Bytes> readIdentity() {
     checkUsable();
-    return IdentityFile.read(directory.disk(), directory.path());
+    return identityFile.read();
   }
 
   @Override
   public void writeIdentity(Bytes identity) {
     checkUsable();
-    IdentityFile.write(directory.disk(), directory.path(), identity);
+    identityFile.write(identity);
   }
 
   @Override
@@ -287,6 +292,17 @@ public final class FileLogStore implements LogStore {
     } finally {
       lock.readLock().unlock();
     }
+  }
+
+  @Override
+  public void checkFiles() {
+    write(
+        () -> {
+          guard.check(appender.durableEnd());
+          identityFile.checkExists();
+          FileGuard.checkExists(directory.disk(), directory.path().resolve("store"));
+          return true;
+        });
   }
 
   @Override

@@ -66,6 +66,10 @@ final class LogAppender {
     segmentBytes = segment.size();
   }
 
+  TailMark.Point durableEnd() {
+    return new TailMark.Point(segment.number(), durableThrough);
+  }
+
   long currentSegment() {
     return segment.number();
   }
@@ -129,6 +133,7 @@ final class LogAppender {
     Failpoints.at(RaftFailpoint.FILE_LOG_BEFORE_SYNC);
     segment.force();
     Failpoints.at(RaftFailpoint.FILE_LOG_AFTER_SYNC);
+    segment.checkInPlace();
     durableThrough = bufferAt;
     tailMark.write(segment.number(), durableThrough);
     whenDurable.forEach(Runnable::run);
@@ -219,6 +224,7 @@ final class LogAppender {
     directory.rename(ready.path(), path);
     spare.prepareNext();
     segments.put(number, created);
+    created.onRenamed(directory.disk());
     return created;
   }
 }

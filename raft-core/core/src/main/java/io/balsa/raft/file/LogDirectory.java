@@ -15,9 +15,9 @@ import java.util.regex.Pattern;
 
 /** The directory of a log: its lock, its format file and its segments. */
 final class LogDirectory implements AutoCloseable {
-  private static final Pattern SEGMENT_NAME = Pattern.compile("([0-9a-f]{16})\\.log");
+  private static final Pattern SEGMENT_NAME = Pattern.compile("([0-9a-f]{16})\\.wal");
 
-  private static final StoreFormatFile.Kind KIND = new StoreFormatFile.Kind("balsa file log", 8);
+  private static final StoreFormatFile.Kind KIND = new StoreFormatFile.Kind("balsa file log", 9);
 
   private final Disk disk;
   private final Path path;

@@ -2,13 +2,16 @@ package io.balsa.raft.file;
 
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.file.format.FileCalls;
+import io.balsa.raft.file.format.FileGuard;
 import io.balsa.raft.model.StorageException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A segment file of the log.
@@ -41,6 +44,9 @@ final class Segment {
   private final long number;
   private long headEnd;
 
+  /** Null until the file has its final name. Used only by the thread that writes. */
+  private @Nullable FileGuard guard;
+
   /** The reference count: one for the store, and one for each active reader. At 0, the file is closed. */
   private final AtomicInteger users = new AtomicInteger(1);
 
@@ -52,7 +58,7 @@ final class Segment {
   }
 
   static Path pathOf(Path directory, long number) {
-    return directory.resolve(String.format("%016x.log", number));
+    return directory.resolve(String.format("%016x.wal", number));
   }
 
   /** Creates a segment in a preallocated file, without writing to it. */
@@ -76,8 +82,21 @@ final class Segment {
   }
 
   static Segment open(Disk disk, Path path, long storeId, long number) {
-    return FileCalls.call(
-        "open", path, () -> new Segment(path, disk.open(path, Disk.Access.WRITE), storeId, number));
+    FileGuard guard = FileGuard.of(disk, path);
+    Disk.File file = FileCalls.call("open", path, () -> disk.open(path, Disk.Access.WRITE));
+    Segment opened = new Segment(path, file, storeId, number);
+    opened.guard = guard;
+    return opened;
+  }
+
+  /** Called when the file of a new segment has received its final name. */
+  void onRenamed(Disk disk) {
+    guard = FileGuard.of(disk, path);
+  }
+
+  /** Throws a {@link io.balsa.raft.model.DataCorruptionException} unless the next start would find this file. */
+  void checkInPlace() {
+    Objects.requireNonNull(guard).check();
   }
 
   private static int headerChecksum(ByteBuffer header) {

@@ -92,7 +92,11 @@ final class SegmentPreallocator implements AutoCloseable {
   PreparedFile take(long bytesMin) {
     try {
       Optional<PreparedFile> ready = next.handle((file, e) -> Optional.ofNullable(file)).join();
-      if (ready.isPresent() && ready.get().file().size() >= bytesMin) {
+      // By name, because a job that cleans up temporary files may have deleted the file.
+      if (ready.isPresent()
+          && disk.stat(ready.get().path())
+              .filter(file -> file.sizeBytes() >= bytesMin)
+              .isPresent()) {
         return ready.get();
       }
       if (ready.isPresent()) {

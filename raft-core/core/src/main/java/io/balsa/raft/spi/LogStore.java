@@ -116,6 +116,14 @@ public interface LogStore extends AutoCloseable {
    */
   void compact(GroupId group, SnapshotMeta base);
 
+  /**
+   * Checks that the next start would find the log: the operating system lets a process use files that another one has deleted.
+   * Called every few seconds on the log writer thread, possibly while a group is opened. By default, does nothing.
+   *
+   * @throws io.balsa.raft.model.DataCorruptionException if a file was deleted or replaced; the node then stops
+   */
+  default void checkFiles() {}
+
   /** Releases all resources. Called once, after all other calls have returned. */
   @Override
   void close();

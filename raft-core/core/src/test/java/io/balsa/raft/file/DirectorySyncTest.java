@@ -115,7 +115,7 @@ final class DirectorySyncTest {
 
   private static int segments(Path log) throws IOException {
     try (Stream<Path> files = Files.list(log)) {
-      return (int) files.filter(file -> file.toString().endsWith(".log")).count();
+      return (int) files.filter(file -> file.toString().endsWith(".wal")).count();
     }
   }
 

@@ -491,7 +491,7 @@ class FileLogStoreTest extends LogStoreContract {
 
   private static List<Path> segments(Path log) throws IOException {
     try (Stream<Path> files = Files.list(log)) {
-      return files.filter(file -> file.toString().endsWith(".log")).sorted().toList();
+      return files.filter(file -> file.toString().endsWith(".wal")).sorted().toList();
     }
   }
 

@@ -85,7 +85,7 @@ final class LogCleanerTest {
           List.of(
               new PersistBatch(
                   GroupId.of(0), 1, tombstone, Optional.of(SnapshotMeta.NONE), List.of())));
-      assertThat(directory.toFile().list((parent, name) -> name.endsWith(".log"))).hasSize(1);
+      assertThat(directory.toFile().list((parent, name) -> name.endsWith(".wal"))).hasSize(1);
     }
   }
 

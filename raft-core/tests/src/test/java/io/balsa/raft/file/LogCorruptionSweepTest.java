@@ -83,7 +83,7 @@ final class LogCorruptionSweepTest {
     } catch (StorageException refused) {
       assertThat(auditPassed).as("audit of a log that the store rejects: %s", refused).isFalse();
       assertThat(refused).hasMessageContaining(DIRECTORY.toString());
-      if (damage.kind() == Damage.Kind.BIT && damage.file().endsWith(".log")) {
+      if (damage.kind() == Damage.Kind.BIT && damage.file().endsWith(".wal")) {
         assertThat(refused).hasMessageMatching("(?s).*(offset|header).*");
       }
       return CorruptionOutcome.REFUSED;

@@ -34,7 +34,7 @@ final class LogRecoveryTableTest {
   private static final Path STORE = DIRECTORY.resolve("store");
   private static final Path STORE_NEW = DIRECTORY.resolve("store.new");
   private static final Path TAIL = DIRECTORY.resolve("tail");
-  private static final Path FIRST = DIRECTORY.resolve("0000000000000001.log");
+  private static final Path FIRST = DIRECTORY.resolve("0000000000000001.wal");
   private static final long SEGMENT_BYTES = 4 << 10;
   private static final byte[] PAYLOAD = "x".repeat(300).getBytes(StandardCharsets.ISO_8859_1);
 
@@ -43,7 +43,7 @@ final class LogRecoveryTableTest {
   @Test
   void rowASegmentsAreReadInOrder() throws Exception {
     write(1, 40);
-    assertThat(disk.files()).contains(DIRECTORY.resolve("0000000000000004.log"));
+    assertThat(disk.files()).contains(DIRECTORY.resolve("0000000000000004.wal"));
     assertHolds(40);
   }
 
@@ -52,7 +52,7 @@ final class LogRecoveryTableTest {
     write(1, 3);
     write(4, 6);
     assertHolds(6);
-    assertThat(disk.files().stream().filter(file -> file.toString().endsWith(".log"))).hasSize(1);
+    assertThat(disk.files().stream().filter(file -> file.toString().endsWith(".wal"))).hasSize(1);
   }
 
   /** Records from the file's earlier use as another segment are neither entries, corruption nor a torn write. */
@@ -171,10 +171,10 @@ final class LogRecoveryTableTest {
     write(1, 3);
     replaceStore("balsa file log, format 4, id 00000000000000ff\n");
     assertRejected(
-        "has format 4, written by an older version of Balsa; this version reads only format 8");
-    replaceStore("balsa file log, format 9, id 00000000000000ff\n");
+        "has format 4, written by an older version of Balsa; this version reads only format 9");
+    replaceStore("balsa file log, format 10, id 00000000000000ff\n");
     assertRejected(
-        "has format 9, written by a newer version of Balsa; this version reads only format 8");
+        "has format 10, written by a newer version of Balsa; this version reads only format 9");
     replaceStore("balsa snapshots, format 3, id 00000000000000ff\n");
     assertRejected("contains 'balsa snapshots', not 'balsa file log'");
   }
@@ -195,7 +195,7 @@ final class LogRecoveryTableTest {
   void rowRLeftoverSpareFilesAreIgnored() throws Exception {
     write(1, 3);
     disk.replace(DIRECTORY.resolve("spare.tmp"), new byte[] {1, 2, 3});
-    Path used = DIRECTORY.resolve("0000000000000000.log.used");
+    Path used = DIRECTORY.resolve("0000000000000000.wal.used");
     disk.replace(used, disk.content(FIRST));
     assertHolds(3);
     assertThat(disk.files()).doesNotContain(used);
@@ -298,7 +298,7 @@ final class LogRecoveryTableTest {
 
   private Path onlySegment() throws IOException {
     List<Path> found =
-        disk.files().stream().filter(file -> file.toString().endsWith(".log")).toList();
+        disk.files().stream().filter(file -> file.toString().endsWith(".wal")).toList();
     assertThat(found).hasSize(1);
     return found.get(0);
   }

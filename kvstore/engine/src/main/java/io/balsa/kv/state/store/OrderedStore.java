@@ -16,10 +16,13 @@ import java.util.concurrent.CompletableFuture;
  */
 public interface OrderedStore extends AutoCloseable {
 
-  /** A future that fails when a read detects damaged rows. It never completes otherwise. */
+  /** A future that fails when rows turn out to be damaged or lost. It never completes otherwise. */
   default CompletableFuture<Void> damaged() {
     return new CompletableFuture<>();
   }
+
+  /** Fails {@link #damaged} if another program has deleted a file or replaced the directory. May block. */
+  default void checkFiles() {}
 
   StoreSnapshot snapshot();
 

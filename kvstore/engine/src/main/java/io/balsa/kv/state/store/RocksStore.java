@@ -1,6 +1,7 @@
 package io.balsa.kv.state.store;
 
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.storage.rocksdb.database.ActiveDatabase;
 import java.io.DataInputStream;
@@ -53,6 +54,15 @@ public final class RocksStore implements OrderedStore {
   @Override
   public CompletableFuture<Void> damaged() {
     return damaged;
+  }
+
+  @Override
+  public void checkFiles() {
+    try {
+      database.run(RocksDatabase::checkFiles);
+    } catch (DataCorruptionException e) {
+      damaged.completeExceptionally(e);
+    }
   }
 
   @Override

@@ -30,6 +30,13 @@ public interface Disk {
     TRUNCATE
   }
 
+  /**
+   * The attributes of a file.
+   *
+   * @param key identifies the file while it is open, like an inode number. Equal for all files if the file system can't tell
+   */
+  record Stat(Object key, long sizeBytes) {}
+
   /** Returns the file system of this machine. It creates files and directories for their owner alone. */
   static Disk ofSystem() {
     return new SystemDisk(true);
@@ -47,6 +54,9 @@ public interface Disk {
 
   /** Returns whether the file or directory exists. Throws an exception if an I/O error prevents the check. */
   boolean exists(Path file) throws IOException;
+
+  /** Returns the attributes of a file without opening it; empty if it doesn't exist. */
+  Optional<Stat> stat(Path file) throws IOException;
 
   /** Returns whether the path is a directory; false if that can't be determined. */
   default boolean isDirectory(Path path) {

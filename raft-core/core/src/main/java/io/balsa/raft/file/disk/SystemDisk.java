@@ -1,5 +1,6 @@
 package io.balsa.raft.file.disk;
 
+import java.util.Objects;
 import io.balsa.raft.spi.PrivateFiles;
 import java.io.Closeable;
 import java.io.IOException;
@@ -71,11 +72,16 @@ record SystemDisk(boolean flushes) implements Disk {
 
   @Override
   public boolean exists(Path file) throws IOException {
+    return stat(file).isPresent(); // unlike Files.exists(), reports I/O errors
+  }
+
+  @Override
+  public Optional<Stat> stat(Path file) throws IOException {
     try {
-      Files.readAttributes(file, BasicFileAttributes.class); // unlike exists(), reports I/O errors
-      return true;
+      BasicFileAttributes found = Files.readAttributes(file, BasicFileAttributes.class);
+      return Optional.of(new Stat(Objects.requireNonNullElse(found.fileKey(), ""), found.size()));
     } catch (NoSuchFileException e) {
-      return false;
+      return Optional.empty();
     }
   }
 

@@ -16,10 +16,18 @@ public final class IdentityFile {
   private static final String NAME = "identity";
   private static final int BYTES_MAX = 64 << 10;
 
-  private IdentityFile() {}
+  private final Disk disk;
+  private final Path directory;
+  private volatile boolean isExpected;
 
-  /** Implements {@link io.balsa.raft.spi.LogStore#readIdentity}. The caller must have locked the directory. */
-  public static Optional<Bytes> read(Disk disk, Path directory) {
+  /** The caller must have locked the directory. */
+  public IdentityFile(Disk disk, Path directory) {
+    this.disk = disk;
+    this.directory = directory;
+  }
+
+  /** Implements {@link io.balsa.raft.spi.LogStore#readIdentity}. */
+  public Optional<Bytes> read() {
     Path path = directory.resolve(NAME);
     ByteBuffer content = ByteBuffer.allocate(BYTES_MAX);
     try {
@@ -37,15 +45,24 @@ public final class IdentityFile {
     if (identity.length == 0 || !Arrays.equals(stored, withChecksum(identity))) {
       throw new DataCorruptionException(path + " is damaged at offset 0. Nothing was written");
     }
+    isExpected = true;
     return Optional.of(Bytes.wrap(identity));
   }
 
   /** Implements {@link io.balsa.raft.spi.LogStore#writeIdentity}. */
-  public static void write(Disk disk, Path directory, Bytes identity) {
+  public void write(Bytes identity) {
     FileCalls.run(
         "write",
         directory.resolve(NAME),
         () -> disk.replace(directory, NAME, withChecksum(identity.toByteArray())));
+    isExpected = true;
+  }
+
+  /** Throws a {@link DataCorruptionException} if the file has vanished since it was read or written. */
+  public void checkExists() {
+    if (isExpected) {
+      FileGuard.checkExists(disk, directory.resolve(NAME));
+    }
   }
 
   private static byte[] withChecksum(byte[] identity) {

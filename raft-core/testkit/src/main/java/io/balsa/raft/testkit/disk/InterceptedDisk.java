@@ -63,6 +63,12 @@ public abstract class InterceptedDisk implements Disk {
     return disk.exists(file);
   }
 
+  /** Isn't intercepted, because the kernel answers from memory for files that are in use. */
+  @Override
+  public Optional<Stat> stat(Path file) throws IOException {
+    return disk.stat(file);
+  }
+
   @Override
   public List<String> list(Path directory) throws IOException {
     intercept(Call.INSPECT);

@@ -217,6 +217,11 @@ public final class MemoryDisk implements Disk {
   }
 
   @Override
+  public synchronized Optional<Stat> stat(Path file) {
+    return Optional.ofNullable(names.get(file)).map(inode -> new Stat(inode, inode.size()));
+  }
+
+  @Override
   public synchronized List<String> list(Path directory) throws IOException {
     if (!directories.contains(directory)) {
       throw new FileNotFoundException(directory.toString());

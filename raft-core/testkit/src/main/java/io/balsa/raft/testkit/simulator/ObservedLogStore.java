@@ -134,6 +134,11 @@ final class ObservedLogStore implements LogStore {
   }
 
   @Override
+  public void checkFiles() {
+    store.checkFiles();
+  }
+
+  @Override
   public void close() {
     store.close();
   }

@@ -4,6 +4,7 @@ import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.file.format.FileCalls;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.PrivateFiles;
+import io.balsa.raft.storage.rocksdb.log.LiveFiles;
 import io.balsa.raft.storage.rocksdb.log.RocksFailures;
 import io.balsa.raft.storage.rocksdb.log.UnreadableRecords;
 import java.io.IOException;
@@ -55,6 +56,7 @@ public class Database {
   private final WriteOptions writeOptions = new WriteOptions().setDisableWAL(true);
   private final FileStore disk;
   private final RocksDB db;
+  private final LiveFiles liveFiles;
 
   /**
    * Opens a database with one reference. Takes ownership of all options, also if it fails.
@@ -79,6 +81,7 @@ public class Database {
       UnreadableRecords.refuse(path);
       this.disk = fileStoreOf(path.toAbsolutePath().resolveSibling("")); // `path` may not exist yet
       this.db = RocksDB.open(options, path.toString(), families, handles);
+      this.liveFiles = new LiveFiles(db);
     } catch (RocksDBException e) {
       closeOptions();
       throw openFailed(path, e);
@@ -186,12 +189,18 @@ public class Database {
     }
   }
 
+  /** Throws a {@link io.balsa.raft.model.DataCorruptionException} if a file was deleted, or the directory replaced. */
+  public final void checkFiles() {
+    liveFiles.check();
+  }
+
   /**
    * Makes all completed writes durable.
    *
    * @throws StorageException.Retryable if the disk is full; the memtables are then unchanged
    */
   public void flush() {
+    checkFiles(); // The caller is about to delete the log, which could restore the rows.
     ensureSpaceForFlush();
     try (FlushOptions flushOptions = new FlushOptions().setWaitForFlush(true)) {
       db.flush(flushOptions, handles);

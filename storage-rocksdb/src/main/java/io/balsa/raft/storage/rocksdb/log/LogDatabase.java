@@ -8,6 +8,7 @@ import org.rocksdb.Cache;
 import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
+import org.rocksdb.FlushOptions;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.LRUCache;
 import org.rocksdb.Options;
@@ -68,6 +69,15 @@ final class LogDatabase implements AutoCloseable {
 
   ReadOptions reading() {
     return reading;
+  }
+
+  /** Moves all rows from the write-ahead log into table files. */
+  void flush() {
+    try (FlushOptions waiting = new FlushOptions().setWaitForFlush(true)) {
+      db.flush(waiting);
+    } catch (RocksDBException e) {
+      throw RocksFailures.of("can't flush the log in " + db.getName(), e);
+    }
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.balsa.raft.storage.rocksdb.log;
 
 import io.balsa.raft.failpoint.Failpoints;
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.file.format.FileGuard;
 import io.balsa.raft.file.format.IdentityFile;
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Bytes;
@@ -33,6 +34,7 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.WriteBatch;
+import org.slf4j.LoggerFactory;
 
 /**
  * A log store on RocksDB. All groups of a host share one database, and one fsync persists the batches of all groups.
@@ -54,11 +56,21 @@ public final class RocksLogStore implements LogStore {
   private volatile String refusal = "";
 
   private final WriteMark mark;
+  private final Path path;
+  private final IdentityFile identityFile;
+  private final LiveFiles liveFiles;
+
+  /** Guarded by {@code this}. */
+  private final WalGuard wal;
 
   private RocksLogStore(LogDatabase database, WriteMark mark) {
     this.database = database;
     this.db = database.db();
     this.mark = mark;
+    this.path = Path.of(db.getName());
+    this.identityFile = new IdentityFile(Disk.ofSystem(), path);
+    this.liveFiles = new LiveFiles(db);
+    this.wal = new WalGuard(path);
   }
 
   /**
@@ -105,13 +117,13 @@ public final class RocksLogStore implements LogStore {
   @Override
   public Optional<Bytes> readIdentity() {
     checkUsable();
-    return IdentityFile.read(Disk.ofSystem(), Path.of(db.getName()));
+    return identityFile.read();
   }
 
   @Override
   public void writeIdentity(Bytes identity) {
     checkUsable();
-    IdentityFile.write(Disk.ofSystem(), Path.of(db.getName()), identity);
+    identityFile.write(identity);
   }
 
   @Override
@@ -235,6 +247,33 @@ public final class RocksLogStore implements LogStore {
     dropFiles(group, base.index());
   }
 
+  @Override
+  public synchronized void checkFiles() {
+    checkUsable();
+    try {
+      liveFiles.check();
+      identityFile.checkExists();
+      FileGuard.checkExists(Disk.ofSystem(), path.resolve("store"));
+      if (!wal.isUnchanged()) {
+        replaceLostWal();
+      }
+    } catch (StorageException e) {
+      throw failed(e);
+    }
+  }
+
+  /** The memtables contain all rows of the write-ahead log, so its loss needn't stop the node. */
+  private void replaceLostWal() {
+    liveFiles.check(); // Never writes into a directory that was replaced.
+    database.flush();
+    wal.followNewest();
+    LoggerFactory.getLogger(RocksLogStore.class)
+        .warn(
+            "another program has deleted or changed RocksDB's *.log file in {}. Its data was saved again from memory."
+                + " Exclude the directory from cleanup jobs: after a crash, the data would have been lost",
+            path);
+  }
+
   /** Closes the database, even after a failure. Idempotent. */
   @Override
   public void close() {
@@ -243,12 +282,19 @@ public final class RocksLogStore implements LogStore {
     }
     boolean sound = refusal.isEmpty();
     refusal = "closed";
-    try (mark) {
-      database.close();
+    try (mark;
+        database) {
       if (sound) {
         mark.keep();
+        emptyWal();
       }
     }
+  }
+
+  /** Leaves no data in a {@code *.log} file while the node is stopped. */
+  private void emptyWal() {
+    liveFiles.check();
+    database.flush();
   }
 
   /** Returns the number of synced writes since the store was opened, for benchmarks. */
@@ -302,6 +348,9 @@ public final class RocksLogStore implements LogStore {
   private synchronized void write(WriteBatch batch) {
     try {
       db.write(database.synced(), batch);
+      if (!wal.hasLastWrite()) {
+        replaceLostWal();
+      }
       mark.write(db.getLatestSequenceNumber());
     } catch (RocksDBException | StorageException e) {
       throw failed(e);

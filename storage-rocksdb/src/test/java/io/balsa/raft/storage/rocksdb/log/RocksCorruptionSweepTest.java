@@ -100,9 +100,10 @@ final class RocksCorruptionSweepTest {
     RandomBatches steps = new RandomBatches(seed);
     LogModel log = new LogModel();
     Damage.Directory older = new Damage.Directory();
+    Damage.Directory crashed = older;
     for (int start = 0;
         start < 3;
-        start++) { // each start writes the write-ahead log into a sorted file
+        start++) { // each stop writes the write-ahead log into a sorted file
       try (RocksLogStore store = RocksLogStore.at(directory)) {
         log.adopt(store.open(GROUP));
         for (int i = 0; i < 40; i++) {
@@ -110,12 +111,11 @@ final class RocksCorruptionSweepTest {
           store.persist(List.of(batch));
           log.persist(batch);
         }
-        if (start == 1) {
-          older = files(directory);
-        }
+        older = crashed;
+        crashed = files(directory);
       }
     }
-    return new Reference(log, files(directory), older);
+    return new Reference(log, crashed, older);
   }
 
   private static Damage.Directory files(Path directory) throws IOException {

@@ -165,19 +165,19 @@ final class RocksCrashTest {
   @Test
   void damageBeforeWholeRecordIsNotTreatedAsTornTail() throws Exception {
     Path directory = temporary.resolve("log");
-    Path wal;
+    Path crashed;
     long second;
     try (RocksLogStore store = RocksLogStore.at(directory)) {
       store.open(GROUP);
-      wal = Directories.wal(directory);
-      second = Files.size(wal);
+      second = Files.size(Directories.wal(directory));
       RandomBatches steps = new RandomBatches(1);
       LogModel log = new LogModel();
       write(store, log, steps);
       write(store, log, steps);
+      crashed = image(directory);
     }
-    flip(wal, second, 0); // The checksum.
-    assertThatThrownBy(() -> RocksLogStore.at(directory))
+    flip(Directories.wal(crashed), second, 0); // The checksum.
+    assertThatThrownBy(() -> RocksLogStore.at(crashed))
         .isInstanceOf(StorageException.class)
         .hasMessageContaining("the record at offset " + second + " is broken")
         .hasMessageContaining("and an intact record follows");
@@ -238,8 +238,9 @@ final class RocksCrashTest {
         walSizes.add(Files.size(Directories.wal(directory)));
         states.add(log.copy());
       }
+      // A copy, because closing the store empties its write-ahead log.
+      return new History(image(directory), states, walSizes);
     }
-    return new History(directory, states, walSizes);
   }
 
   private static void write(RocksLogStore store, LogModel log, RandomBatches steps) {

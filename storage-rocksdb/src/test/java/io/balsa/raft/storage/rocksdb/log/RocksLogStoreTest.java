@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.PersistBatch;
@@ -23,6 +24,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
@@ -39,6 +42,42 @@ final class RocksLogStoreTest extends LogStoreContract {
   protected LogStore reopen(LogStore stopped) {
     stopped.close();
     return RocksLogStore.at(directory());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"writing", "idle", "stopped"})
+  void entriesSurviveAJobThatDeletesLogFiles(String moment) throws IOException {
+    GroupId group = GroupId.of(77);
+    store.open(group);
+    store.persist(
+        List.of(
+            new PersistBatch(
+                group, 1, Optional.empty(), Optional.empty(), List.of(command(1, 1)))));
+    if (moment.equals("stopped")) {
+      store.close();
+    }
+    for (Path file : Directories.files(directory(), ".log")) {
+      Files.deleteIfExists(file);
+    }
+    if (moment.equals("writing")) {
+      store.open(group);
+    } else if (moment.equals("idle")) {
+      store.checkFiles();
+    }
+
+    try (LogStore after =
+        RocksLogStore.at(Directories.image(directory(), temporary.resolve("crash")))) {
+      assertThat(after.open(group).lastIndex()).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void writeFailsAfterTheDirectoryWasReplaced() throws IOException {
+    Directories.image(Files.move(directory(), temporary.resolve("moved")), directory());
+
+    assertThatThrownBy(() -> store.open(GroupId.of(77)))
+        .isInstanceOf(DataCorruptionException.class)
+        .hasMessageContaining("was replaced");
   }
 
   /** Trap D9. */

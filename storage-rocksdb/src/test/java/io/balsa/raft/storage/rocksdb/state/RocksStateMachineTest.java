@@ -1,5 +1,6 @@
 package io.balsa.raft.storage.rocksdb.state;
 
+import io.balsa.raft.model.DataCorruptionException;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -98,6 +99,28 @@ final class RocksStateMachineTest {
     Map<Bytes, Bytes> rows = new TreeMap<>();
     db.forEach(prefix, (key, value) -> assertThat(rows.put(key, value)).isNull());
     return rows;
+  }
+
+  @Test
+  void flushFailsWithoutATableButNotWithoutLogFiles() throws IOException {
+    try (Scripted machine = new Scripted(dir)) {
+      machine.then(db -> db.put(A, B)).run();
+      deleteFiles("{*.log,LOG,LOCK}");
+      machine.capture().close();
+      deleteFiles("*.sst");
+
+      assertThatThrownBy(machine::flush)
+          .isInstanceOf(DataCorruptionException.class)
+          .hasMessageContaining(".sst was deleted");
+    }
+  }
+
+  private void deleteFiles(String glob) throws IOException {
+    try (var files = Files.newDirectoryStream(dir.resolve("db-1"), glob)) {
+      for (Path file : files) {
+        Files.delete(file);
+      }
+    }
   }
 
   @Test
