@@ -6,12 +6,7 @@ import picocli.CommandLine.HelpCommand;
 /** {@code balsactl log}. */
 @Command(
     name = "log",
-    description = "Inspects and repairs the Raft log of a stopped member.",
-    subcommands = {
-      LogVerifyCommand.class,
-      LogDumpCommand.class,
-      LogRepairCommand.class,
-      HelpCommand.class
-    },
+    description = "Inspects the Raft log of a stopped member.",
+    subcommands = {LogVerifyCommand.class, LogDumpCommand.class, HelpCommand.class},
     footer = {"", "DIR is the data directory of a member or the log directory in it."})
 final class LogCommand {}

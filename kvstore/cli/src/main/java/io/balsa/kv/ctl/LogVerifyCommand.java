@@ -94,6 +94,8 @@ final class LogVerifyCommand implements Callable<Integer> {
       out.println(
           "The log of " + group.id() + " is unreadable after entry " + group.log().lastIndex());
     }
+    out.println(
+        "If no other member has the data, make a new cluster from what is readable: balsactl snapshot restore DATA_DIR --data-dir NEW_DIR");
   }
 
   static String line(Finding finding) {

@@ -14,12 +14,12 @@ import org.jspecify.annotations.Nullable;
 /** The log of a stopped member. Locks the member's data directory until it is closed. Used by one thread. */
 final class OfflineMemberLog implements AutoCloseable {
   private final Path directory;
-  private final Optional<Path> state;
+
   private final Optional<Closeable> lock;
 
-  private OfflineMemberLog(Path directory, Optional<Path> state, Optional<Closeable> lock) {
+  private OfflineMemberLog(Path directory, Optional<Closeable> lock) {
     this.directory = directory;
-    this.state = state;
+
     this.lock = lock;
   }
 
@@ -45,12 +45,7 @@ final class OfflineMemberLog implements AutoCloseable {
                   + ". At its next start, the member tries to repair itself"
               : dir + " is neither the data directory of a member nor a log directory");
     }
-    return member != null
-        ? new OfflineMemberLog(
-            log,
-            Optional.of(DataDirectory.filesIn(member).resolve("state")),
-            Optional.of(lock(member)))
-        : new OfflineMemberLog(log, Optional.empty(), Optional.empty());
+    return new OfflineMemberLog(log, member != null ? Optional.of(lock(member)) : Optional.empty());
   }
 
   /** Returns the data directory that is, or contains, the given directory. */
@@ -71,11 +66,6 @@ final class OfflineMemberLog implements AutoCloseable {
 
   Path directory() {
     return directory;
-  }
-
-  /** Returns the directory of the member's key-value state, if the log belongs to a member. */
-  Optional<Path> state() {
-    return state;
   }
 
   FileLogAudit audit() {

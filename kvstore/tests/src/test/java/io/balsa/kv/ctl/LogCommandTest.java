@@ -10,7 +10,10 @@ import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
+import io.balsa.kv.state.StateFiles;
+import io.balsa.raft.file.FileLogAudit;
 import io.balsa.raft.file.FileLogStore;
+import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
@@ -38,7 +41,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests {@code balsactl log} on undamaged and damaged logs. */
+/** Tests {@code balsactl log}, and the restore of a directory, on undamaged and damaged logs. */
 @Tag("slow")
 final class LogCommandTest {
   private static final int ENTRIES = 40;
@@ -79,8 +82,6 @@ final class LogCommandTest {
     JsonObject first = JsonParser.parseString(some.get(0)).getAsJsonObject();
     assertThat(first.get("index").getAsLong()).isEqualTo(5);
     assertThat(first.get("type").getAsString()).isEqualTo("put");
-    assertThat(Ctl.expectSuccess("log", "repair", member.toString()).out())
-        .contains("Nothing to repair");
 
     assertThat(contents(filesIn(member).resolve("log"))).containsExactlyElementsOf(before);
     try (LogStore store = store(filesIn(member).resolve("log"))) {
@@ -102,7 +103,7 @@ final class LogCommandTest {
                 StandardOpenOption.WRITE);
         FileLock held = lock.lock()) {
       assertThat(held.isValid()).isTrue();
-      for (String command : List.of("verify", "dump", "repair")) {
+      for (String command : List.of("verify", "dump")) {
         Ctl.expectFailure("is running: stop it first", "log", command, member.toString());
         Ctl.expectFailure("is running", "log", command, filesIn(member).resolve("log").toString());
       }
@@ -144,7 +145,6 @@ final class LogCommandTest {
     assertThat(dump.out().lines().count()).isBetween(2L, (long) ENTRIES);
     assertThat(dump.out()).contains("noop");
     assertThat(dump.err()).contains("is damaged at offset ");
-    Ctl.expectFailure("the repair would lose entries", "log", "repair", log.toString());
   }
 
   @Test
@@ -159,60 +159,93 @@ final class LogCommandTest {
     assertThat(verify.out())
         .contains("note: " + segment, "torn write, which was never acknowledged");
     assertThat(Files.readAllBytes(segment)).isEqualTo(torn);
-    assertThat(Ctl.expectSuccess("log", "repair", log.toString()).out())
-        .contains("Nothing to repair");
   }
 
   @Test
-  void logIsTruncatedAtDamageOnlyOnRequestAndVotesAsIfItHadTheRestOfTheTerm() throws IOException {
+  void restoreAppliesADamagedLogUpToTheDamage() throws IOException {
     Path member = member(10);
     Path log = filesIn(member).resolve("log");
     damageEntry(log, 25);
     List<byte[]> before = contents(log);
     assertThat(Ctl.run("log", "verify", member.toString()).out())
-        .contains("The log of g0 is unreadable after entry 24");
-    Ctl.expectFailure("Nothing was written", "log", "repair", member.toString());
+        .contains("The log of g0 is unreadable after entry 24", "balsactl snapshot restore");
+    Ctl.expectFailure(
+        "balsactl snapshot restore " + member,
+        "snapshot",
+        "export",
+        "--data-dir=" + member,
+        dir + "/file");
+
+    assertThat(restoreThrough(24, member))
+        .contains("warning: " + log, "may have acknowledged later ones");
     assertThat(contents(log)).containsExactlyElementsOf(before);
-
-    Ctl cut = Ctl.expectSuccess("log", "repair", member.toString(), "--lose-what-follows");
-
-    assertThat(cut.out()).contains("ends at 24; later entries are lost");
-    assertThat(contents(filesIn(member).resolve("log.damaged-1")))
-        .containsExactlyElementsOf(before);
-    try (LogStore store = store(log)) {
-      assertThat(store.readIdentity()).contains(Bytes.utf8("of a directory"));
-      RestoredState repaired = store.open(GroupId.DEFAULT);
-      assertThat(repaired.incarnation()).isEqualTo(2);
-      assertThat(repaired.hardState())
-          .isEqualTo(new HardState(3, Optional.of(NodeId.of("b")), new EntryId(3, Long.MAX_VALUE)));
-      assertThat(store.read(GroupId.DEFAULT, 1, ENTRIES, 1 << 20))
-          .isEqualTo(entries().subList(0, 24));
-    }
   }
 
   @Test
-  void damagedIdentityIsReportedAndNotRepaired() throws IOException {
+  void restoreKeepsAStateThatIsAheadOfItsLog() throws IOException {
+    Path member = member(30);
+    damageEntry(filesIn(member).resolve("log"), 17);
+
+    assertThat(restoreThrough(30, member)).contains("the log wasn't used");
+  }
+
+  @Test
+  void restoreIgnoresALogThatContradictsTheState() throws IOException {
+    Path member = member(10);
+    try (KvStateMachine state =
+        KvStateMachine.open(filesIn(member).resolve("state"), KvStateConfig.DEFAULT)) {
+      state.apply(new EntryId(4, 11), entries().get(10).payload());
+    }
+
+    assertThat(restoreThrough(11, member)).contains("the log wasn't used");
+  }
+
+  @Test
+  void restoreNeedsOnlyTheState() throws IOException {
+    Path member = member(10);
+    Files.delete(filesIn(member).resolve("identity"));
+    Files.move(filesIn(member).resolve("log"), dir.resolve("log"));
+
+    assertThat(restoreThrough(10, member)).contains("--source-wal-dir");
+    assertThat(restoreThrough(ENTRIES, member, "--source-wal-dir=" + dir))
+        .doesNotContain("warning");
+  }
+
+  @Test
+  void restoreNeverCreatesAnEmptyCluster() throws IOException {
+    Path member = member(0);
+    Files.delete(filesIn(member).resolve("log/store"));
+
+    Ctl.expectFailure(
+        "has no readable state",
+        "snapshot",
+        "restore",
+        member.toString(),
+        "--data-dir=" + dir.resolve("new"));
+    assertThat(dir.toFile().list()).containsExactly("data");
+  }
+
+  @Test
+  void damagedIdentityIsReportedAndLosesNoEntry() throws IOException {
     Path member = member(0);
     Files.writeString(filesIn(member).resolve("log/identity"), "garbage");
 
-    Ctl.expectFailure(
-        "identity is damaged", "log", "repair", member.toString(), "--lose-what-follows");
+    assertThat(restoreThrough(ENTRIES, member)).contains("identity is damaged");
   }
 
-  @Test
-  void logIsNotTruncatedBelowTheState() throws IOException {
-    Path member = member(30);
-    damageEntry(filesIn(member).resolve("log"), 17);
-    List<byte[]> before = contents(filesIn(member).resolve("log"));
-
-    Ctl.expectFailure(
-        "readable only up to entry 16, but the state already contains entry 30",
-        "log",
-        "repair",
-        member.toString(),
-        "--lose-what-follows");
-
-    assertThat(contents(filesIn(member).resolve("log"))).containsExactlyElementsOf(before);
+  /** Restores the directory, expects the keys of all entries through the index, and returns the report. */
+  private String restoreThrough(int index, Path member, String... options) {
+    Path restored = dir.resolve("restored-" + index);
+    List<String> command =
+        new ArrayList<>(
+            List.of("snapshot", "restore", member.toString(), "--data-dir=" + restored));
+    command.addAll(List.of(options));
+    String report = Ctl.expectSuccess(command.toArray(String[]::new)).err();
+    int keys = index - 3; // Two entries aren't puts, and one names an unknown lease.
+    assertThat(StateFiles.summary(filesIn(restored).resolve("state"), KvStateConfig.DEFAULT).keys())
+        .isEqualTo(keys);
+    assertThat(report).contains("Lost: any writes after revision " + (keys + 1));
+    return report;
   }
 
   /** Creates the data directory of a stopped member. */
@@ -230,6 +263,8 @@ final class LogCommandTest {
         persist(store, Optional.empty(), Optional.empty(), List.of(entry));
       }
     }
+    String id = FileLogAudit.findId(Disk.ofSystem(), filesIn(member).resolve("log")).orElseThrow();
+    Files.writeString(filesIn(member).resolve("log.location"), "id=" + id + "\npath=log\n");
     if (applied > 0) {
       try (KvStateMachine state =
           KvStateMachine.open(filesIn(member).resolve("state"), KvStateConfig.DEFAULT)) {

@@ -54,7 +54,7 @@ final class OlderDirectoryTest {
   void logCommandsRefuseIt() throws IOException {
     Map<Path, String> before = files();
 
-    for (String command : List.of("verify", "dump", "repair")) {
+    for (String command : List.of("verify", "dump")) {
       Ctl.expectFailure(ADVICE, "log", command, member.toString());
       Ctl.expectFailure(ADVICE, "log", command, filesIn(member).resolve("log").toString());
     }

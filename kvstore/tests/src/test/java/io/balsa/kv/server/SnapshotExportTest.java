@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code balsactl snapshot export}. */
+/** {@code balsactl snapshot export}, and the restore of a data directory. */
 @Timeout(180)
 @Tag("slow")
 final class SnapshotExportTest {
@@ -108,6 +108,25 @@ final class SnapshotExportTest {
       captured.writeTo(new DataOutputStream(content));
       writer.write(Bytes.wrap(content.toByteArray()));
       writer.commit();
+    }
+  }
+
+  /** A file backup has read the segment before a write, and the log's marker after it. */
+  @Test
+  void copyOfARunningMemberBecomesACluster() throws IOException {
+    try (Cluster cluster = TestClusters.start(dir.resolve("lost"), 1)) {
+      ClusterMember member = cluster.member(0);
+      Path segment = member.filesDir().resolve("log/0000000000000001.wal");
+      long revision = write(cluster, "before");
+      byte[] early = Files.readAllBytes(segment);
+      var unused = write(cluster, "during");
+      Path copy = Path.of(file());
+      Trees.copy(member.dataDir(), copy);
+      Files.write(copy.resolve(member.dataDir().relativize(segment)), early);
+      Map<Path, String> before = checksums(copy);
+
+      assertRestores("before", revision);
+      assertThat(checksums(copy)).isEqualTo(before);
     }
   }
 

@@ -5,7 +5,6 @@ import io.balsa.raft.file.format.FileCalls;
 import io.balsa.raft.file.format.IdentityFile;
 import io.balsa.raft.file.format.StoreFormatFile;
 import io.balsa.raft.invariant.Invariant;
-import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.RestoredState;
@@ -50,7 +49,7 @@ public final class FileLogAudit implements AutoCloseable {
     LogRecovery recovery = LogRecovery.readOnly(disk, segments, durable);
     try {
       recovery.recover();
-      var unused = identity();
+      var unused = new IdentityFile(disk, directory.path()).read();
     } catch (StorageException | Invariant.Violation e) {
       findings.add(new Finding(true, String.valueOf(e.getMessage())));
     }
@@ -88,11 +87,6 @@ public final class FileLogAudit implements AutoCloseable {
       opening.detach();
       return audit;
     }
-  }
-
-  /** Returns the bytes of {@link FileLogStore#readIdentity}, and throws like it. */
-  public Optional<Bytes> identity() {
-    return new IdentityFile(directory.disk(), directory.path()).read();
   }
 
   public boolean isDamaged() {

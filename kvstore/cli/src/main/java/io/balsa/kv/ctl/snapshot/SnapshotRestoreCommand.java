@@ -1,12 +1,21 @@
 package io.balsa.kv.ctl.snapshot;
 
 import io.balsa.kv.ctl.client.Program;
+import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.output.FormatOption;
 import io.balsa.kv.ctl.output.Output;
+import io.balsa.kv.server.MemberEnvironment;
 import io.balsa.kv.server.MemberRestorer;
+import io.balsa.kv.server.StoppedMemberState;
+import io.balsa.kv.server.config.Tuning;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -18,12 +27,18 @@ import picocli.CommandLine.Spec;
 /** {@code balsactl snapshot restore}. */
 @Command(
     name = "restore",
-    description = "Creates the data directory of a member of a new cluster from a snapshot.",
+    description =
+        "Creates the data directory of a member of a new cluster from a snapshot or an old directory.",
     footer = {
       "",
       """
       The snapshot may be one of Balsa or of etcd 3.4 to 3.7, or the file member/snap/db of a stopped \
       member of etcd.\
+      """,
+      "",
+      """
+      FILE may also be the data directory of a stopped member of Balsa, or a copy of one, even if its \
+      log is damaged or missing. The command leaves it unchanged, and reports what is lost.\
       """,
       "",
       """
@@ -46,8 +61,14 @@ import picocli.CommandLine.Spec;
       """
     })
 final class SnapshotRestoreCommand implements Callable<Integer> {
-  @Parameters(paramLabel = "FILE", description = "Snapshot to restore.")
+  @Parameters(paramLabel = "FILE", description = "Snapshot or data directory to restore.")
   private Path file = Path.of("");
+
+  @Option(
+      names = "--source-wal-dir",
+      paramLabel = "DIR",
+      description = "If FILE is a data directory: its --wal-dir (default: that of its last start).")
+  private Optional<Path> sourceWalDir = Optional.empty();
 
   @Mixin private RestoreOptions member = new RestoreOptions();
 
@@ -73,6 +94,54 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
     if (Program.of(command).isEtcdTool()) {
       member.useRulesOfEtcdutl();
     }
+    if (Files.isDirectory(file)) {
+      restoreDirectory();
+    } else {
+      restoreFile();
+    }
+    return 0;
+  }
+
+  private void restoreDirectory() throws IOException {
+    if (skipsHashCheck) {
+      throw new CtlException(
+          CtlException.INVALID_ARGUMENTS,
+          "--skip-hash-check applies only to a file, but " + file + " is a directory");
+    }
+    StoppedMemberState source = new StoppedMemberState(file, sourceWalDir);
+    MemberRestorer.Result restored =
+        new MemberRestorer(MemberEnvironment.SYSTEM, Tuning.NONE)
+            .run(source, member.toOptions(false));
+    StoppedMemberState.Recovered end = source.recovered();
+    Map<String, Object> details = new LinkedHashMap<>();
+    details.put("savedTerm", end.last().term());
+    details.put("savedIndex", end.last().index());
+    details.put("unconfirmedEntries", end.unconfirmedEntries());
+    details.put("problems", end.problems());
+    print(restored, "old directory", details);
+    printLoss(end);
+  }
+
+  private void printLoss(StoppedMemberState.Recovered end) {
+    PrintWriter err = command.commandLine().getErr();
+    end.problems().forEach(problem -> err.println("warning: " + problem));
+    err.printf(
+        "Lost: any writes after revision %d (term %d, index %d%s). %s%n",
+        end.revision(),
+        end.last().term(),
+        end.last().index(),
+        end.timeMillis() > 0 ? ", " + Instant.ofEpochMilli(end.timeMillis()) : "",
+        end.problems().isEmpty()
+            ? "The directory is intact, and has no later ones"
+            : "The member may have acknowledged later ones");
+  }
+
+  private void restoreFile() throws IOException {
+    if (sourceWalDir.isPresent()) {
+      throw new CtlException(
+          CtlException.INVALID_ARGUMENTS,
+          "--source-wal-dir applies only to a data directory, but " + file + " is none");
+    }
     if (skipsHashCheck) {
       command
           .commandLine()
@@ -82,27 +151,28 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
                   + file
                   + ". If the file is damaged, the new cluster may lack keys or have wrong values");
     }
-    print(MemberRestorer.restore(file, member.toOptions(skipsHashCheck)));
-    return 0;
+    print(MemberRestorer.restore(file, member.toOptions(skipsHashCheck)), "snapshot", Map.of());
   }
 
-  private void print(MemberRestorer.Result restored) {
+  private void print(MemberRestorer.Result restored, String source, Map<String, Object> details) {
     PrintWriter out =
         Program.of(command).isEtcdTool()
             ? command.commandLine().getErr()
             : command.commandLine().getOut();
     if (output.isJson()) {
-      out.println(Output.json(RestoreOptions.json(restored)));
+      Map<String, Object> fields = RestoreOptions.json(restored);
+      fields.putAll(details);
+      out.println(Output.json(fields));
       return;
     }
-    member.print(out, restored, "snapshot");
+    member.print(out, restored, source);
     if (Program.of(command).isEtcdTool()) {
       out.println(
           "The directory is for Balsa. To go back to etcd, restore with etcd's own etcdutl");
     }
     if (restored.members() > 1) {
       out.printf(
-          "Restore all %d members from this snapshot before starting them%n", restored.members());
+          "Restore all %d members from this %s before starting them%n", restored.members(), source);
     }
   }
 }
