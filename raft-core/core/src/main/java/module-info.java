@@ -28,6 +28,8 @@ module io.balsa.raft {
   exports io.balsa.raft.file.format to
       io.balsa.raft.storage.rocksdb,
       io.balsa.raft.testkit;
+  exports io.balsa.raft.fileset to
+      io.balsa.raft.testkit;
   exports io.balsa.raft.protocol to
       io.balsa.raft.testkit;
   exports io.balsa.raft.protocol.quorum to

@@ -52,13 +52,16 @@ final class PackageDependencyTest {
               Map.entry("lifecycle", List.of("file", "protocol", "spi", "message", "model")),
               Map.entry("model", List.of("invariant")),
               Map.entry("message", List.of("model")),
-              Map.entry("spi", List.of("message", "model")),
+              Map.entry("spi", List.of("fileset", "message", "model")),
               Map.entry("protocol", List.of("message", "model", "invariant")),
               Map.entry(
                   "driver",
-                  List.of("protocol", "spi", "message", "model", "failpoint", "invariant")),
+                  List.of(
+                      "fileset", "protocol", "spi", "message", "model", "failpoint", "invariant")),
               Map.entry("memory", List.of("runtime", "spi", "message", "model", "invariant")),
-              Map.entry("file", List.of("spi", "message", "model", "failpoint", "invariant")),
+              Map.entry(
+                  "file", List.of("fileset", "spi", "message", "model", "failpoint", "invariant")),
+              Map.entry("fileset", List.of("model")),
               Map.entry("failpoint", List.of()),
               Map.entry("invariant", List.of()),
               Map.entry("session", List.of("spi", "model", "invariant"))));
@@ -88,6 +91,7 @@ final class PackageDependencyTest {
                 "driver",
                 "memory",
                 "file",
+                "fileset",
                 "protocol",
                 "spi",
                 "message",

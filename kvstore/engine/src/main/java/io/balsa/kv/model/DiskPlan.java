@@ -79,11 +79,11 @@ public record DiskPlan(long quotaBytes, long volumeBytes, long storedBytes) {
   }
 
   /**
-   * The volume that a full store needs. A member that receives a snapshot holds three copies of the live and dead data: its old state,
-   * the snapshot, and its new state. The rest is for the log and the reserve.
+   * The volume that a full store needs. A member that receives a snapshot holds two copies of the live and dead data: its old state
+   * and its new one. The rest is for the log and the reserve.
    */
   public long advisedVolumeBytes() {
-    return Math.max(512 * MIB, 5 * dataBytes());
+    return Math.max(512 * MIB, 4 * dataBytes());
   }
 
   @Override

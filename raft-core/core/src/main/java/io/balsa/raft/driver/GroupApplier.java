@@ -2,6 +2,7 @@ package io.balsa.raft.driver;
 
 import io.balsa.raft.failpoint.Failpoints;
 import io.balsa.raft.failpoint.library.RaftFailpoint;
+import io.balsa.raft.fileset.LinkableInput;
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
@@ -491,15 +492,20 @@ final class GroupApplier<R> {
       SnapshotMeta meta,
       Runnable onProgress)
       throws IOException {
+    InputStream stored = snapshots.open(meta);
     InputStream content =
-        new FilterInputStream(snapshots.open(meta)) {
+        new FilterInputStream(stored) {
           @Override
           public int read(byte[] bytes, int offset, int length) throws IOException {
             onProgress.run();
             return super.read(bytes, offset, length);
           }
         };
-    try (DataInputStream in = new DataInputStream(new BufferedInputStream(content))) {
+    InputStream buffered = new BufferedInputStream(content);
+    try (DataInputStream in =
+        stored instanceof LinkableInput files
+            ? new LinkableInput(buffered, files.linker())
+            : new DataInputStream(buffered)) {
       stateMachine.restore(meta, in);
     }
   }

@@ -1,5 +1,6 @@
 package io.balsa.raft.driver;
 
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
@@ -65,6 +66,11 @@ final class GroupSnapshots {
 
   synchronized SnapshotStore.Writer receive(SnapshotMeta meta) {
     return store.receive(group, meta);
+  }
+
+  synchronized Optional<SnapshotStore.Writer> receiveFiles(
+      SnapshotMeta meta, Bytes head, long totalBytes) {
+    return store.receiveFiles(group, meta, head, totalBytes);
   }
 
   synchronized Optional<InputStream> openPartial() {

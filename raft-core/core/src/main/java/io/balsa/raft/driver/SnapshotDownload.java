@@ -39,6 +39,17 @@ final class SnapshotDownload {
   }
 
   /**
+   * Lets the store unpack a snapshot of files. Must precede {@link #index}, because it deletes the useless part of the partial snapshot.
+   * The snapshot of an in-memory state stays packed: it is the only durable copy, and each restore must verify it.
+   */
+  void prepare(InstallSnapshotRequest first) {
+    if (context.stateMachine() instanceof DurableStateMachine) {
+      writer =
+          context.snapshots().receiveFiles(meta, first.chunk(), first.totalBytes()).orElse(null);
+    }
+  }
+
+  /**
    * Indexes the partial snapshot and, if it can be captured within the timeout, this node's durable state. Then passes
    * the fingerprints to {@code onIndexed}, unless the download was closed.
    */

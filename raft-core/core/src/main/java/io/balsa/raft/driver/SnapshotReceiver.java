@@ -233,6 +233,12 @@ final class SnapshotReceiver {
       return;
     }
     download = new SnapshotDownload(context, writes, incoming.meta);
+    try {
+      download.prepare(first);
+    } catch (RuntimeException | Error e) {
+      onStoreFailure(incoming, first, e);
+      return;
+    }
     if (first.last() || distrustsLocalData) {
       distrustsLocalData = false;
       write(incoming, first);
@@ -274,15 +280,21 @@ final class SnapshotReceiver {
       if (request.last()) {
         inbox.accept(new Input.SnapshotReceived(incoming.from, incoming.meta));
       }
-    } catch (StorageException.Retryable e) {
+    } catch (RuntimeException | Error e) {
+      onStoreFailure(incoming, request, e);
+    }
+  }
+
+  private void onStoreFailure(Incoming incoming, InstallSnapshotRequest request, Throwable e) {
+    if (e instanceof StorageException.Retryable) {
       log.warn(
-          "{}: can't store a snapshot from {}: {}. Free up disk space; the leader will retry",
+          "{}: can't store a snapshot from {}: {}. Free up disk space if it is short; the leader will retry",
           group,
           incoming.from,
           e.getMessage());
       incoming.diskWasFull = true;
       fail(incoming, request);
-    } catch (RuntimeException | Error e) {
+    } else {
       host.failStop().fail(group + ": can't store a received snapshot", e);
     }
   }

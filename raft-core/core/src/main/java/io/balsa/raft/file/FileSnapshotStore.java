@@ -8,6 +8,9 @@ import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.file.format.FileCalls;
 import io.balsa.raft.file.format.FileStreams;
 import io.balsa.raft.file.format.StoreFormatFile;
+import io.balsa.raft.fileset.FilePacker;
+import io.balsa.raft.fileset.FileTable;
+import io.balsa.raft.fileset.FileUnpacker;
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.DataCorruptionException;
@@ -16,10 +19,12 @@ import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.SnapshotStore;
 import java.io.BufferedInputStream;
+import java.io.ByteArrayInputStream;
 import java.io.Closeable;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.StreamCorruptedException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -30,7 +35,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot store that keeps one file per group, plus temporary files while a new snapshot is written or received.
+ * A snapshot store that keeps one file per group, plus temporary files while a new snapshot is written or received. A received
+ * snapshot of files is stored unpacked. Keep the store on the file system of the state, so that a restore needn't copy these files.
  *
  * <p>Any thread may call the store, but calls for the same group must not overlap. Never interrupt a thread during a
  * call, because an interrupt closes the file. Errors and corruption are reported as a {@link StorageException} with the
@@ -46,6 +52,7 @@ public final class FileSnapshotStore implements SnapshotStore {
    *   0.snapshot.tmp     its next snapshot, while it is being written
    *   0.incoming         the same for a snapshot from a peer; remains if the transfer is interrupted
    *   0.partial          an earlier 0.incoming, from which the next transfer copies
+   *   0.files/           the unpacked files of received snapshots; 0.snapshot then only lists them (ReceivedFiles)
    *
    *      state of 0.snapshot                     cause                           action
    *   1  missing                                 no snapshot was committed       report none
@@ -56,6 +63,8 @@ public final class FileSnapshotStore implements SnapshotStore {
    *   5  a chunk corrupt, moved or missing       corruption                      fail before returning a wrong byte
    *   6  0.snapshot.tmp exists                   a crash while writing           delete it
    *   7  0.incoming or 0.partial exists          an interrupted transfer         read up to the first damage
+   *   8  0.files has files that it doesn't list  an interrupted transfer         reuse or delete them
+   *   9  a listed file is missing or truncated   corruption                      refuse to open it
    *
    * A commit writes 0.snapshot.tmp, calls fsync for this file, renames it to 0.snapshot, and calls fsync for the
    * directory. The rename replaces the previous snapshot atomically, so either the previous or the new snapshot exists
@@ -68,13 +77,21 @@ public final class FileSnapshotStore implements SnapshotStore {
   private static final String SUFFIX = ".snapshot";
   private static final String TEMPORARY_SUFFIX = SUFFIX + ".tmp";
 
-  private static final StoreFormatFile.Kind KIND = new StoreFormatFile.Kind("balsa snapshots", 5);
+  private static final StoreFormatFile.Kind KIND = new StoreFormatFile.Kind("balsa snapshots", 6);
 
   private final Disk disk;
   private final Path directory;
   private final Closeable lock;
   private final long storeId;
   private final Map<GroupId, FileWriter> openWriters = new ConcurrentHashMap<>();
+  private final Map<GroupId, UnpackingWriter> unpacking = new ConcurrentHashMap<>();
+
+  /** The content of a new snapshot file. */
+  private enum Content {
+    LOCAL,
+    RECEIVED,
+    MANIFEST
+  }
 
   private FileSnapshotStore(Disk disk, Path directory, Closeable lock, long storeId) {
     this.disk = disk;
@@ -148,32 +165,77 @@ public final class FileSnapshotStore implements SnapshotStore {
 
   @Override
   public Writer create(GroupId group, SnapshotMeta meta) {
-    return begin(group, new FileWriter(group, meta, false));
+    return begin(group, new FileWriter(group, meta, Content.LOCAL));
   }
 
   @Override
   public Writer receive(GroupId group, SnapshotMeta meta) {
-    return begin(group, new FileWriter(group, meta, true));
+    sweep(group, false);
+    return begin(group, new FileWriter(group, meta, Content.RECEIVED));
+  }
+
+  @Override
+  public Optional<Writer> receiveFiles(
+      GroupId group, SnapshotMeta meta, Bytes head, long totalBytes) {
+    return FileTable.find(head, totalBytes).map(table -> beginUnpacking(group, meta, table));
+  }
+
+  private Writer beginUnpacking(GroupId group, SnapshotMeta meta, FileTable table) {
+    discardWriters(group);
+    deletePartialStreams(group);
+    sweep(group, true);
+    try {
+      UnpackingWriter writer = new UnpackingWriter(group, meta, table);
+      unpacking.put(group, writer);
+      return writer;
+    } catch (IOException e) {
+      throw failure(filesOf(group).root(), e);
+    }
+  }
+
+  private ReceivedFiles filesOf(GroupId group) {
+    return new ReceivedFiles(disk, directory.resolve(group.value() + ".files"));
+  }
+
+  private void sweep(GroupId group, boolean keepsIncoming) {
+    ReceivedFiles files = filesOf(group);
+    try {
+      if (disk.exists(files.root())) {
+        files.sweep(latest(group), keepsIncoming);
+      }
+    } catch (IOException e) {
+      throw failure(files.root(), e);
+    }
+  }
+
+  private void discardWriters(GroupId group) {
+    Optional.ofNullable(openWriters.remove(group)).ifPresent(FileWriter::discard);
+    Optional.ofNullable(unpacking.get(group)).ifPresent(UnpackingWriter::close);
   }
 
   private Writer begin(GroupId group, FileWriter writer) {
-    FileWriter earlier = openWriters.put(group, writer);
-    if (earlier != null) {
-      earlier.discard();
-    }
+    discardWriters(group);
+    openWriters.put(group, writer);
     writer.begin();
     return writer;
   }
 
   @Override
   public Optional<InputStream> openPartial(GroupId group) {
+    UnpackingWriter writer = unpacking.get(group);
+    if (writer != null) {
+      return Optional.of(writer.partial.open());
+    }
     Path file = partialFile(group);
     try {
       if (!openWriters.containsKey(group) && disk.exists(incomingFile(group))) {
         keepBetterPartial(group);
       }
       if (!disk.exists(file)) {
-        return Optional.empty();
+        // Unpacked files are readable only during a transfer, but must expire without one.
+        return disk.exists(filesOf(group).root())
+            ? Optional.of(InputStream.nullInputStream())
+            : Optional.empty();
       }
       DataInputStream in = stream(disk.open(file, Disk.Access.READ));
       try {
@@ -208,6 +270,11 @@ public final class FileSnapshotStore implements SnapshotStore {
 
   @Override
   public void deletePartial(GroupId group) {
+    deletePartialStreams(group);
+    sweep(group, false);
+  }
+
+  private void deletePartialStreams(GroupId group) {
     deleteIfExists(incomingFile(group));
     deleteIfExists(partialFile(group));
   }
@@ -236,7 +303,13 @@ public final class FileSnapshotStore implements SnapshotStore {
           throw new DataCorruptionException(
               file + " covers entries through " + header.meta().last() + ", not " + meta.last());
         }
-        return new SnapshotInput(file, in, header);
+        InputStream content = new SnapshotInput(file, in, header);
+        if (!header.isManifest()) {
+          return content;
+        }
+        try (DataInputStream manifest = new DataInputStream(content)) {
+          return filesOf(group).open(meta, manifest);
+        }
       } catch (IOException | RuntimeException e) {
         in.close();
         throw e;
@@ -258,11 +331,13 @@ public final class FileSnapshotStore implements SnapshotStore {
     } catch (IOException e) {
       throw new StorageException("can't delete " + file + ": " + e.getMessage(), e);
     }
+    sweep(group, true);
   }
 
   @Override
   public void close() {
     openWriters.values().forEach(FileWriter::close);
+    unpacking.values().forEach(UnpackingWriter::close);
     FileCalls.run("unlock", directory, lock::close);
   }
 
@@ -331,17 +406,94 @@ public final class FileSnapshotStore implements SnapshotStore {
         : StorageException.ofRepeatable(message, cause);
   }
 
+  /** An uncommitted snapshot of files. It is committed together with its manifest. */
+  private final class UnpackingWriter implements Writer {
+    private final GroupId group;
+    private final SnapshotMeta meta;
+    private final FileTable table;
+    private final ReceivedFiles files;
+    private final FilePacker partial;
+    private final FileUnpacker unpacker;
+    private long size;
+
+    private UnpackingWriter(GroupId group, SnapshotMeta meta, FileTable table) throws IOException {
+      this.group = group;
+      this.meta = meta;
+      this.table = table;
+      this.files = filesOf(group);
+      this.partial = files.begin(table);
+      this.unpacker = new FileUnpacker(table, files::write);
+    }
+
+    @Override
+    public void write(Bytes chunk) {
+      checkOpen();
+      Bytes afterTable = size == 0 ? chunk.slice(table.encodedBytes()) : chunk;
+      try {
+        unpacker.unpack(new ByteArrayInputStream(afterTable.toByteArray()));
+        size += chunk.size();
+      } catch (IOException e) {
+        throw failed(e);
+      }
+    }
+
+    @Override
+    public long size() {
+      return size;
+    }
+
+    @Override
+    public void commit() {
+      checkOpen();
+      try {
+        Bytes manifest = files.complete(meta, table, unpacker.finish());
+        try (Writer writer = begin(group, new FileWriter(group, meta, Content.MANIFEST))) {
+          writer.write(manifest);
+          writer.commit();
+        }
+      } catch (IOException e) {
+        throw failed(e);
+      }
+    }
+
+    @Override
+    public void close() {
+      unpacking.remove(group, this);
+      try {
+        unpacker.close();
+      } catch (IOException e) {
+        throw failed(e);
+      }
+    }
+
+    private void checkOpen() {
+      Invariant.check(
+          equals(unpacking.get(group)),
+          "%s: the snapshot was already committed or discarded",
+          group);
+    }
+
+    /** Damaged bytes from a peer say nothing about this node's disk, so they end only the transfer. */
+    private StorageException failed(IOException cause) {
+      return cause instanceof StreamCorruptedException
+          ? new StorageException.Retryable(String.valueOf(cause.getMessage()), cause)
+          : failure(files.root(), cause);
+    }
+  }
+
   /** An uncommitted snapshot. The output stays open until the commit or {@link #discard}. */
   private final class FileWriter implements Writer {
     private final GroupId group;
     private final SnapshotMeta meta;
     private final boolean isReceived;
+    private final boolean isManifest;
     private final Path path;
     private @Nullable SnapshotOutput output;
     private long size;
 
-    private FileWriter(GroupId group, SnapshotMeta meta, boolean isReceived) {
-      this.isReceived = isReceived;
+    private FileWriter(GroupId group, SnapshotMeta meta, Content content) {
+      this.isReceived = content == Content.RECEIVED;
+      this.isManifest = content == Content.MANIFEST;
       this.path = isReceived ? incomingFile(group) : temporaryFile(group);
       this.group = group;
       this.meta = meta;
@@ -351,7 +503,9 @@ public final class FileSnapshotStore implements SnapshotStore {
       try {
         Disk.File file = disk.open(path, Disk.Access.TRUNCATE);
         try {
-          output = new SnapshotOutput(file, storeId, group, meta);
+          output =
+              new SnapshotOutput(
+                  file, SnapshotLayout.encodeHeader(storeId, group, meta, isManifest));
         } catch (IOException | RuntimeException e) {
           file.close();
           throw e;

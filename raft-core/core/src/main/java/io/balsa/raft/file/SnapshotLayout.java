@@ -47,12 +47,16 @@ final class SnapshotLayout {
   /** The ASCII text "BALSASNP". */
   private static final long MAGIC = 0x42414c5341534e50L;
 
+  /** The ASCII text "BALSASNF": the content is the manifest of {@link ReceivedFiles}. */
+  private static final long MANIFEST_MAGIC = 0x42414c5341534e46L;
+
   private static final int FIXED_HEADER_BYTES = 32;
   private static final int META_BYTES_MAX = 4 * 1024 * 1024;
 
   private SnapshotLayout() {}
 
-  record Header(long storeId, GroupId group, SnapshotMeta meta, int sizeBytes, int crc) {}
+  record Header(
+      long storeId, GroupId group, SnapshotMeta meta, boolean isManifest, int sizeBytes, int crc) {}
 
   record Trailer(long chunks, long bytes) {
     long fileSize(Header header) {
@@ -60,10 +64,14 @@ final class SnapshotLayout {
     }
   }
 
-  static byte[] encodeHeader(long storeId, GroupId group, SnapshotMeta meta) {
+  static byte[] encodeHeader(long storeId, GroupId group, SnapshotMeta meta, boolean isManifest) {
     byte[] encodedMeta = MetaLayout.encode(meta).toByteArray();
     ByteBuffer header = ByteBuffer.allocate(FIXED_HEADER_BYTES + encodedMeta.length + 4);
-    header.putLong(MAGIC).putInt(VERSION).putLong(storeId).putLong(group.value());
+    header
+        .putLong(isManifest ? MANIFEST_MAGIC : MAGIC)
+        .putInt(VERSION)
+        .putLong(storeId)
+        .putLong(group.value());
     header.putInt(encodedMeta.length).put(encodedMeta);
     header.putInt(crcOf(header.array(), header.position()));
     return header.array();
@@ -72,7 +80,8 @@ final class SnapshotLayout {
   /** Reads a header, but nothing after it. */
   static Header readHeader(DataInputStream in) throws IOException {
     ByteBuffer fixed = ByteBuffer.wrap(readExactly(in, FIXED_HEADER_BYTES, "its header"));
-    if (fixed.getLong() != MAGIC) {
+    long magic = fixed.getLong();
+    if (magic != MAGIC && magic != MANIFEST_MAGIC) {
       throw damaged("isn't a snapshot, or is damaged at offset 0: it doesn't start with BALSASNP");
     }
     int version = fixed.getInt();
@@ -100,7 +109,13 @@ final class SnapshotLayout {
       throw damaged("has a damaged header: checksum mismatch");
     }
     SnapshotMeta meta = decodeMeta(rest, metaBytes);
-    return new Header(storeId, GroupId.of(group), meta, fixed.capacity() + rest.length, stored);
+    return new Header(
+        storeId,
+        GroupId.of(group),
+        meta,
+        magic == MANIFEST_MAGIC,
+        fixed.capacity() + rest.length,
+        stored);
   }
 
   static int chunkCrc(int headerCrc, long number, byte[] chunk, int size) {

@@ -6,8 +6,6 @@ import io.balsa.raft.file.SnapshotLayout.Trailer;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.file.format.FileStreams;
 import io.balsa.raft.model.Bytes;
-import io.balsa.raft.model.GroupId;
-import io.balsa.raft.model.SnapshotMeta;
 import java.io.BufferedOutputStream;
 import java.io.Closeable;
 import java.io.DataOutputStream;
@@ -28,13 +26,12 @@ final class SnapshotOutput implements Closeable {
   private long bytes;
 
   /** Writes the header to an empty file. {@link #close} closes the file. */
-  SnapshotOutput(Disk.File file, long storeId, GroupId group, SnapshotMeta meta)
-      throws IOException {
+  SnapshotOutput(Disk.File file, byte[] header) throws IOException {
     this.file = file;
     this.out =
         new DataOutputStream(
             new BufferedOutputStream(FileStreams.output(file), 2 * SnapshotLayout.CHUNK_BYTES_MAX));
-    byte[] header = SnapshotLayout.encodeHeader(storeId, group, meta);
+
     this.headerCrc = ByteBuffer.wrap(header).getInt(header.length - 4);
     this.headerBytes = header.length;
     out.write(header);

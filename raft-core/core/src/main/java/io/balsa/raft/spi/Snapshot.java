@@ -35,6 +35,10 @@ public interface Snapshot extends AutoCloseable {
   /**
    * Durably writes the files of a snapshot from {@link #ofFiles} into an empty directory, for {@link StateMachine#restore}.
    *
+   * <p>Pass the stream of {@code restore} itself, not a wrapper. A {@link DurableStateMachine} then gets hard links to the received
+   * files, which take no time and no space. It may rename and delete the files, but must not write to them, because a restore
+   * after a crash uses them again.
+   *
    * @throws IOException if a name, size or checksum is invalid, or a write fails. Some files may then remain
    */
   static void restoreFiles(DataInputStream snapshot, Path directory) throws IOException {
@@ -58,7 +62,7 @@ public interface Snapshot extends AutoCloseable {
     return Optional.empty();
   }
 
-  /** Returns the number of bytes that {@link #writeTo} writes, or 0 if unknown. Only used to report progress. */
+  /** Returns the number of bytes that {@link #writeTo} writes, or 0 if unknown. A wrapper of {@link #ofFiles} must forward it. */
   default long sizeBytes() {
     return 0;
   }

@@ -39,7 +39,20 @@ public interface SnapshotStore extends AutoCloseable {
   }
 
   /**
-   * Opens the partial snapshot, if any. It must not change while a writer of the group is open, and should skip without reading.
+   * Like {@link #receive}, but stores a snapshot of {@link Snapshot#ofFiles} as separate files, which a {@link DurableStateMachine} can
+   * adopt without a copy. Only {@code FileSnapshotStore} does so; a store that wraps it should forward this call.
+   *
+   * @param head the first chunk, which the caller then also passes to the writer
+   * @param totalBytes the {@linkplain Snapshot#sizeBytes size} of the snapshot
+   * @return empty if the caller must use {@link #receive} instead
+   */
+  default Optional<Writer> receiveFiles(
+      GroupId group, SnapshotMeta meta, Bytes head, long totalBytes) {
+    return Optional.empty();
+  }
+
+  /**
+   * Opens the partial snapshot, if any. It should stay the same while a writer of the group is open, and skip without reading.
    * It may be truncated or corrupt, because the node verifies all bytes that it reuses.
    */
   default Optional<InputStream> openPartial(GroupId group) {
@@ -51,7 +64,7 @@ public interface SnapshotStore extends AutoCloseable {
 
   /**
    * Opens the snapshot that {@link #latest} returned. If the content is corrupt, the stream throws an
-   * {@link java.io.IOException} instead of returning wrong bytes.
+   * {@link java.io.IOException} instead of returning wrong bytes. After {@link #receiveFiles}, it throws at the end of the corrupt file.
    *
    * @throws StorageException if the snapshot doesn't exist or its header is corrupt
    */

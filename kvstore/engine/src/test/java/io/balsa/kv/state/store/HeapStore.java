@@ -6,6 +6,7 @@ import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.storage.rocksdb.database.RefCount;
+import io.balsa.raft.testkit.disk.MemoryFileSet;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -161,11 +162,7 @@ public final class HeapStore implements OrderedStore {
 
   @Override
   public Snapshot capture() {
-    byte[] file = checkpoint();
-    return sink -> {
-      sink.writeInt(file.length);
-      sink.write(file);
-    };
+    return new MemoryFileSet(checkpoint());
   }
 
   @Override
@@ -186,7 +183,7 @@ public final class HeapStore implements OrderedStore {
   public synchronized void restore(DataInputStream snapshot, RestoreValidator validator)
       throws IOException {
     ensureOpen();
-    byte[] file = snapshot.readNBytes(Math.max(0, snapshot.readInt()));
+    byte[] file = MemoryFileSet.read(snapshot);
     if (!RowsFile.isIntact(file)) {
       throw new IOException("the snapshot is damaged or truncated");
     }

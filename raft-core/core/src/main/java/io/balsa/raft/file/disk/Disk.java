@@ -77,6 +77,11 @@ public interface Disk {
   /** Renames a file atomically, replacing any file with the new name. */
   void rename(Path from, Path to) throws IOException;
 
+  /** Creates a hard link to a file. Returns false if that is impossible, as between file systems. By default, it always is. */
+  default boolean tryLink(Path existing, Path link) throws IOException {
+    return false;
+  }
+
   void delete(Path file) throws IOException;
 
   /** Deletes a file, or a directory with its content, if it exists. */

@@ -1,12 +1,13 @@
 package io.balsa.raft.file.disk;
 
-import java.util.Objects;
 import io.balsa.raft.spi.PrivateFiles;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
@@ -16,6 +17,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -121,6 +123,17 @@ record SystemDisk(boolean flushes) implements Disk {
   }
 
   @Override
+  public boolean tryLink(Path existing, Path link) throws IOException {
+    try {
+      Files.createLink(link, existing);
+      return true;
+    } catch (UnsupportedOperationException | FileSystemException e) {
+      // The JDK hides the error's number. Any other problem also fails the caller's copy.
+      return false;
+    }
+  }
+
+  @Override
   public void delete(Path file) throws IOException {
     Files.delete(file);
   }
@@ -133,6 +146,8 @@ record SystemDisk(boolean flushes) implements Disk {
     List<Path> deepestFirst;
     try (Stream<Path> tree = Files.walk(root)) {
       deepestFirst = tree.sorted(Comparator.reverseOrder()).toList();
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
     }
     for (Path path : deepestFirst) {
       Files.deleteIfExists(path);

@@ -8,6 +8,7 @@ import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.DurableStateMachine;
 import io.balsa.raft.spi.Snapshot;
+import io.balsa.raft.testkit.disk.MemoryFileSet;
 import io.balsa.raft.testkit.world.SimProcess;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
@@ -83,13 +84,12 @@ final class DurableChainMachine extends ChainMachine
 
   @Override
   public Snapshot capture() {
-    byte[] captured = encode();
-    return out -> out.write(captured);
+    return new MemoryFileSet(encode());
   }
 
   @Override
   public void restore(SnapshotMeta meta, DataInputStream in) throws IOException {
-    read(in);
+    read(new DataInputStream(new ByteArrayInputStream(MemoryFileSet.read(in))));
     applied = meta.last();
     chain = histories.onRestore(this, chain.hash, applied);
   }

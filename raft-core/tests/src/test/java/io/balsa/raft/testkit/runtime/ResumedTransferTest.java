@@ -67,6 +67,7 @@ final class ResumedTransferTest {
   private final class Machine implements DurableStateMachine<Integer> {
     final Map<String, Bytes> files = new TreeMap<>();
     EntryId last = EntryId.ZERO;
+    Path restored = Path.of("");
     Consumer<Path> verifier = file -> {};
 
     @Override
@@ -100,7 +101,7 @@ final class ResumedTransferTest {
 
     @Override
     public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
-      Path restored = Files.createTempDirectory(dir, "restored");
+      restored = Files.createTempDirectory(dir, "restored");
       Snapshot.restoreFiles(snapshot, restored);
       files.clear();
       for (String name : DISK.list(restored)) {
@@ -233,10 +234,40 @@ final class ResumedTransferTest {
   }
 
   @Test
-  void damagedPartIsUsedUpToTheDamage() throws IOException {
+  void damagedPartIsUsedAroundTheDamage() throws IOException {
+    disconnect();
+    damage(dir.resolve("b/0.files/incoming/3_" + 20 * PERCENT), 15);
+    network.heal();
+
+    assertThat(secondsUntilRestored(original.files)).isBetween(9L, 17L);
+  }
+
+  @Test
+  void stateAdoptsTheVeryFileThatTheFirstAttemptWrote() throws IOException {
+    Path received =
+        Files.createLink(dir.resolve("link"), dir.resolve("b/0.files/incoming/1_" + 20 * PERCENT));
+    disconnect();
+    network.heal();
+    secondsUntilRestored(original.files);
+
+    assertThat(Files.isSameFile(received, copy.restored.resolve("1"))).isTrue();
+  }
+
+  @Test
+  void packedPartIsUsedUpToTheDamage() throws IOException {
+    secondsUntilRestored(original.files);
+    disconnect();
+    for (int i = 0; i < 10; i++) { // The list of files no longer fits into the first chunk.
+      original.files.put("x".repeat(200) + i, Bytes.EMPTY);
+    }
+    rewrite("1", "2", "3", "4", "5");
+    compactLog();
+    network.heal();
+    awaitWritten(90);
     disconnect();
     damage(dir.resolve("b/0.incoming"), 55);
     network.heal();
+
     assertThat(secondsUntilRestored(original.files)).isBetween(45L, 55L);
   }
 

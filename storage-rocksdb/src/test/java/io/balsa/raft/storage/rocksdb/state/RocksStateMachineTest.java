@@ -1,17 +1,20 @@
 package io.balsa.raft.storage.rocksdb.state;
 
-import io.balsa.raft.model.DataCorruptionException;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.balsa.raft.file.FileSnapshotStore;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.Snapshot;
+import io.balsa.raft.spi.SnapshotStore;
 import io.balsa.raft.spi.StateMachine;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -112,6 +115,30 @@ final class RocksStateMachineTest {
       assertThatThrownBy(machine::flush)
           .isInstanceOf(DataCorruptionException.class)
           .hasMessageContaining(".sst was deleted");
+    }
+  }
+
+  /** After a crash, a restore is repeated with the files that RocksDB has already opened once. */
+  @Test
+  void databaseNeverWritesToTheFilesOfAReceivedSnapshot() throws IOException {
+    SnapshotMeta meta = new SnapshotMeta(new EntryId(1, 5), SnapshotMeta.NONE.membership());
+    try (Scripted leader = new Scripted(dir.resolve("leader"));
+        Scripted follower = new Scripted(dir.resolve("follower"));
+        SnapshotStore store = FileSnapshotStore.at(dir.resolve("snapshots"))) {
+      leader.then(db -> db.put(A, B)).run();
+      Bytes sent = Bytes.wrap(leader.capture().open().orElseThrow().readAllBytes());
+      try (var writer =
+          store.receiveFiles(GroupId.DEFAULT, meta, sent, sent.size()).orElseThrow()) {
+        writer.write(sent);
+        writer.commit();
+      }
+
+      for (int attempt = 0; attempt < 2; attempt++) {
+        DataInputStream stored = (DataInputStream) store.open(GroupId.DEFAULT, meta);
+        follower.restore(meta, stored);
+        assertThat(follower.rows()).isEqualTo(Map.of(A, B));
+        assertThat(Bytes.wrap(stored.readAllBytes())).as("unread and unchanged").isEqualTo(sent);
+      }
     }
   }
 
