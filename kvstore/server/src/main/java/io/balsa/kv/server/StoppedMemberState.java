@@ -11,6 +11,7 @@ import io.balsa.kv.state.rows.AppliedStateRow;
 import io.balsa.raft.file.FileLogAudit;
 import io.balsa.raft.file.FileSnapshotStore;
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.lifecycle.DirectoryRepair;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
@@ -70,7 +71,7 @@ public final class StoppedMemberState implements StateSource {
    *
    * @param timeMillis the time of the last entry; 0 if the log doesn't tell
    * @param unconfirmedEntries the number of applied entries that the member didn't know to be committed
-   * @param problems the reasons why the member may have had later entries; empty if its files are intact
+   * @param problems the reasons why the member may have had other or later data; empty if its files are intact
    */
   public record Recovered(
       long revision,
@@ -99,6 +100,7 @@ public final class StoppedMemberState implements StateSource {
     requireMember(dataDir);
     Path scratch = directory.resolveSibling("source");
     try (Closeable unused = DataDirectory.lockForReading(dataDir)) {
+      addRecordedDamage();
       Optional<Path> log = findLog();
       rejectNewerEtcdFiles(log);
       copy(DataDirectory.filesIn(dataDir).resolve("state"), directory);
@@ -137,6 +139,18 @@ public final class StoppedMemberState implements StateSource {
       throw new StartupException(
           dataDir
               + " contains no member of Balsa. Name the directory that contains member/balsa, or, for a member of etcd, restore its file member/snap/db");
+    }
+  }
+
+  /** Intact files can still hold a state that the other members have outvoted. */
+  private void addRecordedDamage() {
+    DirectoryRepair repair = new DirectoryRepair(disk, DataDirectory.filesIn(dataDir));
+    try {
+      if (repair.state() != DirectoryRepair.State.USABLE) {
+        problems.add("the member has found its data damaged: " + firstSentence(repair.damage()));
+      }
+    } catch (IOException e) {
+      problems.add(firstSentence(e.getMessage()));
     }
   }
 

@@ -131,6 +131,22 @@ final class SnapshotExportTest {
   }
 
   @Test
+  void memberWhoseStateVanishesStopsAndIsRestoredFromItsLog() throws IOException {
+    try (Cluster cluster = TestClusters.start(dir.resolve("lost"), 1)) {
+      ClusterMember member = cluster.member(0);
+      long revision = write(cluster, "new");
+
+      Trees.delete(member.filesDir().resolve("state"));
+      cluster.await(() -> Files.exists(member.filesDir().resolve("repair")));
+      member.stop();
+
+      Ctl.expectFailure("was deleted or moved", export(member));
+      Trees.copy(member.dataDir(), Path.of(file()));
+      assertRestores("new", revision);
+    }
+  }
+
+  @Test
   void exportFindsASeparateLog() throws IOException {
     Path wal = dir.resolve("wal");
     try (Cluster cluster = TestClusters.start(dir.resolve("lost"), 1, "--wal-dir=" + wal)) {
