@@ -92,7 +92,7 @@ public final class Engine {
     resources.add("the read threads", reads::close);
     RequestRouter router =
         new RequestRouter(
-            runtime, parts.replica(), parts.clusterId(), parts.self(), config.requestLimits());
+            runtime, parts.replica(), parts::headerClusterId, parts.self(), config.requestLimits());
     this.prefixQuotas = new PrefixQuotas(runtime, config.quotas(), state, reads, parts.memory());
     resources.add("the quotas of prefixes", prefixQuotas::close);
     resources.add("the request router", router::close);

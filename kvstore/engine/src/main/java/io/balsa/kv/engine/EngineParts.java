@@ -3,6 +3,7 @@ package io.balsa.kv.engine;
 import io.balsa.kv.maintenance.Volume;
 import io.balsa.kv.members.MemberList;
 import io.balsa.kv.model.MemberId;
+import io.balsa.kv.model.RestoredClusterId;
 import io.balsa.kv.request.Feature;
 import io.balsa.kv.request.PeerNetwork;
 import io.balsa.kv.request.PrefixTraffic;
@@ -44,4 +45,9 @@ public record EngineParts(
     PrefixTraffic traffic,
     Duration comparisonPause,
     BiConsumer<MemberId, Duration> roundTrips,
-    List<Feature> portFeatures) {}
+    List<Feature> portFeatures) {
+  /** Returns the id in the headers of responses. It differs from {@link #clusterId} only in a restored cluster. */
+  long headerClusterId() {
+    return RestoredClusterId.complete(clusterId, node.identity().cluster());
+  }
+}

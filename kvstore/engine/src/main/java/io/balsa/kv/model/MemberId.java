@@ -32,7 +32,7 @@ public record MemberId(long value) implements Comparable<MemberId> {
   }
 
   /**
-   * The id of a cluster that is restored from a backup. Differs from the original cluster's id and from the ids of
+   * The {@linkplain RestoredClusterId partial id} of a restored cluster. Differs from the original cluster's id and from the ids of
    * restores with other parameters. Members with different states therefore reject each other's connections.
    *
    * @param parameters everything that determines the initial state
@@ -40,7 +40,8 @@ public record MemberId(long value) implements Comparable<MemberId> {
   public static long restoredClusterId(Collection<MemberId> members, String parameters) {
     byte[] text = parameters.getBytes(StandardCharsets.UTF_8);
     ByteBuffer source = ByteBuffer.allocate(Long.BYTES + text.length);
-    return firstLongOfSha1(source.putLong(clusterId(members)).put(text).array());
+    return RestoredClusterId.partial(
+        firstLongOfSha1(source.putLong(clusterId(members)).put(text).array()));
   }
 
   /** Converts the result of {@link #toNodeId} back. Throws an {@link IllegalArgumentException} for any other id. */

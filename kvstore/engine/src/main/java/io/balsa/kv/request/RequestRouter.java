@@ -26,6 +26,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -56,7 +57,7 @@ public final class RequestRouter implements AutoCloseable {
 
   private final RaftRuntime runtime;
   private final Replica replica;
-  private final long clusterId;
+  private final LongSupplier clusterId;
   private final MemberId self;
   private final Limits limits;
   private final RetrySchedule retries;
@@ -91,7 +92,7 @@ public final class RequestRouter implements AutoCloseable {
 
   /** Creates a router without admission control. */
   public RequestRouter(
-      RaftRuntime runtime, Replica replica, long clusterId, MemberId self, Limits limits) {
+      RaftRuntime runtime, Replica replica, LongSupplier clusterId, MemberId self, Limits limits) {
     this.runtime = runtime;
     this.replica = replica;
     this.clusterId = clusterId;
@@ -236,7 +237,7 @@ public final class RequestRouter implements AutoCloseable {
   /** Returns a response header with the current term. */
   public ResponseHeader.Builder header(long revision) {
     return ResponseHeader.newBuilder()
-        .setClusterId(clusterId)
+        .setClusterId(clusterId.getAsLong())
         .setMemberId(self.value())
         .setRevision(revision)
         .setRaftTerm(replica.term());

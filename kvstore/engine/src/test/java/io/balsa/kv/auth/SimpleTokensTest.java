@@ -38,7 +38,7 @@ final class SimpleTokensTest {
       new RequestRouter(
           runtime,
           new ImmediateReplica(state),
-          1,
+          () -> 1,
           new MemberId(1),
           RequestRouter.Limits.of(1 << 20, Duration.ofSeconds(1)));
   private final AtomicLong now = new AtomicLong(-1);

@@ -94,7 +94,7 @@ final class LockQueueCallTest {
     return new RequestRouter(
         runtime,
         member,
-        99,
+        () -> 99,
         LocalTestReplica.SELF,
         RequestRouter.Limits.of(1 << 20, Duration.ofSeconds(1)));
   }

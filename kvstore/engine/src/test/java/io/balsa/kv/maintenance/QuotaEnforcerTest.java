@@ -47,7 +47,11 @@ class QuotaEnforcerTest {
   private final ImmediateReplica replica = new ImmediateReplica(state);
   private final RequestRouter router =
       new RequestRouter(
-          runtime, replica, 1, SELF, new RequestRouter.Limits(1 << 20, Duration.ofSeconds(5)));
+          runtime,
+          replica,
+          () -> 1,
+          SELF,
+          new RequestRouter.Limits(1 << 20, Duration.ofSeconds(5)));
 
   /** The clients' router, with admission control. */
   private RequestRouter admitted = router;

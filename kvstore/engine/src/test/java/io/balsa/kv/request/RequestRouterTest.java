@@ -166,7 +166,7 @@ final class RequestRouterTest {
         new RequestRouter(
             runtime,
             replica,
-            1,
+            () -> 1,
             new MemberId(2),
             new RequestRouter.Limits(limit, Duration.ofSeconds(30)));
     replica.answers.add(committed());
@@ -179,7 +179,7 @@ final class RequestRouterTest {
   void cancelledProposalCountsUntilItsOutcomeIsKnown() {
     router.close();
     var limits = new RequestRouter.Limits(1 << 20, Duration.ofSeconds(30), 1);
-    router = new RequestRouter(runtime, replica, 1, new MemberId(2), limits);
+    router = new RequestRouter(runtime, replica, () -> 1, new MemberId(2), limits);
     CompletableFuture<Outcome<KvResult>> backlog = new CompletableFuture<>();
     replica.answers.add(backlog);
     propose().cancel(false);
@@ -196,7 +196,7 @@ final class RequestRouterTest {
     CompletableFuture<Optional<KvError>> check = new CompletableFuture<>();
     router.close();
     router =
-        new RequestRouter(time, replica, 1, new MemberId(2), limits)
+        new RequestRouter(time, replica, () -> 1, new MemberId(2), limits)
             .withAdmission(command -> check);
     CompletableFuture<KvResult> result = propose();
     check.complete(Optional.empty());
@@ -263,7 +263,7 @@ final class RequestRouterTest {
 
   private RequestRouter routerWith(Duration timeout) {
     return new RequestRouter(
-        runtime, replica, 1, new MemberId(2), new RequestRouter.Limits(1 << 20, timeout));
+        runtime, replica, () -> 1, new MemberId(2), new RequestRouter.Limits(1 << 20, timeout));
   }
 
   private CompletableFuture<KvResult> propose() {

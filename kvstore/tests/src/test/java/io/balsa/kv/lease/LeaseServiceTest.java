@@ -104,7 +104,7 @@ class LeaseServiceTest {
         new RequestRouter(
             runtime,
             replica,
-            99,
+            () -> 99,
             LocalTestReplica.SELF,
             new RequestRouter.Limits(1 << 20, Duration.ofSeconds(2)));
     final Lessor lessor = new Lessor(replica, state.leases(), CONFIG, runtime::nanoTime, lane);

@@ -142,6 +142,22 @@ final class EtcdConversionTest {
     }
   }
 
+  @Test
+  void eachRestoreByEtcdutlGetsItsOwnClusterId() throws IOException {
+    unpack("3.7");
+    Trees.copy(dir.resolve("restored"), dir.resolve("again"));
+    assertThat(clusterIdOf("again")).isNotEqualTo(clusterIdOf("restored"));
+  }
+
+  private long clusterIdOf(String directory) throws IOException {
+    launch(0, directory).awaitReady();
+    try (MemberClient client = new MemberClient(cluster, 0)) {
+      return client.memberList(false).getHeader().getClusterId();
+    } finally {
+      cluster.stopAll();
+    }
+  }
+
   /** All restores with the same flags write the same log and the same consistent index. */
   @Test
   void secondRestoreIsNotIgnored() throws IOException {

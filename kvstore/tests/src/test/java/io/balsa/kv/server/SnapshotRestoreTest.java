@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
+import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.ctl.Ctl;
 import io.balsa.kv.proto.AuthUserListRequest;
 import io.balsa.kv.proto.HashKVRequest;
@@ -16,12 +17,14 @@ import io.balsa.kv.proto.WatchGrpc;
 import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.proto.WatchResponse;
 import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.kv.testkit.process.Programs;
 import io.balsa.test.Prerequisite;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -78,6 +81,16 @@ final class SnapshotRestoreTest {
       }
       restored.member(2).stop();
       restored.member(2).start();
+      restored.awaitReady(restored.members());
+      assertThat(restored.members().stream().map(SnapshotRestoreTest::clusterId).distinct())
+          .hasSize(1);
+    }
+  }
+
+  private static long clusterId(ClusterMember member) {
+    try (StoreClient root =
+        StoreClient.builder(List.of(member.clientUrl())).user("root", "pw-root").build()) {
+      return root.status().getHeader().getClusterId();
     }
   }
 

@@ -7,6 +7,7 @@ import io.balsa.kv.etcd.EtcdSchema;
 import io.balsa.kv.etcd.bbolt.BboltFile;
 import io.balsa.kv.members.MemberList;
 import io.balsa.kv.model.MemberId;
+import io.balsa.kv.model.RestoredClusterId;
 import io.balsa.kv.proto.etcd.WalEntry;
 import io.balsa.kv.proto.etcd.WalRequest;
 import io.balsa.kv.snapshot.StateSource.Progress;
@@ -148,8 +149,13 @@ public final class StoppedMember implements AutoCloseable {
     }
   }
 
+  /**
+   * Returns etcd's cluster id, or a {@linkplain RestoredClusterId partial} one for a restore that has never had an election. etcd
+   * derives the id from the flags, so the cluster before the restore usually had the same one, with a higher term.
+   */
   public long clusterId() {
-    return wal.clusterId();
+    boolean isUnusedRestore = wal.term() <= 1 && wal.snapshotIndex() > 0;
+    return isUnusedRestore ? RestoredClusterId.partial(wal.clusterId()) : wal.clusterId();
   }
 
   public MemberId id() {

@@ -140,17 +140,33 @@ public final class BackupWorkload implements Workload {
       checkDamageIsRefused(machine, backup);
     }
     restore(machine, backup, bump);
+    long clusterId = serve(machine);
+    if (random.nextInt(4) == 0) {
+      machine.wipe();
+      restore(machine, backup, bump);
+      run.check(
+          serve(machine) != clusterId,
+          RestoredState.PROPERTY,
+          "a repeated restore returns to an earlier state under the same cluster id %x",
+          clusterId);
+    }
+    run.reach("backup restored");
+    if (usesRocksDb) {
+      RocksRestore.check(run.world().newProcess("balsactl"), backup, expected);
+    }
+  }
+
+  /** Runs a restored member until it is ready, and returns the cluster id that it shows to clients. */
+  private long serve(SimMember machine) {
     MemberProcess process = machine.start(List.of());
     run.awaitNone(
         () ->
             machine.isReady()
                 ? Optional.empty()
                 : Optional.of("the restored member isn't ready: " + process.exited().getNow(null)));
+    long clusterId = machine.engine().orElseThrow().context().router().header(0).getClusterId();
     machine.crash();
-    run.reach("backup restored");
-    if (usesRocksDb) {
-      RocksRestore.check(run.world().newProcess("balsactl"), backup, expected);
-    }
+    return clusterId;
   }
 
   private void checkDamageIsRefused(SimMember machine, Backup backup) {
