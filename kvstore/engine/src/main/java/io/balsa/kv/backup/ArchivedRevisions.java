@@ -18,6 +18,9 @@ import java.util.Optional;
 
 /** Finds revisions in an archive by the checkpoints of its snapshots, without a replay. Stateless; the methods block. */
 public final class ArchivedRevisions {
+  /** The number of revisions that a timeline is assumed to have at most after its newest snapshot. */
+  private static final long UNSAVED_MAX = StateSource.USUAL_BUMP / 2;
+
   private ArchivedRevisions() {}
 
   static Optional<Checkpoint> decode(Bytes checkpoint) {
@@ -73,17 +76,62 @@ public final class ArchivedRevisions {
     return timeline.lastIndex(timeMillis, span);
   }
 
-  /** Returns the timeline that owned the archive at a time or revision, and the present owner for other moments. */
+  /**
+   * Returns the timeline that owned the archive at a time or revision, and the present owner for other moments.
+   *
+   * @throws IOException also if the revision stands for different states in two timelines
+   */
   public static TimelineReader timelineAt(Archive archive, Moment moment) throws IOException {
+    TimelineReader latest = latestTimelineAt(archive, moment);
+    if (!moment.isRevision()) {
+      return latest;
+    }
+    List<TimelineReader> candidates = new ArrayList<>();
+    for (TimelineReader timeline : timelines(archive)) {
+      if (beginsBy(timeline, moment.revision()) && mayReach(timeline, moment.revision())) {
+        candidates.add(timeline);
+      }
+    }
+    TimelineReader found = candidates.isEmpty() ? latest : candidates.get(candidates.size() - 1);
+    Ancestry ancestry = Ancestry.of(archive.ownership(), found.id(), Long.MAX_VALUE);
+    for (TimelineReader other : candidates) {
+      if (!ancestry.contains(other)) {
+        throw new IOException(
+            "the timelines %s and %s both contain revision %d: specify one with --timeline. 'balsactl backup status' shows their periods"
+                .formatted(other.id(), found.id(), moment.revision()));
+      }
+    }
+    return found;
+  }
+
+  /** Like {@link #timelineAt}, but a reused revision has its latest meaning, as it has for the clients of the present owner. */
+  public static TimelineReader latestTimelineAt(Archive archive, Moment moment) throws IOException {
     TimelineReader found =
         moment.isTime() ? archive.readAt(moment.timeMillis()) : archive.readLatest();
     for (TimelineReader timeline :
         moment.isRevision() ? timelines(archive) : List.<TimelineReader>of()) {
-      if (firstOf(timeline, timeline.snapshots()).orElse(Long.MAX_VALUE) <= moment.revision()) {
+      if (beginsBy(timeline, moment.revision())) {
         found = timeline;
       }
     }
     return found;
+  }
+
+  private static boolean beginsBy(TimelineReader timeline, long revision) throws IOException {
+    return firstOf(timeline, timeline.snapshots()).orElse(Long.MAX_VALUE) <= revision;
+  }
+
+  /** Returns false only if a checkpoint shows that the timeline ends before the revision. Its last object may have none. */
+  private static boolean mayReach(TimelineReader timeline, long revision) throws IOException {
+    long saved = lastSaved(timeline).orElse(revision);
+    return revision <= Math.max(saved, at(timeline, timeline.end()).orElse(saved + UNSAVED_MAX));
+  }
+
+  /** Returns the revision of the newest readable snapshot. */
+  private static Optional<Long> lastSaved(TimelineReader timeline) throws IOException {
+    List<ArchivedObject> snapshots = new ArrayList<>(timeline.snapshots());
+    Collections.reverse(snapshots);
+    return firstOf(timeline, snapshots);
   }
 
   /** Says where the later changes are, if the timeline's cluster has claimed another location. */
@@ -171,13 +219,10 @@ public final class ArchivedRevisions {
     long step = StateSource.USUAL_BUMP;
     long highest = revision;
     for (String id : archive.ownership().timelines()) {
-      TimelineReader timeline = archive.read(id);
-      List<ArchivedObject> snapshots = new ArrayList<>(timeline.snapshots());
-      Collections.reverse(snapshots);
+
       // A timeline without a readable snapshot has also begun beyond its predecessors.
-      highest = Math.max(highest, firstOf(timeline, snapshots).orElse(highest + 2 * step));
+      highest = Math.max(highest, lastSaved(archive.read(id)).orElse(highest + 2 * step));
     }
-    // Half a step is the margin for the revisions after the newest snapshot.
-    return ((highest - revision + step / 2) / step + 1) * step;
+    return ((highest - revision + UNSAVED_MAX) / step + 1) * step;
   }
 }

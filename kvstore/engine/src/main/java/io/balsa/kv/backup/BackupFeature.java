@@ -142,6 +142,10 @@ public final class BackupFeature implements Feature {
         record(row.get());
       } else if (archiver != null) {
         proposal = begin(KvCommand.newBuilder(), newTimeline());
+      } else if (TimelineTable.isOpen(member.state().timeline())) {
+        // Ends the former cluster's timeline, or this log's indexes would pass for its own.
+        TimelineStart.Builder end = TimelineStart.newBuilder().setClusterId(member.clusterId());
+        proposal = member.router().propose(KvCommand.newBuilder().setTimelineStart(end));
       }
     }
     long now = member.runtime().nanoTime();
@@ -215,7 +219,7 @@ public final class BackupFeature implements Feature {
 
   private static void reportLoss(Archive archive, TimelineRow row) {
     try {
-      NewHistory.loss(archive, row.getParent(), row.getBranchIndex(), row.getId())
+      NewHistory.loss(archive, row)
           .ifPresent(
               loss ->
                   log.warn(

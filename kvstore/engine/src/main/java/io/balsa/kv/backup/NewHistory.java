@@ -4,7 +4,6 @@ import io.balsa.kv.proto.command.TimelineRow;
 import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.ArchiverConfig;
 import io.balsa.raft.archive.Ownership;
-import io.balsa.raft.archive.Timeline;
 import io.balsa.raft.archive.TimelineHead;
 import io.balsa.raft.archive.TimelineReader;
 import io.balsa.raft.model.EntryId;
@@ -25,44 +24,43 @@ public final class NewHistory {
   /** Describes the archived changes that don't precede an entry of a timeline. */
   public static Optional<String> loss(Archive archive, String timeline, long index)
       throws IOException {
-    return loss(archive, timeline, index, "");
+    Ownership ownership = archive.ownership();
+    return loss(archive, ownership, Ancestry.of(ownership, timeline, index));
   }
 
-  /** Like {@link #loss(Archive, String, long)}, for a cluster that already writes the timeline {@code except}. */
-  static Optional<String> loss(Archive archive, String timeline, long index, String except)
+  /** Describes the changes in other timelines that a running cluster with this row lacks. */
+  static Optional<String> loss(Archive archive, TimelineRow row) throws IOException {
+    Ownership ownership = archive.ownership();
+    return loss(archive, ownership, Ancestry.of(ownership, row, Long.MAX_VALUE));
+  }
+
+  /**
+   * Describes the archived changes that a survivor's log lacks.
+   *
+   * @param row the survivor's timeline after the entry {@code last}
+   */
+  public static Optional<String> loss(Archive archive, TimelineRow row, EntryId last)
       throws IOException {
     Ownership ownership = archive.ownership();
-    Optional<Timeline> own = ownership.head(timeline).map(TimelineHead::timeline);
+    // A later leader has replaced the end of the survivor's log, however long that is.
+    boolean isOutdated =
+        row.getEndIndex() == 0
+            && ownership.timelines().contains(row.getId())
+            && archive.read(row.getId()).head().endTerm() > last.term();
+    return loss(archive, ownership, Ancestry.of(ownership, row, isOutdated ? 0 : last.index()));
+  }
+
+  private static Optional<String> loss(Archive archive, Ownership ownership, Ancestry kept)
+      throws IOException {
     List<String> later = new ArrayList<>();
     for (String id : ownership.timelines()) {
       Ownership.Role role = ownership.role(id);
-      long included =
-          id.equals(timeline)
-              ? index
-              : own.filter(child -> child.parent().equals(Optional.of(id)))
-                  .map(Timeline::branchIndex)
-                  .orElse(0L);
       if ((role == Ownership.Role.OWNER || role == Ownership.Role.CANDIDATE)
-          && !id.equals(except)
-          && archive.read(id).end().index() > included) {
+          && !kept.contains(archive.read(id))) {
         later.add(describe(archive.read(id)));
       }
     }
     return later.isEmpty() ? Optional.empty() : Optional.of(LATER + String.join(" and ", later));
-  }
-
-  /** Describes the archived changes that a survivor's log lacks. Its state may not know its timeline yet. */
-  public static Optional<String> loss(Archive archive, EntryId last) throws IOException {
-    Optional<TimelineReader> owner = owner(archive);
-    boolean hasAll =
-        owner.isEmpty()
-            || (owner.get().end().index() <= last.index()
-                && owner.get().head().endTerm() <= last.term());
-    return hasAll ? Optional.empty() : Optional.of(LATER + describe(owner.get()));
-  }
-
-  private static Optional<TimelineReader> owner(Archive archive) throws IOException {
-    return archive.ownership().owner().map(archive::read);
   }
 
   /** Returns why a cluster with this row must not take over an archive; empty if it may. */

@@ -58,6 +58,7 @@ import io.balsa.kv.state.txn.TxnWriter;
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.HostIdentity;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -291,29 +292,34 @@ final class CommandBatch {
   private Message follow(FollowedChanges changes) {
     StandbyPosition before = AlarmTable.standby(rows).orElseThrow(KvError.NOT_STANDBY::exception);
     StandbyPosition after = changes.getPosition();
-    boolean isArchived = !after.getTimeline().isEmpty();
-    if (isArchived
-        && (!after.getTimeline().equals(before.getTimeline())
-            || changes.getAfterIndex() > before.getIndex())) {
+    if (!continues(before, changes)) {
       throw KvError.OTHER_SOURCE.exception();
     }
-    if (!isArchived || after.getIndex() >= before.getIndex()) {
-      applyFollowed(changes);
+    if (after.getTimeline().isEmpty() || after.getIndex() >= before.getIndex()) {
+      // A follower may not know that another timeline has been seen since its start.
+      long safeBump = Math.max(before.getSafeBump(), after.getSafeBump());
+      applyFollowed(changes, after.toBuilder().setSafeBump(safeBump).build());
     }
     return CommandDone.newBuilder().setHeader(header()).setStandby(before).build();
   }
 
-  private void applyFollowed(FollowedChanges changes) {
+  /** Returns whether changes come from the standby's timeline or cluster, outside which their indexes and revisions mean nothing. */
+  private static boolean continues(StandbyPosition before, FollowedChanges changes) {
+    StandbyPosition after = changes.getPosition();
+    return after.getTimeline().isEmpty()
+        ? !HostIdentity.areForeign(before.getClusterId(), after.getClusterId())
+        : after.getTimeline().equals(before.getTimeline())
+            && changes.getAfterIndex() <= before.getIndex();
+  }
+
+  private void applyFollowed(FollowedChanges changes, StandbyPosition position) {
     checkFollowed(changes);
     rows.effects()
         .add(
-            Effect.FOLLOWED,
-            changes.getPosition().getIndex(),
-            changes.getPromoteAt(),
-            changes.getPromoteBump());
+            Effect.FOLLOWED, position.getIndex(), changes.getPromoteAt(), changes.getPromoteBump());
     if (changes.hasPosition() || changes.getRevisionsCount() + changes.getStagedCount() > 0) {
-      rows.put(Tables.STANDBY, changes.getPosition().toByteArray());
-      TimelineTable.branchAt(rows, changes.getPosition().getIndex());
+      rows.put(Tables.STANDBY, position.toByteArray());
+      TimelineTable.branchAt(rows, position.getIndex());
       mayChangeTimeline = true;
     }
     if (changes.hasAuth() && changes.getAuth().getSettings().getRevision() >= auth.revision()) {

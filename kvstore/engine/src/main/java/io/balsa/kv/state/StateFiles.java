@@ -156,7 +156,7 @@ public final class StateFiles {
   /** Returns the place in the archive from which a standby with this state continues, if there is one. */
   private static StandbyPosition positionOf(OrderedReader rows, AppliedStateRow state) {
     TimelineRow timeline = TimelineTable.load(rows);
-    if (timeline.getId().isEmpty() || timeline.getEndIndex() != 0) {
+    if (!TimelineTable.isOpen(timeline)) {
       return StandbyPosition.getDefaultInstance();
     }
     return StandbyPosition.newBuilder()

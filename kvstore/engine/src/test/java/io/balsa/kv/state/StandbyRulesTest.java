@@ -199,6 +199,24 @@ final class StandbyRulesTest {
   }
 
   @Test
+  void revisionsOfASecondClusterAreRefused() {
+    assertThat(followed(ofCluster(5).addRevisions(revision(2, 2, 1)))).isEqualTo(2L);
+    assertThat(followed(ofCluster(6).addRevisions(revision(3, 2, 2))))
+        .isEqualTo(KvError.OTHER_SOURCE);
+  }
+
+  private static FollowedChanges.Builder ofCluster(long id) {
+    return FollowedChanges.newBuilder().setPosition(StandbyPosition.newBuilder().setClusterId(id));
+  }
+
+  @Test
+  void laterPositionKeepsTheBumpBeyondAnotherTimeline() {
+    followed(FollowedChanges.newBuilder().setPosition(at("a", 10).toBuilder().setSafeBump(77)));
+    followed(archived("a", 10, 11));
+    assertThat(machine.standby().orElseThrow().getSafeBump()).isEqualTo(77);
+  }
+
+  @Test
   void promotionRaisesRevisionOnce() {
     follow(revision(2, 2, 1), revision(3, 2, 2));
     FollowedChanges.Builder promotion = FollowedChanges.newBuilder();

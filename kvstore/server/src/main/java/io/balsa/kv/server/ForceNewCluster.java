@@ -7,13 +7,13 @@ import io.balsa.kv.members.MemberList;
 import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.proto.command.TimelineRow;
-import io.balsa.kv.proto.command.TimelineStart;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.MemberIdentity;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.StateFiles;
+import io.balsa.kv.state.rows.TimelineTable;
 import io.balsa.raft.OfflineLog;
 import io.balsa.raft.archive.Archive;
 import io.balsa.raft.file.FileSnapshotStore;
@@ -25,6 +25,7 @@ import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.RaftRuntime;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -118,17 +119,16 @@ final class ForceNewCluster {
     try (LogStore raftLog = environment.log(directory.log())) {
       RestoredState stored = raftLog.open(GroupId.DEFAULT);
       Optional<Archive> archive = config.backup().archive();
-      Optional<String> timeline =
-          archivedTimeline(StateFiles.timeline(directory.state(), config.state()), raftLog, stored);
-      if (timeline.isPresent()
-          && (archive.isEmpty() || !archive.get().timelineIds().contains(timeline.get()))) {
+      TimelineRow row = latestTimeline(directory.state(), config.state(), raftLog, stored);
+      boolean isArchived = TimelineTable.isOpen(row) && row.getIsArchived() && !row.getIsOff();
+      if (isArchived && (archive.isEmpty() || !archive.get().timelineIds().contains(row.getId()))) {
         loss =
             Optional.of(
                 "this cluster has archived timeline %s, which --balsa-backup-url doesn't lead to. Correct that flag"
-                    .formatted(timeline.get()));
+                    .formatted(row.getId()));
       } else if (archive.isPresent()) {
         loss =
-            NewHistory.loss(archive.get(), lastEntry(stored))
+            NewHistory.loss(archive.get(), row, lastEntry(stored))
                 .map(
                     text ->
                         "this member is behind: "
@@ -151,22 +151,23 @@ final class ForceNewCluster {
     }
   }
 
-  /** Returns the timeline that the cluster has last recorded as archived. The flushed state may not contain that yet. */
-  private static Optional<String> archivedTimeline(
-      TimelineRow flushed, LogStore raftLog, RestoredState stored) {
-    boolean isArchived =
-        flushed.getIsArchived() && !flushed.getIsOff() && flushed.getEndIndex() == 0;
-    String timeline = isArchived ? flushed.getId() : "";
-    for (long next = stored.base().index() + 1; next <= stored.lastIndex(); ) {
+  /** Returns the timeline at the end of the log. The flushed state may not know it yet. */
+  private static TimelineRow latestTimeline(
+      Path state, KvStateConfig config, LogStore raftLog, RestoredState stored) {
+    TimelineRow row = StateFiles.timeline(state, config);
+    long next = Math.max(stored.base().index(), StateFiles.applied(state, config).index()) + 1;
+    while (next <= stored.lastIndex()) {
       for (Entry entry : raftLog.read(GroupId.DEFAULT, next, stored.lastIndex() + 1, READ_BYTES)) {
         next = entry.index() + 1;
         if (entry.kind() == Entry.Kind.COMMAND) {
-          TimelineStart update = CommandCodec.decode(entry.payload()).getTimelineStart();
-          timeline = update.getIsOff() ? "" : update.getIsArchived() ? update.getId() : timeline;
+          var command = CommandCodec.decode(entry.payload());
+          if (command.hasTimelineStart()) {
+            row = TimelineTable.after(row, command.getTimelineStart(), entry.index()).orElse(row);
+          }
         }
       }
     }
-    return Optional.of(timeline).filter(id -> !id.isEmpty());
+    return row;
   }
 
   private static EntryId lastEntry(RestoredState log) {

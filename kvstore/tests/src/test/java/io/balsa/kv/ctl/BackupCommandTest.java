@@ -203,6 +203,27 @@ final class BackupCommandTest {
   }
 
   @Test
+  void revisionThatTwoTimelinesUseNeedsATimeline() throws IOException {
+    String first = timeline(archive()).id();
+    try (Cluster cluster = TestClusters.stopped(dir.resolve("second"), 1)) {
+      ClusterMember member = cluster.member(0);
+      restore(
+          member.dataDir().toString(),
+          "--name=" + member.name(),
+          "--initial-advertise-peer-urls=" + member.peerUrl(),
+          "--revision=2",
+          "--bump-revision=0");
+      try (KvServer server = start(cluster, archive())) {
+        awaitSnapshot(cluster, archive(), 2);
+        commit(server, put(0));
+      }
+    }
+    Ctl.expectFailure("both contain revision 3", backup("restore", "--dry-run", "--revision=3"));
+    assertThat(restore("a", "--dry-run", "--revision=6").get("timeline").getAsString())
+        .isEqualTo(first);
+  }
+
+  @Test
   void optionsOfAFinishedRestoreAreRefused() throws IOException {
     JsonObject first = restore("a", "--dry-run");
     String[] options = {

@@ -231,6 +231,57 @@ final class ArchivingTest {
     }
   }
 
+  /** A restored log begins at index 1 and term 1, so the former log seems to be ahead of it. */
+  @Test
+  void survivorOfAFormerTimelineIsNotForced() throws IOException {
+    try (Cluster cluster = TestClusters.start(dir.resolve("cluster"), 1, flag())) {
+      ClusterMember member = cluster.member(0);
+      cluster.await(() -> hasRecordedArchive(member));
+      put(member, 20);
+      member.stop();
+      Files.move(member.dataDir(), dir.resolve("former"));
+      Ctl.expectSuccess(
+          "backup",
+          "restore",
+          "--from=" + url(),
+          "--name=m0",
+          "--bump-revision=0",
+          "--revision=10",
+          "--initial-advertise-peer-urls=" + member.peerUrl(),
+          "--data-dir=" + member.dataDir());
+      member.start();
+      Timeline restored = awaitTimeline(cluster);
+      put(member, 1);
+      member.stop();
+
+      Trees.delete(member.dataDir());
+      Files.move(dir.resolve("former"), member.dataDir());
+      assertThatThrownBy(() -> KvServer.start(member.config("--force-new-cluster")).close())
+          .hasMessageContainingAll("this member is behind", restored.id());
+    }
+  }
+
+  @Test
+  void forcedClusterLeavesItsTimelineEvenWithoutArchiving() throws IOException {
+    try (Cluster cluster = TestClusters.start(dir.resolve("cluster"), 1, flag())) {
+      ClusterMember member = cluster.member(0);
+      cluster.await(() -> hasRecordedArchive(member));
+      member.stop();
+      member.start("--force-new-cluster", "--balsa-backup-url=off");
+      put(member, 50);
+      long written = member.server().node().status().appliedIndex();
+      member.stop();
+      member.start();
+      assertThat(awaitTimeline(cluster).branchIndex()).isLessThan(written);
+    }
+  }
+
+  private static void put(ClusterMember member, int times) {
+    for (int i = 0; i < times; i++) {
+      var unused = member.client().put("key", "value").join();
+    }
+  }
+
   @Test
   void claimTakesNoSilenceForEvidence() throws IOException {
     try (Cluster cluster = TestClusters.start(dir.resolve("cluster"), 3, flag())) {

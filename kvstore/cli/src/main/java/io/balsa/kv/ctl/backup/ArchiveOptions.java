@@ -67,6 +67,15 @@ public final class ArchiveOptions {
 
   /** Returns the timeline of {@code --timeline}, or else the one that was current at the moment. */
   public TimelineReader timeline(CommandSpec command, Moment moment) throws IOException {
+    return timeline(command, moment, ArchivedRevisions::timelineAt);
+  }
+
+  private interface DefaultTimeline {
+    TimelineReader at(Archive archive, Moment moment) throws IOException;
+  }
+
+  private TimelineReader timeline(CommandSpec command, Moment moment, DefaultTimeline unnamed)
+      throws IOException {
     if (timeline.isPresent() && !open(command).timelineIds().contains(timeline.get())) {
       throw new IOException(
           "the archive has no timeline " + timeline.get() + ": see 'balsactl backup status'");
@@ -77,7 +86,7 @@ public final class ArchiveOptions {
     try {
       return timeline.isPresent()
           ? open(command).read(timeline.get())
-          : ArchivedRevisions.timelineAt(open(command), moment);
+          : unnamed.at(open(command), moment);
     } catch (Ownership.AmbiguousException e) {
       throw new IOException(
           e.getMessage() + " with --timeline. 'balsactl backup status' shows their roles", e);
@@ -119,7 +128,7 @@ public final class ArchiveOptions {
   public TimelineReader timelineOf(CommandSpec command, String id, Moment moment)
       throws IOException {
     return timeline.isPresent() || open(command).ownership().role(id) == Ownership.Role.OWNER
-        ? timeline(command, moment)
+        ? timeline(command, moment, ArchivedRevisions::latestTimelineAt)
         : open(command).read(id);
   }
 

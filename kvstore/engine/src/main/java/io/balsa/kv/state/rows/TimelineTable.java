@@ -31,19 +31,33 @@ public final class TimelineTable {
 
   /** Returns whether the log of a cluster continues the timeline. */
   public static boolean isCurrent(TimelineRow row, long clusterId) {
-    return !row.getId().isEmpty() && row.getEndIndex() == 0 && row.getClusterId() == clusterId;
+    return isOpen(row) && row.getClusterId() == clusterId;
   }
 
-  /** Applies the command at a log index. The first of several commands wins. */
+  /** Returns whether the state has a timeline, and hasn't recorded where it left it. */
+  public static boolean isOpen(TimelineRow row) {
+    return !row.getId().isEmpty() && row.getEndIndex() == 0;
+  }
+
+  /** Applies the command at a log index. */
   public static void start(BatchOverlay rows, TimelineStart start, long index) {
-    TimelineRow old = load(rows);
+    after(load(rows), start, index).ifPresent(row -> store(rows, row));
+  }
+
+  /** Returns the row after the command at a log index; empty if the command is ignored. The first of several new timelines wins. */
+  public static Optional<TimelineRow> after(TimelineRow old, TimelineStart start, long index) {
     boolean isCurrent = isCurrent(old, start.getClusterId());
     if (isCurrent && old.getId().equals(start.getId())) {
-      store(rows, updated(old, start));
-      return;
-    } else if (!start.getIsNew() || (isCurrent && !start.getTakesOver())) {
-      return;
+      return Optional.of(updated(old, start));
+    } else if (start.getIsNew() && (!isCurrent || start.getTakesOver())) {
+      return Optional.of(successor(old, start, index));
+    } else if (isOpen(old) && !isCurrent) {
+      return Optional.of(old.toBuilder().setEndIndex(index - 1).build());
     }
+    return Optional.empty();
+  }
+
+  private static TimelineRow successor(TimelineRow old, TimelineStart start, long index) {
     TimelineRow.Builder next =
         TimelineRow.newBuilder()
             .setId(start.getId())
@@ -58,7 +72,7 @@ public final class TimelineTable {
           .setParent(old.getId())
           .setBranchIndex(old.getEndIndex() == 0 ? index - 1 : old.getEndIndex());
     }
-    store(rows, next.build());
+    return next.build();
   }
 
   private static void store(BatchOverlay rows, TimelineRow row) {
