@@ -255,7 +255,10 @@ public final class Archiver implements AutoCloseable {
       sampledIndex = 0;
       hasDiverged = false;
     }
-    if (session != null && session.hasEarlierWriter && now.isLeader() && flushes.isEmpty()) {
+    if (session != null
+        && session.registration.hasEarlierWriter()
+        && now.isLeader()
+        && flushes.isEmpty()) {
       endSession(); // The next one records a writer of its own.
     }
     if (session == null && wanted.isPresent() && !hasDiverged && nanos >= reopenNanos) {

@@ -1,173 +1,191 @@
 package io.balsa.raft.archive;
 
+import static io.balsa.raft.archive.UploadSession.READ;
+
 import io.balsa.raft.RaftNode;
+import io.balsa.raft.archive.Workflow.Transition;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
-import java.util.ArrayList;
+import io.balsa.raft.model.SnapshotMeta;
 import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Cuts the log into segments for the {@link UploadQueue}. It reads the log much more often than it uploads, and also during
- * uploads, because a busy log is compacted within fractions of a second. Exactly one step is pending at any time. Confined to
- * the archiver's lane.
+ * Reads the log into segments for the {@link UploadQueue}. It reads much more often than it uploads, and also during uploads, because
+ * a busy log is compacted within fractions of a second. Confined to the archiver's lane.
  *
  * <pre>
- * start ── the timeline exists ──► poll ◄──► readThrough
- *   │                               ▲             │ the next entry was compacted
- *   ▼                               │             ▼
- * beginTimeline ────────────► skipToOldest ◄── skipCompacted
+ * new timeline                   existing timeline
+ *     ▼                                ▼
+ * BEGINNING ──► SKIPPING ─────────► POLLING ◄──► IDLE
+ *                  ▲                 ▲   └─────► CUTTING
+ *              LOCATING              │              │
+ *                  ▲                 ▼              │
+ *              DRAINING ◄────────── READING ◄───────┘
+ *                         compacted
  * </pre>
  */
 final class LogUploader {
   private static final Logger logger = LoggerFactory.getLogger(LogUploader.class);
 
+  private enum State {
+    /** Determines the start time of a new timeline. */
+    BEGINNING,
+    /** Moves to the oldest entry of the log, and leaves out all earlier ones. */
+    SKIPPING,
+    /** Decides whether to wait, to read ahead, or to end the segment. */
+    POLLING,
+    /** Waits for a new entry. All applied entries are queued or uploaded. */
+    IDLE,
+    /** Asks the state machine for the entry and the checkpoint with which the segment will end. */
+    CUTTING,
+    /** Adds the entries through the goal to the open segment. Pauses while the queue is full. */
+    READING,
+    /** Waits for the queued uploads, because the next entry was compacted. */
+    DRAINING,
+    /** Determines the last applied entry, which limits the skip. */
+    LOCATING
+  }
+
+  /** @param checkpoint present if the segment ends with this entry */
+  private record Goal(long index, Optional<Bytes> checkpoint) {}
+
   private final UploadSession session;
   private final RaftNode<?> node;
   private final UploadQueue uploads;
+  private final OpenSegment segment;
 
-  /** The entries after the end of the uploads, which no segment contains yet. */
-  private final List<Entry> open = new ArrayList<>();
+  /** The argument of READING, which only {@link #readThrough} sets. */
+  private Goal goal = new Goal(0, Optional.empty());
 
-  private long openBytes;
+  /** The argument of SKIPPING, which only {@link #skipAtMostTo} sets. */
+  private Position skipLimit = Position.of(SnapshotMeta.NONE);
+
+  /** The time of the next cut, which only CUTTING sets. */
   private long dueNanos;
-
-  /** The entry with which the open segment will end. */
-  private record Cut(long index, Bytes checkpoint) {}
 
   LogUploader(UploadSession session) {
     this.session = session;
     this.node = session.node;
     this.uploads = new UploadQueue(session);
+    this.segment = new OpenSegment(uploads, session.config.objectBytes());
   }
 
   /** @param head the stored head of the timeline; empty if the timeline is new */
   void start(Optional<TimelineHead> head) {
-    if (head.isEmpty()) {
-      beginTimeline();
-    } else {
-      uploads.resume(head.get());
-      poll();
-    }
+    head.ifPresent(uploads::resume);
+    new Workflow<>(session, this::handle).enter(head.isEmpty() ? State.BEGINNING : State.POLLING);
   }
 
-  /** The start is the time of an entry of this term. A restored state is older, and would overlap the parent timeline. */
-  private void beginTimeline() {
-    session.then(
-        UploadSession.READ,
+  private Transition<State> handle(State state) {
+    return switch (state) {
+      case BEGINNING -> begin();
+      case SKIPPING -> skip();
+      case POLLING -> Transition.to(poll());
+      case IDLE -> awaitEntry();
+      case CUTTING -> cut();
+      case READING -> read();
+      case DRAINING -> drain();
+      case LOCATING -> locate();
+    };
+  }
+
+  /** Uses the time of an entry of this term. A restored state is older, and would overlap the parent timeline. */
+  private Transition<State> begin() {
+    return Transition.await(
+        READ,
         node.queryApplied(Position::of),
-        state -> {
-          uploads.begin(state.point().timeMillis());
-          skipToOldest(state);
+        applied -> {
+          uploads.begin(applied.point().timeMillis());
+          return skipAtMostTo(applied);
         },
-        this::beginTimeline);
+        State.BEGINNING);
   }
 
-  private void skipToOldest() {
-    session.then(
-        UploadSession.READ,
-        node.queryApplied(Position::of),
-        this::skipToOldest,
-        this::skipToOldest);
+  private Transition<State> locate() {
+    return Transition.await(
+        READ, node.queryApplied(Position::of), this::skipAtMostTo, State.LOCATING);
   }
 
-  /** Continues at the oldest entry of the log, because another leader may be uploading an earlier state than this one. */
-  private void skipToOldest(Position state) {
+  private State skipAtMostTo(Position applied) {
+    skipLimit = applied;
+    return State.SKIPPING;
+  }
+
+  /** Skips no further than necessary, because another leader may be uploading an earlier state than this one. */
+  private Transition<State> skip() {
     Position base = Position.baseOf(node.status());
-    session.then(
-        UploadSession.READ,
-        session.read(Math.min(state.index(), base.index() + 1)),
-        oldest -> {
-          if (oldest.isEmpty() || uploads.end().index() == 0) {
-            uploads.skipTo(oldest.isEmpty() ? state : Position.of(oldest.get(0)));
-          } else { // An archived object may end just before this entry.
-            uploads.add(new ObjectCodec.SegmentBody(base, oldest.subList(0, 1), Bytes.EMPTY));
-          }
-          poll();
-        },
-        this::skipToOldest);
+    var oldest = session.read(Math.min(skipLimit.index(), base.index() + 1));
+    return Transition.await(READ, oldest, entries -> onOldest(base, entries), State.LOCATING);
   }
 
-  /** Waits for new entries, and reads them. Ends the segment at the applied entry if an upload is due. */
-  private void poll() {
+  private State onOldest(Position base, List<Entry> oldest) {
+    if (oldest.isEmpty() || uploads.end().index() == 0) {
+      uploads.skipTo(oldest.isEmpty() ? skipLimit : Position.of(oldest.get(0)));
+    } else { // An archived object may end just before this entry.
+      uploads.add(new ObjectCodec.SegmentBody(base, oldest.subList(0, 1), Bytes.EMPTY));
+    }
+    return State.POLLING;
+  }
+
+  private State poll() {
     long applied = node.status().appliedIndex();
     boolean isDue = node.runtime().nanoTime() >= dueNanos || session.archiver.isFlushRequested();
     if (applied <= uploads.end().index()) {
-      session.then(
-          UploadSession.READ,
-          session.read(uploads.end().index() + 1),
-          entries -> poll(),
-          this::poll); // waits while idle
-    } else if (isDue && uploads.isEmpty()) {
-      dueNanos = node.runtime().nanoTime() + session.config.uploadInterval().toNanos();
-      var cut = node.queryApplied(meta -> new Cut(meta.index(), session.archiver.checkpoint.get()));
-      session.then(
-          UploadSession.READ,
-          cut,
-          at -> readThrough(at.index(), () -> seal(at.checkpoint())),
-          this::poll);
-    } else {
-      readThrough(applied, () -> {});
+      return State.IDLE;
     }
+    return isDue && uploads.isEmpty()
+        ? State.CUTTING
+        : readThrough(new Goal(applied, Optional.empty()));
   }
 
-  /** Adds the entries through {@code index} to the open segment. Pauses while the queue is full. */
-  private void readThrough(long index, Runnable onReached) {
-    long next = uploads.end().index() + open.size() + 1;
-    if (next > index) {
-      onReached.run();
-      session.pause(this::poll);
-    } else if (uploads.isFull()) {
-      session.pause(() -> readThrough(index, onReached));
-    } else {
-      session.then(
-          UploadSession.READ,
-          session.read(next),
-          entries -> {
-            if (entries.isEmpty()) {
-              seal(Bytes.EMPTY);
-              skipCompacted();
-            } else {
-              entries.stream().limit(index - next + 1).forEach(this::append);
-              readThrough(index, onReached);
-            }
-          },
-          this::poll);
-    }
+  private Transition<State> awaitEntry() {
+    return Transition.await(
+        READ, session.read(segment.nextIndex()), entries -> State.POLLING, State.POLLING);
   }
 
-  /** A step of the clock ends a segment, so that the names of the segments show it. */
-  private void append(Entry entry) {
-    boolean isStep =
-        !open.isEmpty()
-            && Math.abs(entry.timeMillis() - open.get(open.size() - 1).timeMillis())
-                > Entry.SKEW_MILLIS;
-    if (isStep || openBytes + entry.sizeBytes() > session.config.objectBytes()) {
-      seal(Bytes.EMPTY);
-    }
-    open.add(entry);
-    openBytes += entry.sizeBytes();
+  private Transition<State> cut() {
+    dueNanos = node.runtime().nanoTime() + session.config.uploadInterval().toNanos();
+    var end =
+        node.queryApplied(
+            meta -> new Goal(meta.index(), Optional.of(session.archiver.checkpoint.get())));
+    return Transition.await(READ, end, this::readThrough, State.POLLING);
   }
 
-  private void seal(Bytes checkpoint) {
-    if (!open.isEmpty()) {
-      uploads.add(new ObjectCodec.SegmentBody(uploads.end(), open, checkpoint));
-      open.clear();
-      openBytes = 0;
-    }
+  private State readThrough(Goal next) {
+    goal = next;
+    return State.READING;
   }
 
-  /** Waits until the store has accepted all earlier entries, and then leaves out the compacted ones. */
-  private void skipCompacted() {
-    if (!uploads.isEmpty() || session.archiver.hasSuccessor()) { // whose log may be longer
-      session.pause(this::skipCompacted);
-    } else {
-      logger.warn(
-          "archive: entry {} was compacted before this node could upload it; continuing after a gap, unless another leader has uploaded it",
-          uploads.end().index() + 1);
-      skipToOldest();
+  private Transition<State> read() {
+    if (segment.nextIndex() > goal.index()) {
+      goal.checkpoint().ifPresent(segment::seal);
+      return Transition.afterPause(State.POLLING);
     }
+    return uploads.isFull()
+        ? Transition.afterPause(State.READING)
+        : Transition.await(READ, session.read(segment.nextIndex()), this::onRead, State.POLLING);
+  }
+
+  private State onRead(List<Entry> entries) {
+    if (entries.isEmpty()) {
+      segment.seal(Bytes.EMPTY);
+      return State.DRAINING;
+    }
+    entries.stream().takeWhile(entry -> entry.index() <= goal.index()).forEach(segment::append);
+    return State.READING;
+  }
+
+  /** A former leader leaves no gap, because its successor's log may still have the entry. */
+  private Transition<State> drain() {
+    if (!uploads.isEmpty() || session.archiver.hasSuccessor()) {
+      return Transition.afterPause(State.DRAINING);
+    }
+    logger.warn(
+        "archive: entry {} was compacted before this node could upload it; continuing after a gap, unless another leader has uploaded it",
+        segment.nextIndex());
+    return Transition.to(State.LOCATING);
   }
 }

@@ -8,6 +8,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +44,7 @@ final class ProofLoop {
   /** A proof that waits for the upload of its entry. */
   private Optional<LogPoint> pending = Optional.empty();
 
+  private OptionalLong provenMillis = OptionalLong.empty();
   private Check check = Check.IDLE;
   private Upload upload = Upload.IDLE;
   private RaftRuntime.@Nullable Timer timer;
@@ -84,6 +86,11 @@ final class ProofLoop {
     this.heartbeat = heartbeat;
   }
 
+  /** Returns the time of this session's latest proof, for the next head. */
+  OptionalLong provenMillis() {
+    return provenMillis;
+  }
+
   /** @param afterGap the first known entry of this upload, if the archive may lack earlier ones */
   void onUploaded(LogPoint last, Optional<Position> afterGap) {
     uploaded = last;
@@ -101,7 +108,7 @@ final class ProofLoop {
     }
     session.archiver.onRestorable(session, uploaded);
     if (pending.isPresent() && pending.get().index() <= uploaded.index()) {
-      session.provenMillis = pending.get().timeMillis();
+      provenMillis = OptionalLong.of(pending.get().timeMillis());
       pending = Optional.empty();
       heartbeat.run();
     }

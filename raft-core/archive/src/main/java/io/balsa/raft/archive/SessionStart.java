@@ -2,158 +2,129 @@ package io.balsa.raft.archive;
 
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.RaftNode;
-import java.io.IOException;
+import io.balsa.raft.archive.Workflow.Transition;
+import io.balsa.raft.model.Entry;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.function.BooleanSupplier;
 
 /**
- * Establishes that a session may write its timeline, and then starts its {@link LogUploader}. Each step is repeated until it
- * succeeds, or the session ends. Confined to the archiver's lane.
+ * Establishes that a session may write its timeline, and then starts its {@link LogUploader}. Confined to the archiver's lane.
  *
  * <pre>
- * start ──► register ──► open ──► compareWithLog ──► claim ──► LogUploader
- *   ▲           │ the timeline has no writer yet
- *   └──── markOrigin
+ * CATCHING_UP ──► REGISTERING ──► OPENING ──► UPLOADING
+ *   ▲   ▲  │        │   │ the timeline has no writer yet
+ *   │   │  ▼        │   ▼
+ *   │  WAITING ◄────┘  MARKING_ORIGIN
+ *   └───────────────────┘
  * </pre>
  */
 final class SessionStart {
-  private static final String REGISTER = "record this leader in the group";
+  private enum State {
+    /** Checks that an entry of this term is applied. While the log is replayed, the state may name a former timeline. */
+    CATCHING_UP,
+    /** Lets the group record this leader as a writer. */
+    REGISTERING,
+    /** Pauses until the group may have made progress. */
+    WAITING,
+    /** Marks this location before a first writer is proposed. The recorded writer then identifies the timeline's only location. */
+    MARKING_ORIGIN,
+    /** Checks the location and the stored head, and claims the archive. */
+    OPENING,
+    /** The uploader has taken over. */
+    UPLOADING
+  }
 
   private final UploadSession session;
   private final RaftNode<?> node;
 
-  /** The outcome of the latest attempt to record this leader. */
-  private CompletableFuture<String> registration = CompletableFuture.completedFuture("");
-
-  private int registrationPolls;
-
-  /** The writer that this node proposes in its current term. */
-  private Writer candidate = Writer.NONE;
-
-  private boolean hasMarkedOrigin;
+  /** The candidate whose origin is in the archive, which only MARKING_ORIGIN sets. */
+  private Writer marked = Writer.NONE;
 
   SessionStart(UploadSession session) {
     this.session = session;
     this.node = session.node;
   }
 
-  /** Waits until the state is current. While it replays the log, it may still name a former timeline. */
   void start() {
-    session.then(
+    new Workflow<>(session, this::handle).enter(State.CATCHING_UP);
+  }
+
+  private Transition<State> handle(State state) {
+    return switch (state) {
+      case CATCHING_UP -> catchUp();
+      case REGISTERING -> Transition.to(register());
+      case WAITING -> Transition.afterPause(State.CATCHING_UP);
+      case MARKING_ORIGIN -> markOrigin();
+      case OPENING -> open();
+      case UPLOADING -> Transition.end();
+    };
+  }
+
+  private Transition<State> catchUp() {
+    return Transition.await(
         UploadSession.READ,
         node.queryApplied(Position::of),
-        state -> {
-          var target = session.archiver.targetOf(session.timeline);
-          if (state.term() >= session.term && target.isPresent()) {
-            target.get().registry().ifPresentOrElse(this::register, this::open);
-          } else {
-            session.pause(this::start);
-          }
-        },
-        this::start);
+        applied -> applied.term() >= session.term ? State.REGISTERING : State.WAITING,
+        State.CATCHING_UP);
   }
 
-  /**
-   * Waits until the group has recorded a writer in this term, which no copy of the group can know. A node that loses its quorum
-   * before that still uploads what it has acknowledged, as the last recorded writer, if there is one. Such a session ends if the
-   * node continues to lead.
-   */
-  private void register(Writer.Registry registry) {
+  private State register() {
+    Optional<Archiver.Target> target = session.archiver.targetOf(session.timeline);
+    if (target.isEmpty()) {
+      return State.WAITING;
+    } else if (target.get().registry().isEmpty()) {
+      return State.OPENING;
+    }
+    Writer.Registry registry = target.get().registry().get();
     NodeStatus now = node.status();
-    List<Writer> writers = registry.writers();
-    if (candidate.term() != now.term()) {
-      candidate = new Writer(now.term(), node.runtime().secureRandom().nextLong());
-      hasMarkedOrigin = false;
+    if (registry.writers().isEmpty() && now.isLeader() && marked.term() != now.term()) {
+      return State.MARKING_ORIGIN;
     }
-    if (writers.isEmpty() && now.isLeader() && !hasMarkedOrigin) {
-      markOrigin(candidate);
-      return;
-    }
-    Optional<Writer> last = writers.stream().reduce((earlier, later) -> later);
-    boolean isSlow = ++registrationPolls > UploadSession.READS_PER_UPLOAD / 2;
-    boolean isEnding = !now.isLeader() || (isSlow && session.archiver.isFlushRequested());
-    if (last.isPresent() && (last.get().term() >= session.term || isEnding)) {
-      session.archiver.onOutcome(REGISTER, null);
-      session.firstWriter = writers.get(0);
-      session.writer = last.get();
-      session.hasEarlierWriter = last.get().term() < session.term;
-      open();
-      return;
-    }
-    // The first attempts may meet the end of an election, or another change.
-    if (registrationPolls % (5 * UploadSession.READS_PER_UPLOAD) == 0) {
-      session.archiver.onOutcome(
-          REGISTER, new IOException(registration.getNow("no majority has responded")));
-    }
-    if (now.isLeader() && registration.isDone()) {
-      registration =
-          registry
-              .add(candidate)
-              .handle(
-                  (result, failure) ->
-                      String.valueOf(failure == null ? result : UploadSession.cause(failure)));
-    }
-    session.pause(this::start);
+    return session.registration.poll(registry, now) ? State.OPENING : State.WAITING;
   }
 
-  /** Precedes the proposal of a first writer, so that exactly one location has the origin of whichever the group records. */
-  private void markOrigin(Writer first) {
-    session.then(
-        Archiver.OPEN,
+  private Transition<State> markOrigin() {
+    Writer candidate = session.registration.candidate(node.status().term());
+    var marking =
         session.blocking(
             () -> {
               var unused = session.open(); // Refuses another cluster's archive.
-              session.markOrigin(first);
-              return true;
-            }),
-        isMarked -> {
-          hasMarkedOrigin = isMarked;
-          start();
-        },
-        this::start);
+              session.markOrigin(candidate);
+              return candidate;
+            });
+    return Transition.await(Archiver.OPEN, marking, this::onMarked, State.CATCHING_UP);
   }
 
-  private void open() {
-    var opened = session.blocking(session::open).thenCompose(this::compareWithLog);
-    session.then(
-        Archiver.OPEN,
-        opened.thenCompose(this::claim),
-        new LogUploader(session)::start,
-        this::open);
+  private State onMarked(Writer candidate) {
+    marked = candidate;
+    return State.CATCHING_UP;
   }
 
-  private CompletableFuture<Optional<TimelineHead>> claim(Optional<TimelineHead> head) {
-    return session.blocking(
-        () -> {
-          session.claim();
-          return head;
-        });
+  /** The three parts are one step, so that an earlier refusal stays in the status until all of them have passed. */
+  private Transition<State> open() {
+    var opening =
+        session.blocking(session::open).thenCompose(this::requireOwnLog).thenCompose(this::claim);
+    return Transition.await(Archiver.OPEN, opening, this::onOpened, State.OPENING);
   }
 
-  /** After a read barrier, this node has applied every entry that any leader of this log has archived. */
-  private CompletableFuture<Optional<TimelineHead>> compareWithLog(Optional<TimelineHead> head) {
+  private State onOpened(Optional<TimelineHead> head) {
+    new LogUploader(session).start(head);
+    return State.UPLOADING;
+  }
+
+  /** Refuses a head that a copy of the group has written. */
+  private CompletableFuture<Optional<TimelineHead>> requireOwnLog(Optional<TimelineHead> head) {
     if (head.isEmpty()) {
       return CompletableFuture.completedFuture(head);
     }
     Position end = new Position(head.get().endTerm(), head.get().end());
-    BooleanSupplier isForeign = () -> head.get().writer().isForeignTo(session.writers());
-    // The barrier needs a quorum, which the last node of a stopping group lacks.
-    boolean isApplied = end.index() <= node.status().appliedIndex() && !isForeign.getAsBoolean();
-    return (isApplied ? CompletableFuture.completedFuture(end.index()) : node.readBarrier())
+    return awaitApplied(head.get())
         .thenCompose(applied -> session.read(Math.min(applied, end.index())))
         .thenApply(
-            log -> {
-              NodeStatus now = node.status();
-              boolean isOtherLog =
-                  log.isEmpty()
-                      ? end.index() > now.appliedIndex()
-                          || (end.index() == now.firstIndex() - 1
-                              && end.contradicts(Position.baseOf(now)))
-                      : !Position.of(log.get(0)).equals(end);
-              if (isOtherLog || isForeign.getAsBoolean()) {
+            entries -> {
+              if (contradictsLog(end, entries) || hasForeignWriter(head.get())) {
                 String problem =
                     "timeline %s continues another log, up to %s: this cluster or that one was started from a copied disk. It needs a new timeline"
                         .formatted(session.timeline.id(), end.point());
@@ -162,5 +133,37 @@ final class SessionStart {
               }
               return head;
             });
+  }
+
+  /**
+   * Waits until this node knows the head's entry and writer, if they belong to its log, and returns an applied index. Avoids the read
+   * barrier if possible, because the last node of a stopping group has no quorum.
+   */
+  private CompletableFuture<Long> awaitApplied(TimelineHead head) {
+    boolean isKnown = head.end().index() <= node.status().appliedIndex() && !hasForeignWriter(head);
+    return isKnown ? CompletableFuture.completedFuture(head.end().index()) : node.readBarrier();
+  }
+
+  private boolean hasForeignWriter(TimelineHead head) {
+    return head.writer().isForeignTo(session.writers());
+  }
+
+  /** @param entries the log from {@code end} on, or its last applied entry if it is shorter; empty if that entry was compacted */
+  private boolean contradictsLog(Position end, List<Entry> entries) {
+    if (!entries.isEmpty()) {
+      return !Position.of(entries.get(0)).equals(end);
+    }
+    NodeStatus now = node.status();
+    Position base = Position.baseOf(now);
+    return end.index() > now.appliedIndex()
+        || (end.index() == base.index() && end.contradicts(base));
+  }
+
+  private CompletableFuture<Optional<TimelineHead>> claim(Optional<TimelineHead> head) {
+    return session.blocking(
+        () -> {
+          session.claim();
+          return head;
+        });
   }
 }

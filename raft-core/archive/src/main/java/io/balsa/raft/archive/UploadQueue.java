@@ -54,7 +54,7 @@ final class UploadQueue {
     startMillis = head.startMillis();
     end = new Position(head.endTerm(), head.end());
     writtenProofMillis = head.provenMillis();
-    session.provenMillis = writtenProofMillis;
+
     proofs.onUploaded(end.point(), Optional.of(end));
   }
 
@@ -103,7 +103,7 @@ final class UploadQueue {
 
   private void uploadFirst() {
     Upload upload = queue.element();
-    long provenMillis = session.provenMillis;
+    long provenMillis = proofs.provenMillis().orElse(writtenProofMillis);
     isHeartbeatDue = false;
     session.then(
         "upload the log",
@@ -140,7 +140,7 @@ final class UploadQueue {
             startMillis,
             last,
             upload.last().term(),
-            session.writer,
+            session.registration.writer(),
             beat,
             provenMillis);
     var unused = session.put(session.reader.names.head(), ObjectCodec.encode(head));

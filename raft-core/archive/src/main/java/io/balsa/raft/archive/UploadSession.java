@@ -29,19 +29,8 @@ final class UploadSession {
   final TimelineReader reader;
 
   final Claimant claimant;
+  final WriterRegistration registration;
   final long term;
-
-  /** The time of the latest proof, for the next head. */
-  volatile long provenMillis;
-
-  /** Set before the first upload. */
-  volatile Writer writer = Writer.NONE;
-
-  /** The timeline's first writer, whose origin marks the location. Set together with {@link #writer}. */
-  volatile Writer firstWriter = Writer.NONE;
-
-  /** Whether the writer is that of an earlier term, which a copy of the group may know, too. */
-  volatile boolean hasEarlierWriter;
 
   private volatile boolean isStopped;
   private volatile @Nullable SnapshotUpload upload;
@@ -55,6 +44,7 @@ final class UploadSession {
     this.term = node.status().term();
     this.reader = archiver.archive.read(timeline.id());
     this.claimant = new Claimant(this);
+    this.registration = new WriterRegistration(this);
   }
 
   /** Checks that the timeline belongs in this location, and returns its head unless that is missing or damaged. Blocks. */
@@ -90,7 +80,7 @@ final class UploadSession {
   /** Claims the archive before the first write. Blocks. */
   void claim() throws IOException {
     if (archiver.isRelocationRequested()) {
-      markOrigin(firstWriter);
+      markOrigin(registration.firstWriter());
     }
     Ownership now = archiver.archive.ownership();
     boolean isNew =
@@ -105,7 +95,7 @@ final class UploadSession {
 
   /** Refuses a location that lacks the timeline, such as the directory below a missing mount. Blocks. */
   void requireLocation() throws IOException {
-    requireLocation(reader, firstWriter);
+    requireLocation(reader, registration.firstWriter());
   }
 
   static void requireLocation(TimelineReader reader, Writer first) throws IOException {
@@ -172,7 +162,7 @@ final class UploadSession {
   }
 
   String nameOf(String kind, long firstIndex, LogPoint last, long sizeBytes) {
-    return reader.names.of(kind, firstIndex, last, sizeBytes, writer);
+    return reader.names.of(kind, firstIndex, last, sizeBytes, registration.writer());
   }
 
   boolean isStopped() {
