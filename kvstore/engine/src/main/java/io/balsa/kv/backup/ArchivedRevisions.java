@@ -6,7 +6,6 @@ import io.balsa.raft.archive.ArchiveException;
 import io.balsa.raft.archive.ArchivedObject;
 import io.balsa.raft.archive.LogPoint;
 import io.balsa.raft.archive.LogTimes;
-import io.balsa.raft.archive.Ownership;
 import io.balsa.raft.archive.TimelineReader;
 import io.balsa.raft.model.Bytes;
 import java.io.IOException;
@@ -87,7 +86,7 @@ public final class ArchivedRevisions {
       return latest;
     }
     List<TimelineReader> candidates = new ArrayList<>();
-    for (TimelineReader timeline : timelines(archive)) {
+    for (TimelineReader timeline : archive.readAll()) {
       if (beginsBy(timeline, moment.revision()) && mayReach(timeline, moment.revision())) {
         candidates.add(timeline);
       }
@@ -109,7 +108,7 @@ public final class ArchivedRevisions {
     TimelineReader found =
         moment.isTime() ? archive.readAt(moment.timeMillis()) : archive.readLatest();
     for (TimelineReader timeline :
-        moment.isRevision() ? timelines(archive) : List.<TimelineReader>of()) {
+        moment.isRevision() ? archive.readAll() : List.<TimelineReader>of()) {
       if (beginsBy(timeline, moment.revision())) {
         found = timeline;
       }
@@ -153,18 +152,6 @@ public final class ArchivedRevisions {
               .formatted(move.get(), timeline.id()));
     }
     return timeline;
-  }
-
-  /** Returns the timelines except for rehearsals, the oldest first, even if their heads are damaged. */
-  public static List<TimelineReader> timelines(Archive archive) throws IOException {
-    Ownership ownership = archive.ownership();
-    List<TimelineReader> timelines = new ArrayList<>();
-    for (String id : ownership.timelines()) {
-      if (ownership.role(id) != Ownership.Role.REHEARSAL) {
-        timelines.add(archive.read(id));
-      }
-    }
-    return timelines;
   }
 
   private static Optional<Long> firstOf(TimelineReader timeline, List<ArchivedObject> objects)

@@ -5,6 +5,7 @@ import io.balsa.raft.model.EntryId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -64,6 +65,18 @@ public final class Archive {
   /** Returns a reader for a timeline, without accessing the store. */
   public TimelineReader read(String timelineId) {
     return new TimelineReader(this, new ObjectNames(timelineId));
+  }
+
+  /** Returns readers for all timelines except for rehearsals, the oldest first, even if their heads are damaged. */
+  public List<TimelineReader> readAll() throws IOException {
+    Ownership ownership = ownership();
+    List<TimelineReader> timelines = new ArrayList<>();
+    for (String id : ownership.timelines()) {
+      if (ownership.role(id) != Ownership.Role.REHEARSAL) {
+        timelines.add(read(id));
+      }
+    }
+    return timelines;
   }
 
   /** Like {@link #readAt}, for the present owner. */

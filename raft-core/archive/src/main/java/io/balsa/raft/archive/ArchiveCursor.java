@@ -122,12 +122,19 @@ public final class ArchiveCursor {
 
   /** Applies the entries through an index, and returns the last one. The cursor can't be used afterwards. */
   <R> Position replay(StateMachine<R> machine, long lastIndex) throws IOException {
+    Position applied = replayAvailable(machine, lastIndex);
+    if (applied.index() < lastIndex && lastIndex != Long.MAX_VALUE) {
+      throw missing(lastIndex).withRestorable(position());
+    }
+    return applied;
+  }
+
+  /** Like {@link #replay}, but the archive may end before the index. */
+  <R> Position replayAvailable(StateMachine<R> machine, long lastIndex) throws IOException {
     Position applied = position;
     while (applied.equals(position) && applied.index() < lastIndex) {
       List<Entry> entries = next().map(Segment::entries).orElse(List.of());
-      if (entries.isEmpty() && lastIndex != Long.MAX_VALUE) {
-        throw missing(lastIndex).withRestorable(position());
-      }
+
       entries = entries.stream().takeWhile(entry -> entry.index() <= lastIndex).toList();
       if (entries.isEmpty()) {
         break;

@@ -95,8 +95,7 @@ public final class ArchiveOptions {
 
   /** Returns the timeline of {@code --timeline}, or else all but rehearsals, the oldest first. */
   public List<TimelineReader> timelines(CommandSpec command) throws IOException {
-    List<TimelineReader> all =
-        timeline.isEmpty() ? ArchivedRevisions.timelines(open(command)) : List.of();
+    List<TimelineReader> all = timeline.isEmpty() ? open(command).readAll() : List.of();
     return all.isEmpty() ? List.of(timeline(command, Moment.LATEST)) : all;
   }
 
