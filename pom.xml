@@ -67,6 +67,7 @@
       io/balsa/raft/runtime/*.java,
       io/balsa/raft/session/*.java,
       io/balsa/raft/spi/*.java,
+      io/balsa/raft/s3/*.java,
       io/balsa/raft/archive/*.java,
       io/balsa/raft/server/*.java,
       io/balsa/raft/server/spi/*.java,
@@ -169,6 +170,11 @@
       <dependency>
         <groupId>io.balsa</groupId>
         <artifactId>balsa-raft-archive</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.balsa</groupId>
+        <artifactId>balsa-raft-s3</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

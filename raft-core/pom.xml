@@ -14,12 +14,13 @@
   <name>Balsa: library</name>
   <description>The modules of the Raft library.</description>
 
-  <!-- Dependencies point one way: core ◄ archive ◄ server ◄ objects ◄ testkit, spring-boot. -->
+  <!-- Dependencies point one way: core ◄ archive ◄ server ◄ objects ◄ testkit, spring-boot; archive ◄ s3. -->
   <modules>
     <module>bom</module>
     <module>test-support</module>
     <module>core</module>
     <module>archive</module>
+    <module>s3</module>
     <module>server</module>
     <module>objects</module>
     <module>testkit</module>

@@ -26,6 +26,10 @@
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>
+      <artifactId>balsa-raft-s3</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.balsa</groupId>
       <artifactId>balsa-raft-server</artifactId>
     </dependency>
     <dependency>
@@ -124,7 +128,7 @@
                 <argument>io.balsa.raft:io.balsa.raft.server*:io.balsa.raft.objects*:io.balsa.raft.archive:io.balsa.raft.spi:io.balsa.raft.runtime:io.balsa.raft.session:io.balsa.raft.model</argument>
                 <argument>-group</argument>
                 <argument>Connect and store</argument>
-                <argument>io.balsa.raft.transport*:io.balsa.raft.file:io.balsa.raft.memory:io.balsa.raft.storage*</argument>
+                <argument>io.balsa.raft.transport*:io.balsa.raft.file:io.balsa.raft.memory:io.balsa.raft.storage*:io.balsa.raft.s3</argument>
                 <argument>-group</argument>
                 <argument>Test</argument>
                 <argument>io.balsa.raft.testkit*</argument>

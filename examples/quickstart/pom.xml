@@ -24,6 +24,10 @@
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>
+      <artifactId>balsa-raft-s3</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.balsa</groupId>
       <artifactId>balsa-raft-server</artifactId>
     </dependency>
     <dependency>

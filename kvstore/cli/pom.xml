@@ -63,40 +63,10 @@
       <artifactId>opentelemetry-exporter-sender-grpc-managed-channel</artifactId>
       <scope>runtime</scope>
     </dependency>
-    <!-- Archives in S3; only loaded for such a URL. The JDK's HTTP client replaces the two larger ones. -->
+    <!-- Only loaded for an s3:// URL. -->
     <dependency>
-      <groupId>software.amazon.awssdk</groupId>
-      <artifactId>s3</artifactId>
-      <exclusions>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>apache5-client</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>netty-nio-client</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>software.amazon.awssdk</groupId>
-      <artifactId>url-connection-client</artifactId>
-    </dependency>
-    <!-- Credentials from a web identity or an assumed role. -->
-    <dependency>
-      <groupId>software.amazon.awssdk</groupId>
-      <artifactId>sts</artifactId>
-      <scope>runtime</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>apache5-client</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>netty-nio-client</artifactId>
-        </exclusion>
-      </exclusions>
+      <groupId>io.balsa</groupId>
+      <artifactId>balsa-raft-s3</artifactId>
     </dependency>
     <!-- The configuration file. -->
     <dependency>

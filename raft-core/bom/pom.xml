@@ -33,6 +33,11 @@
       </dependency>
       <dependency>
         <groupId>io.balsa</groupId>
+        <artifactId>balsa-raft-s3</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.balsa</groupId>
         <artifactId>balsa-raft-server</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -197,7 +197,12 @@ final class ArchitectureTest {
   void onlyThePublicApiOfTheLibraryIsUsed() throws IOException {
     List<String> api = new ArrayList<>();
     for (String module :
-        List.of("raft-core/core", "raft-core/archive", "raft-transport-netty", "storage-rocksdb")) {
+        List.of(
+            "raft-core/core",
+            "raft-core/archive",
+            "raft-core/s3",
+            "raft-transport-netty",
+            "storage-rocksdb")) {
       for (String line : Files.readAllLines(Path.of("../..", module, "api.txt"))) {
         api.add(line.split(":")[0]);
       }

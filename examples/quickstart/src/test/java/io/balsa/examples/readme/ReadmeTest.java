@@ -47,6 +47,8 @@ class ReadmeTest {
     "job-worker, main/java/io/balsa/examples/readme/JobQueueExample.java",
     "job-leader, main/java/io/balsa/examples/readme/JobQueueExample.java",
     "memory-server, test/java/io/balsa/examples/readme/OrdersTest.java",
+    "s3, main/java/io/balsa/examples/readme/BackupExample.java",
+    "verify-archive, main/java/io/balsa/examples/readme/BackupExample.java",
     "locks-lock, " + LOCKS,
     "locks-semaphore, " + LOCKS,
     "locks-election, " + LOCKS,
@@ -87,6 +89,7 @@ class ReadmeTest {
     "follow-log, main/java/io/balsa/examples/readme/CounterCopy.java",
     "tickets tickets-server tickets-client, " + TICKETS,
     "shard shard-server, main/java/io/balsa/examples/shards/ShardedStore.java",
+    "s3 verify-archive, main/java/io/balsa/examples/readme/BackupExample.java",
     "priorities witness, main/java/io/balsa/examples/readme/MembershipExample.java",
     "tls, main/java/io/balsa/examples/readme/TlsExample.java"
   })

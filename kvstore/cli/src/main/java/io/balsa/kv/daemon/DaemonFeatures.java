@@ -1,16 +1,17 @@
 package io.balsa.kv.daemon;
 
 import io.balsa.kv.daemon.discovery.DiscoveryFlags;
-import io.balsa.kv.daemon.s3.S3Location;
-import io.balsa.kv.daemon.s3.S3ObjectStore;
 import io.balsa.kv.daemon.tracing.CallTracing;
 import io.balsa.kv.daemon.tracing.TracingSettings;
+import io.balsa.kv.model.UsageException;
 import io.balsa.kv.server.config.CallTracer;
 import io.balsa.kv.server.config.ClusterDiscovery;
 import io.balsa.kv.server.config.Flag;
 import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.config.ProgramFeatures;
 import io.balsa.raft.archive.ObjectStore;
+import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.s3.S3ObjectStore;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.Map;
@@ -31,7 +32,11 @@ public final class DaemonFeatures implements ProgramFeatures {
 
   @Override
   public ObjectStore s3(URI url) {
-    return new S3ObjectStore(S3Location.parse(url));
+    try {
+      return S3ObjectStore.at(url);
+    } catch (InvalidConfigException e) {
+      throw new UsageException(String.valueOf(e.getMessage()));
+    }
   }
 
   @Override

@@ -1,4 +1,4 @@
-package io.balsa.kv.daemon.s3;
+package io.balsa.raft.s3;
 
 import io.balsa.raft.archive.ObjectStore;
 import io.balsa.raft.model.Bytes;
@@ -6,10 +6,10 @@ import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.URI;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.exception.NonRetryableException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.http.AbortableInputStream;
@@ -23,15 +23,33 @@ import software.amazon.awssdk.utils.Md5Utils;
 
 /** The objects below a prefix in an S3 bucket. Needs no closing, because idle connections time out. Thread-safe. */
 public final class S3ObjectStore implements ObjectStore {
-  private final S3Location location;
+  private final LazyClient client;
   private final String bucket;
 
-  /** Created by the first call, so that a member's start neither waits for it nor fails with it. Guarded by this. */
-  private @Nullable S3Client client;
+  /** The start of all keys: empty, or with a final slash. */
+  private final String root;
 
-  public S3ObjectStore(S3Location location) {
-    this.location = location;
-    this.bucket = location.bucket();
+  private S3ObjectStore(LazyClient client, String bucket, String root) {
+    this.client = client;
+    this.bucket = bucket;
+    this.root = root;
+  }
+
+  /**
+   * Returns the store at {@code s3://BUCKET/PREFIX}, without connecting yet. The parameter {@code region=NAME} selects a region, and
+   * {@code endpoint=https://HOST:PORT} a compatible server. Credentials come from AWS's default chain, proxies from
+   * {@code HTTPS_PROXY}, {@code HTTP_PROXY} and {@code NO_PROXY}, and a private CA from {@code AWS_CA_BUNDLE}.
+   *
+   * @throws io.balsa.raft.model.InvalidConfigException if the URL has another form
+   */
+  public static S3ObjectStore at(URI url) {
+    S3Location location = S3Location.parse(url);
+    return new S3ObjectStore(new LazyClient(location), location.bucket(), location.prefix());
+  }
+
+  /** Returns the objects below {@code name/}, for example for one group. All folders share one client. */
+  public S3ObjectStore folder(String name) {
+    return new S3ObjectStore(client, bucket, root + name + "/");
   }
 
   @Override
@@ -97,8 +115,8 @@ public final class S3ObjectStore implements ObjectStore {
     return new Page(
         page.contents().stream()
             .map(S3Object::key)
-            .filter(key -> key.startsWith(location.prefix()) && !key.endsWith("/"))
-            .map(key -> key.substring(location.prefix().length()))
+            .filter(key -> key.startsWith(root) && !key.endsWith("/"))
+            .map(key -> key.substring(root.length()))
             .toList(),
         next);
   }
@@ -110,26 +128,19 @@ public final class S3ObjectStore implements ObjectStore {
   }
 
   private String key(String name) {
-    return location.prefix() + name;
+    return root + name;
   }
 
   private <T> T call(String action, String name, Function<S3Client, T> request) throws IOException {
     try {
-      return request.apply(client());
+      return request.apply(client.get());
     } catch (RuntimeException e) { // Besides its own, the SDK throws several of the JDK's.
       throw new IOException("can't %s %s%s: %s".formatted(action, this, name, e.getMessage()), e);
     }
   }
 
-  private synchronized S3Client client() {
-    if (client == null) {
-      client = S3Clients.create(location);
-    }
-    return client;
-  }
-
   @Override
   public String toString() {
-    return "s3://" + bucket + "/" + location.prefix();
+    return "s3://" + bucket + "/" + root;
   }
 }

@@ -1,4 +1,4 @@
-package io.balsa.kv.daemon.s3;
+package io.balsa.raft.s3;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -30,6 +30,9 @@ final class ProxiesTest {
     "https://10.1.2.3, 10.0.0.0/8, true",
     "https://11.1.2.3, 10.0.0.0/8, false",
     "https://[::1], ::1, true",
+    "https://[fd00::1], fd00::/8, true",
+    "https://localhost, 127.0.0.0/8, false",
+    "https://my_s3:9000, my_s3, true",
     "https://s3, *, true"
   })
   void noProxyExemptsHostsDomainsAndNetworks(URI target, String noProxy, boolean isDirect) {

@@ -1,6 +1,6 @@
-package io.balsa.kv.daemon.s3;
+package io.balsa.raft.s3;
 
-import io.balsa.kv.model.UsageException;
+import io.balsa.raft.model.InvalidConfigException;
 import java.net.URI;
 import java.util.Arrays;
 import java.util.Objects;
@@ -11,18 +11,18 @@ import java.util.Optional;
  *
  * @param prefix empty, or ends with a slash
  */
-public record S3Location(
-    String bucket, String prefix, Optional<URI> endpoint, Optional<String> region) {
+record S3Location(String bucket, String prefix, Optional<URI> endpoint, Optional<String> region) {
 
-  /** @throws UsageException if the URL has other parts */
-  public static S3Location parse(URI url) {
+  /** @throws InvalidConfigException if the URL has other parts */
+  static S3Location parse(URI url) {
     String bucket = Objects.toString(url.getAuthority(), "");
     String[] query = url.getQuery() == null ? new String[0] : url.getQuery().split("&", -1);
-    if (!bucket.matches("[\\w.-]+")
+    if (!"s3".equals(url.getScheme())
+        || !bucket.matches("[\\w.-]+")
         || url.getFragment() != null
         || !Arrays.stream(query)
             .allMatch(part -> part.matches("endpoint=https?://[^@]+|region=[\\w-]+"))) {
-      throw new UsageException(
+      throw new InvalidConfigException(
           "an S3 URL must be s3://BUCKET/PREFIX, optionally with ?endpoint=https://HOST&region=NAME."
               + " Credentials belong in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
     }

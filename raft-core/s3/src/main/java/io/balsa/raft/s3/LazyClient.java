@@ -1,6 +1,5 @@
-package io.balsa.kv.daemon.s3;
+package io.balsa.raft.s3;
 
-import io.balsa.kv.api.HostAndPort;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -14,6 +13,7 @@ import java.time.Duration;
 import java.util.Optional;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
+import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.SdkClientException;
@@ -26,17 +26,29 @@ import software.amazon.awssdk.regions.providers.SystemSettingsRegionProvider;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 
-/** Configures the SDK's client, which finds its credentials by AWS's default chain. Stateless. */
-final class S3Clients {
+/** Creates the SDK's client at its first use, so that a node's start neither waits for it nor fails with it. Thread-safe. */
+final class LazyClient {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
   private static final Duration READ_TIMEOUT = Duration.ofSeconds(15);
 
   /** Includes the retries. It also ends a stalled upload, because sockets have no timeout for writes. */
   private static final Duration CALL_TIMEOUT = Duration.ofMinutes(2);
 
-  private S3Clients() {}
+  private final S3Location location;
+  private @Nullable S3Client created;
 
-  static S3Client create(S3Location location) {
+  LazyClient(S3Location location) {
+    this.location = location;
+  }
+
+  synchronized S3Client get() {
+    if (created == null) {
+      created = create();
+    }
+    return created;
+  }
+
+  private S3Client create() {
     Optional<URI> endpoint =
         location
             .endpoint()
@@ -76,7 +88,7 @@ final class S3Clients {
     Proxies.choose(target, System.getenv())
         .ifPresent(
             url -> {
-              Optional<HostAndPort> address = Proxies.address(url);
+              Optional<Proxies.HostAndPort> address = Proxies.address(url);
               if (address.isEmpty()
                   || url.toString().contains("@")
                   || !url.getScheme().equals("http")) {
@@ -84,7 +96,8 @@ final class S3Clients {
                     "the proxy for %s must be http://HOST:PORT, without a user"
                         .formatted(target.getScheme()));
               }
-              proxy.endpoint(URI.create("http://" + address.get()));
+              proxy.endpoint(
+                  URI.create("http://" + address.get().host() + ":" + address.get().port()));
             });
     return proxy.build();
   }

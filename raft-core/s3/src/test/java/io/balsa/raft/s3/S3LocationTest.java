@@ -1,10 +1,9 @@
-package io.balsa.kv.daemon.s3;
+package io.balsa.raft.s3;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.balsa.kv.model.UsageException;
-import io.balsa.kv.server.config.ArchiveLocation;
+import io.balsa.raft.model.InvalidConfigException;
 import java.net.URI;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -33,8 +32,8 @@ final class S3LocationTest {
         "/x"
       })
   void invalidUrlIsRefusedWithoutRepeatingSecrets(String url) {
-    assertThatThrownBy(() -> ArchiveLocation.open(url, Optional.empty()))
-        .isInstanceOf(UsageException.class)
+    assertThatThrownBy(() -> S3ObjectStore.at(URI.create(url)))
+        .isInstanceOf(InvalidConfigException.class)
         .hasMessageContaining("s3://BUCKET/PREFIX")
         .hasMessageNotContaining("hunter2");
   }
