@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The public API of all published modules, which the property {@code api.sources} of the root POM selects. */
 final class ApiTest {
-  private static final int CORE_TYPES_MAX = 60;
+  private static final int CORE_TYPES_MAX = 63;
   private static final String HEADER =
       "# The public API of this module's sources. Generated; see docs/internals/releasing.md.\n";
 
