@@ -49,7 +49,8 @@ final class PackageDependencyTest {
   private static final Map<String, List<String>> ALLOWED_DEPENDENCIES =
       new TreeMap<>(
           Map.ofEntries(
-              Map.entry("lifecycle", List.of("file", "protocol", "spi", "message", "model")),
+              Map.entry(
+                  "lifecycle", List.of("driver", "file", "protocol", "spi", "message", "model")),
               Map.entry("model", List.of("invariant")),
               Map.entry("message", List.of("model")),
               Map.entry("spi", List.of("fileset", "message", "model")),

@@ -96,6 +96,22 @@ final class RepairTest {
   }
 
   @Test
+  void logThatVanishesStopsTheHostAndIsRepairedAtTheNextStart() throws IOException {
+    servers.disk("n3").files().deleteAll(Servers.DATA.resolve("log"));
+    assertThat(
+            world.await(
+                servers.server("n3").stopped()::isCompletedExceptionally, 60 * World.SECOND))
+        .isTrue();
+    servers.crash("n3");
+    assertThat(new DirectoryRepair(servers.disk("n3").files(), Servers.DATA).state())
+        .isEqualTo(DirectoryRepair.State.DAMAGED);
+
+    servers.start("n3");
+
+    assertVotesAgain();
+  }
+
+  @Test
   void vanishedLogIsRepaired() throws IOException {
     servers.crash("n3");
     servers.disk("n3").files().deleteAll(Servers.DATA.resolve("log"));
