@@ -12,11 +12,13 @@ import io.balsa.kv.proto.admin.ClusterStatusRequest;
 import io.balsa.kv.proto.admin.MemberStatus;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.server.config.Tuning;
+import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.testkit.process.Await;
 import io.balsa.raft.archive.ObjectStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -149,7 +151,13 @@ final class StoreRecorder {
 
   private void keep(String name, StoreMember running, Path dir) throws Exception {
     kept.write(name, StoreContent.of(running));
-    kept.zip(name, dir);
+    // Copying isn't atomic, and even an idle member writes its commit hint.
+    Path mark = DataDirectory.findLog(dir).resolve("tail");
+    byte[] before;
+    do {
+      before = Files.readAllBytes(mark);
+      kept.zip(name, dir);
+    } while (!Arrays.equals(before, Files.readAllBytes(mark)));
     try (StoreMember restarted = new StoreMember(copy(name))) {
       // The running leader doesn't know the deadlines that it hasn't proposed itself.
       List<String> content = StoreContent.of(restarted);
