@@ -137,11 +137,12 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
     }
   }
 
-  /** No leader can confirm anything for a deleted group. If there is one, the snapshots and states are therefore kept with the log. */
+  /** No leader can confirm anything for a deleted group, or one whose mark has vanished. If there is one, the snapshots and states are therefore kept with the log. */
   @Override
   public void clear() throws IOException {
+    boolean keepsAll = ReplicaFiles.hasUnlisted(disk, root);
     for (Path part : List.of(snapshots(), root.resolve(ReplicaFiles.STATE))) {
-      if (ReplicaFiles.hasDeleted(disk, root) && disk.exists(part)) {
+      if (keepsAll && disk.exists(part)) {
         disk.createDirectories(log());
         disk.rename(part, log().resolve(part.getFileName()));
         disk.force(log());
@@ -156,7 +157,11 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
   void requireLogOfReplicas(LogStore store) {
     try {
       if (store.readIdentity().isEmpty() && !ReplicaFiles.listRunning(disk, root).isEmpty()) {
-        throw new DataCorruptionException(log() + " is empty, although the directory has replicas");
+        String problem = log() + " is empty, although the directory has replicas";
+        throw settings.config().refillEmptyDirectory()
+            ? new DataCorruptionException(problem)
+            : new StorageException(
+                problem + ". Mount its volume, or set refill-empty-directory if the log is lost");
       }
     } catch (IOException e) {
       throw unusable(e);

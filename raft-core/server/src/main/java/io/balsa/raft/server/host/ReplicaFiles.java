@@ -9,6 +9,7 @@ import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.spi.RaftRuntime;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
@@ -76,8 +77,12 @@ final class ReplicaFiles {
     return list(disk, root.resolve(RUNNING));
   }
 
-  static boolean hasDeleted(Disk disk, Path root) throws IOException {
-    return !list(disk, root.resolve(DELETED)).isEmpty();
+  /** Returns whether there is data of a group that {@link #listRunning} omits. Each replica with data has a directory for its state. */
+  static boolean hasUnlisted(Disk disk, Path root) throws IOException {
+    List<String> running = listRunning(disk, root).keySet().stream().map(String::valueOf).toList();
+    return !list(disk, root.resolve(DELETED)).isEmpty()
+        || (disk.exists(root.resolve(STATE))
+            && !running.containsAll(disk.list(root.resolve(STATE))));
   }
 
   /** Forgets all replicas of a directory that no host uses. */

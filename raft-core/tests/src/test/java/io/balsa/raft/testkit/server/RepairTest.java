@@ -112,9 +112,12 @@ final class RepairTest {
   }
 
   @Test
-  void vanishedLogIsRepaired() throws IOException {
+  void missingLogIsRefilledOnlyWithTheSetting() throws IOException {
     servers.crash("n3");
     servers.disk("n3").files().deleteAll(Servers.DATA.resolve("log"));
+    assertThatThrownBy(() -> servers.start("n3")).hasMessageContaining("Mount its volume");
+    servers.crash("n3");
+    servers.refillsEmptyDirectories = true;
 
     servers.start("n3");
 
@@ -159,6 +162,17 @@ final class RepairTest {
 
     assertThat(files("state")).isNotEmpty().isEqualTo(states);
     assertThat(files("log")).contains("identity");
+  }
+
+  @Test
+  void groupWhoseMarkHasVanishedKeepsItsFiles() throws IOException {
+    Path snapshot = Path.of(takeSnapshot("a"));
+    damage("log/identity");
+    servers.disk("n3").files().deleteAll(Servers.DATA.resolve("groups"));
+
+    servers.start("n3");
+
+    assertThat(files("log.damaged-1/snapshots")).contains(String.valueOf(snapshot.getFileName()));
   }
 
   @Test
