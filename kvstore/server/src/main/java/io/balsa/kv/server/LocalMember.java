@@ -151,6 +151,9 @@ public final class LocalMember {
     if (config.consistency().atStart()) {
       engine.checkData();
     }
+    if (!config.selfRepair()) {
+      directory.forgetDamage(); // The operator vouches for the data, which could be opened.
+    }
     engine.start();
     completeWhenStopped();
     Runnable stopAccepting = frontend.serve(engine);

@@ -112,7 +112,8 @@ final class SelfRepair {
     } catch (IOException | InvalidConfigException e) {
       throw new StartupException(
           ("the data of this member is damaged (%s), and it can't be repaired automatically: %s. For details, run"
-                  + " 'balsactl log verify %3$s'. If no majority can return, make a new cluster from what is readable:"
+                  + " 'balsactl log verify %3$s'. If the files were only moved and are back, start once with --balsa-self-repair=false."
+                  + " If no majority can return, make a new cluster from what is readable:"
                   + " 'balsactl snapshot restore %3$s --data-dir NEW_DIR'")
               .formatted(damage, e.getMessage(), config.dataDir()),
           e);

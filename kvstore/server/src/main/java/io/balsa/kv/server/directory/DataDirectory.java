@@ -327,7 +327,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** Durably ends a repair that no other member can confirm. */
+  /** Durably withdraws the record of damage, so that the next start attempts no repair. */
   public void forgetDamage() {
     try {
       repair().forgetDamage();

@@ -17,10 +17,12 @@ import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.MembersFile;
 import io.balsa.kv.state.ApplyHooks;
 import io.balsa.kv.state.KvStateMachine;
+import io.balsa.raft.lifecycle.DirectoryRepair;
 import io.balsa.raft.spi.RaftMetrics;
 import io.balsa.raft.spi.Transport;
 import io.balsa.raft.testkit.world.SimProcess;
 import io.balsa.raft.testkit.world.World;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -168,6 +170,23 @@ final class SimMemberTest {
 
     assertThat(world.await(() -> first.isReady() || !knowsAll.getAsBoolean(), MINUTE)).isTrue();
     assertThat(first.isReady()).isTrue();
+  }
+
+  @Test
+  void memberWhoseFilesAreBackStartsAsItsErrorAdvises() throws IOException {
+    first.start(List.of());
+    assertThat(world.await(first::isReady, MINUTE)).isTrue();
+    first.crash();
+    new DirectoryRepair(first.disk().files(), SimMember.FILES_DIR)
+        .recordDamage("the log was moved");
+    String advice = world.join(first.restart().exited()).message();
+
+    for (boolean repairs : List.of(false, true)) {
+      first.start(List.of("--balsa-self-repair=" + repairs));
+      assertThat(world.await(first::isReady, MINUTE)).isTrue();
+      first.crash();
+    }
+    assertThat(advice).contains("--balsa-self-repair=false");
   }
 
   @Test
