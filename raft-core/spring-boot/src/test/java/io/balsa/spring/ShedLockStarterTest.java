@@ -1,5 +1,6 @@
 package io.balsa.spring;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.raft.server.JobLeases;
@@ -26,6 +27,7 @@ import org.springframework.context.annotation.Import;
 
 /** ShedLock's provider on a single server. The build runs the tests with Spring Boot 3 and 4. */
 @Timeout(120)
+@Tag("slow")
 final class ShedLockStarterTest {
   @Import(TemporaryRaftServer.class)
   @ImportAutoConfiguration({RaftAutoConfiguration.class, RaftLocksAutoConfiguration.class})

@@ -30,12 +30,14 @@ import java.util.Iterator;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The errors that connected clients receive when a member stops. */
 @Timeout(120)
+@Tag("slow")
 final class ServerShutdownTest {
   @TempDir private Path dir;
 

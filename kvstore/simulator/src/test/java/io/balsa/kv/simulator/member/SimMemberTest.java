@@ -38,6 +38,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The life cycle of whole members in virtual time. */
+@Tag("slow")
 final class SimMemberTest {
   private static final long MINUTE = 60 * World.SECOND;
 
@@ -105,7 +106,6 @@ final class SimMemberTest {
   }
 
   @Test
-  @Tag("slow")
   void repairSurvivesAPowerFailureBeforeEachChange() {
     startAll();
     for (int change = 1; change <= 40; change++) {
@@ -142,7 +142,6 @@ final class SimMemberTest {
 
   /** The log begins with earlier member lists, which also contain this member. With one of them, it might not find its leader again. */
   @Test
-  @Tag("slow")
   void refillNeverStoresAnEarlierMemberList() {
     members
         .subList(0, 2)

@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.balsa.raft.testkit.simulator.RunScope;
 import io.balsa.raft.testkit.simulator.SeedRunner;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A few seeds of {@code examples/bin/simulate --cluster}. */
+@Tag("slow")
 final class ClusterSimulationTest {
   private final SeedRunner runner = new ClusterSeeds();
 

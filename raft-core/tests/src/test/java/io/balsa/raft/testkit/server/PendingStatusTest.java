@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.testkit.world.World;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** States in which a cluster must not count as ready, and what its status says. */
+@Tag("slow")
 final class PendingStatusTest {
   private final World world = new World(1);
   private final Servers servers = new Servers(world);
