@@ -16,7 +16,11 @@ import io.balsa.kv.proto.admin.RevisionAtResponse;
 import io.balsa.kv.simulator.client.CallOracle;
 import io.balsa.kv.simulator.client.SimCall;
 import io.balsa.kv.simulator.history.History;
+import io.balsa.kv.simulator.member.MemberListener;
+import io.balsa.kv.simulator.member.MemberProcess;
 import io.balsa.kv.simulator.run.StoreRun;
+import io.balsa.raft.archive.LogPoint;
+import io.balsa.raft.model.Entry;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -26,7 +30,7 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /** Compares the console's folders and histories of keys with the cluster's history. */
-final class BrowsingOracle implements CallOracle {
+final class BrowsingOracle implements CallOracle, MemberListener {
   private static final String PROPERTY = "TrueConsole";
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();
@@ -37,9 +41,24 @@ final class BrowsingOracle implements CallOracle {
   /** The stamps that members have reported, by revision. */
   private final NavigableMap<Long, Stamp> stamps = new TreeMap<>();
 
+  private LogPoint lastCommand = new LogPoint(0, 0);
+  private boolean hasClockSteppedBack;
+
   BrowsingOracle(StoreRun run) {
     this.run = run;
     this.history = run.cluster().history();
+    run.cluster().addListener(this);
+  }
+
+  /** The reported stamps may all lie on one side of a step, so only the log shows each step. */
+  @Override
+  public void onApplying(MemberProcess process, List<Entry> commands) {
+    for (Entry command : commands) {
+      if (command.index() > lastCommand.index()) {
+        hasClockSteppedBack |= command.timeMillis() < lastCommand.timeMillis();
+        lastCommand = new LogPoint(command.index(), command.timeMillis());
+      }
+    }
   }
 
   @Override
@@ -64,7 +83,10 @@ final class BrowsingOracle implements CallOracle {
         stamps.values().stream().map(Stamp::timeMillis).filter(time -> time != 0).toList();
     // After a wrong clock, only the neighbors must agree. The archive's oracle knows which clocks
     // were right.
-    long first = Comparators.isInOrder(times, Comparator.naturalOrder()) ? 0 : found.getRevision();
+    long first =
+        !hasClockSteppedBack && Comparators.isInOrder(times, Comparator.naturalOrder())
+            ? 0
+            : found.getRevision();
     long last = first == 0 ? Long.MAX_VALUE : first + 1;
     stamps
         .subMap(first, true, Math.min(last, found.getHeader().getRevision()), true)
