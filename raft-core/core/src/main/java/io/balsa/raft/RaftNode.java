@@ -22,6 +22,7 @@ import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.spi.Transport;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -413,6 +414,14 @@ public final class RaftNode<R> implements AutoCloseable {
   /** Returns whether the log or the state machine waits for disk space. Unlike {@link NodeStatus#stall}, this has no delay. */
   public boolean isDiskFull() {
     return driver.isDiskFull();
+  }
+
+  /**
+   * Returns what keeps this node from following a leader, and what an operator can do about it: its directory was emptied, or disks
+   * were rolled back and the members' histories differ. The node also logs this text. Thread-safe, and doesn't block.
+   */
+  public Optional<String> problem() {
+    return driver.problem();
   }
 
   /** Returns the node's latest status, which may be slightly out of date. */

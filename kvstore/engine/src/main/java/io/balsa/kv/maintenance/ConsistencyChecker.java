@@ -38,7 +38,7 @@ public final class ConsistencyChecker {
 
   private final MemberContext context;
   private final StateHashTrail hashes;
-  private final long recoveredIndex;
+
   private final PeerCalls peers;
   private final BiConsumer<MemberId, Duration> roundTrips;
   private final CompletableFuture<Void> outvoted = new CompletableFuture<>();
@@ -51,7 +51,7 @@ public final class ConsistencyChecker {
       MemberContext context, PeerCalls peers, BiConsumer<MemberId, Duration> roundTrips) {
     this.context = context;
     this.hashes = context.state().stateHashes();
-    this.recoveredIndex = context.node().status().lastIndex();
+
     this.peers = peers;
     this.roundTrips = roundTrips;
     peers.serve(PeerMethod.STATE_HASH, (index, caller) -> answer(index.getValue()));
@@ -88,12 +88,7 @@ public final class ConsistencyChecker {
 
   /** Completes if this member may serve its present state, or the CORRUPT alarm is raised. Otherwise, fails with the reason. */
   CompletableFuture<Void> compare() {
-    // Entries of another history can pass for the leader's, so the comparison must cover them.
-    if (hashes.latest().index() < Math.min(recoveredIndex, context.node().status().lastIndex())) {
-      return CompletableFuture.failedFuture(
-          new IllegalStateException(
-              "the entries from before this member's start aren't applied yet"));
-    }
+
     Round round = new Round();
     round.start();
     return round.decided.thenComposeAsync(decided -> act(round), context.timers());

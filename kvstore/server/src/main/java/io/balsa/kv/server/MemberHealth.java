@@ -26,7 +26,12 @@ final class MemberHealth implements HealthSource {
 
   @Override
   public Optional<String> refusal() {
-    return member.fitness().problem();
+    return member
+        .node()
+        .problem()
+        .filter(any -> !member.hasLeader())
+        .map(problem -> "this member isn't ready: " + problem)
+        .or(member.fitness()::problem);
   }
 
   @Override

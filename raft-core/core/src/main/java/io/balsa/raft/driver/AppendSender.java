@@ -1,6 +1,5 @@
 package io.balsa.raft.driver;
 
-import io.balsa.raft.message.Message.AppendRequest;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
@@ -42,7 +41,7 @@ final class AppendSender {
 
   void send(Append append, OutboundBatch outbox) {
     if (append.prev().equals(append.last())) {
-      outbox.add(append.to(), group, request(append, append.prev(), List.of()));
+      outbox.add(append.to(), group, append.request(append.prev(), List.of()));
       return;
     }
     if (metrics.isEnabled()) {
@@ -96,14 +95,14 @@ final class AppendSender {
     for (int i = 0; i < entries.size(); i++) {
       long entryBytes = entries.get(i).sizeBytes();
       if (i > from && partBytes + entryBytes > host.config().appendBytesMax()) {
-        outbox.add(append.to(), group, request(append, prev, entries.subList(from, i)));
+        outbox.add(append.to(), group, append.request(prev, entries.subList(from, i)));
         prev = entries.get(i - 1).id();
         from = i;
         partBytes = 0;
       }
       partBytes += entryBytes;
     }
-    outbox.add(append.to(), group, request(append, prev, entries.subList(from, entries.size())));
+    outbox.add(append.to(), group, append.request(prev, entries.subList(from, entries.size())));
   }
 
   private void sendFromStore(Append append) {
@@ -115,7 +114,7 @@ final class AppendSender {
         if (entries.isEmpty() || !(endsWith(entries, append.last()) || log.holds(append.last()))) {
           return;
         }
-        host.peerSender().send(append.to(), group, request(append, prev, entries));
+        host.peerSender().send(append.to(), group, append.request(prev, entries));
         prev = entries.get(entries.size() - 1).id();
         executors.logReads().nextStep();
       }
@@ -124,11 +123,5 @@ final class AppendSender {
     } finally {
       executors.logReads().end();
     }
-  }
-
-  private static AppendRequest request(Append append, EntryId prev, List<Entry> entries) {
-    List<Entry> sent =
-        append.toWitness() ? entries.stream().map(Entry::forWitness).toList() : entries;
-    return new AppendRequest(append.term(), prev, sent, append.leaderCommit());
   }
 }

@@ -16,6 +16,7 @@ import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.protocol.ApplyRange;
 import io.balsa.raft.protocol.Input;
+import io.balsa.raft.protocol.log.Lineage;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
@@ -95,6 +96,9 @@ final class GroupApplier<R> {
   /** The time of the entry {@code applied}. Accessed only on the apply thread. */
   private long timeMillis;
 
+  /** The lineage through {@code applied}. Accessed only on the apply thread. */
+  private Lineage lineage;
+
   /**
    * The number of snapshots that wait to be installed. While a snapshot is waiting, queued ranges are skipped: the log
    * may already have been reset, and the snapshot contains the effects of the skipped entries.
@@ -156,6 +160,7 @@ final class GroupApplier<R> {
     this.applied = start.last();
     this.membership = start.membership();
     this.timeMillis = start.timeMillis();
+    this.lineage = Lineage.decode(start.lineage());
     this.queuedReads = new QueuedReads(context.applyQueue(), this::runOrDefer);
     this.logReader = new ApplicationLogReader(context, this::appliedIndex, firstIndex);
     this.submittedIndex = start.index();
@@ -410,6 +415,7 @@ final class GroupApplier<R> {
     }
     for (Entry entry : batch) {
       compaction.onApplied(entry);
+      lineage = lineage.with(entry);
       if (entry.kind() == Entry.Kind.MEMBERSHIP) {
         Failpoints.at(RaftFailpoint.MEMBERSHIP_BEFORE_APPLIED);
         membership = new MembershipEntry(entry.id(), Membership.decode(entry.payload()));
@@ -477,6 +483,7 @@ final class GroupApplier<R> {
     logReader.onAdvanced();
     membership = meta.membership();
     timeMillis = meta.timeMillis();
+    lineage = Lineage.decode(meta.lineage());
     compaction.onInstalled(meta.index());
     install.onRestored().run();
     proposals.onSnapshotInstalled(meta.index());
@@ -566,6 +573,6 @@ final class GroupApplier<R> {
   }
 
   SnapshotMeta meta() {
-    return new SnapshotMeta(applied, membership, timeMillis);
+    return new SnapshotMeta(applied, membership, timeMillis, lineage.encode());
   }
 }

@@ -304,6 +304,10 @@ public final class GroupDriver<R> {
     return eventHandler.stall();
   }
 
+  public Optional<String> problem() {
+    return eventHandler.problem();
+  }
+
   public boolean isDiskFull() {
     return eventHandler.isDiskFull();
   }
@@ -457,7 +461,12 @@ public final class GroupDriver<R> {
             context
                 .host()
                 .peerSender()
-                .wrap(group(), PreVoteResponse.excluded(status.term(), membership.id())))
+                .wrap(
+                    group(),
+                    PreVoteResponse.excluded(
+                        status.term(),
+                        membership.id(),
+                        status.lineage().through(status.commitIndex()).encode())))
         : Optional.empty();
   }
 

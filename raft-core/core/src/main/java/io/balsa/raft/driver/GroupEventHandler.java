@@ -104,6 +104,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
   private volatile boolean awaitsStart = true;
   private boolean touched;
   private boolean isDamaged;
+  private volatile Optional<String> problem = Optional.empty();
   private long nextProblemLogAt;
   private long deadline;
 
@@ -305,7 +306,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
         && isLogBacklogFull()) {
       return; // Raft tolerates lost messages.
     }
-    if (message instanceof InstallSnapshotRequest request) {
+    if (message instanceof InstallSnapshotRequest request && !core.contradicts(request.meta())) {
       if (!kindCheck.accepts(request)) {
         return;
       }
@@ -321,7 +322,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
       kindCheck.onMessage(message);
 
       stepUnlessDamaged(new Input.Received(from, directory, message), now);
-      core.takeProblem().ifPresent(problem -> logProblem(problem, now));
+      publishProblem(now);
     }
   }
 
@@ -337,10 +338,19 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     }
   }
 
-  private void logProblem(String problem, long now) {
-    if (now >= nextProblemLogAt) {
+  /** Thread-safe. */
+  Optional<String> problem() {
+    return problem;
+  }
+
+  private void publishProblem(long now) {
+    Optional<String> current = core.problem();
+    if (!current.equals(problem)) {
+      problem = current;
+    }
+    if (current.isPresent() && now >= nextProblemLogAt) {
       nextProblemLogAt = now + TimeUnit.MINUTES.toNanos(1);
-      log.error("{}/{}: {}", context.host().self(), group(), problem);
+      log.error("{}/{}: {}", context.host().self(), group(), current.get());
     }
   }
 

@@ -1,6 +1,7 @@
 package io.balsa.raft.driver;
 
 import io.balsa.raft.model.DataCorruptionException;
+import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HardState;
@@ -9,6 +10,7 @@ import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.protocol.log.Lineage;
 import io.balsa.raft.spi.LogStore;
 import java.util.List;
 import java.util.Optional;
@@ -112,15 +114,28 @@ public record GroupRecovery(
   }
 
   /** Describes the state at the last applied entry. */
-  SnapshotMeta appliedMeta(LogStore store, GroupId group) {
-    return new SnapshotMeta(applied, membership(), timeAt(store, group, applied.index()));
+  SnapshotMeta appliedMeta(LogStore store, GroupId group, Lineage lineage) {
+    return new SnapshotMeta(
+        applied,
+        membership(),
+        timeAt(store, group, applied.index()),
+        lineage.through(applied.index()).encode());
   }
 
   /** Returns the time of an entry or of the log's base. {@link #write} must have been persisted. */
   public long timeAt(LogStore store, GroupId group, long index) {
     return index == log.base().index()
         ? log.base().timeMillis()
-        : store.read(group, index, index + 1, 1).get(0).timeMillis();
+        : entryAt(store, group, index).timeMillis();
+  }
+
+  /** {@link #write} must have been persisted. */
+  Lineage lineage(LogStore store, GroupId group) {
+    return Lineage.of(log, index -> entryAt(store, group, index));
+  }
+
+  private static Entry entryAt(LogStore store, GroupId group, long index) {
+    return store.read(group, index, index + 1, 1).get(0);
   }
 
   EntryId lastEntry() {

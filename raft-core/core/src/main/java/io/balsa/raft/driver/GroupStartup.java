@@ -14,6 +14,7 @@ import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.protocol.CoreConfig;
 import io.balsa.raft.protocol.Input;
 import io.balsa.raft.protocol.RaftCore;
+import io.balsa.raft.protocol.log.Lineage;
 import io.balsa.raft.protocol.proposal.ProposalIds;
 import io.balsa.raft.spi.DurableStateMachine;
 import io.balsa.raft.spi.StateMachine;
@@ -136,7 +137,8 @@ final class GroupStartup<R> {
             appliedIndex,
             host.runtime().random().nextLong(),
             now);
-    core.restoreLastTime(recovery.timeAt(host.logStore(), group, log.lastIndex()));
+    Lineage lineage = recovery.lineage(host.logStore(), group);
+    core.restoreFromEntries(recovery.timeAt(host.logStore(), group, log.lastIndex()), lineage);
     host.observer().onRestored(group, core);
     Consumer<Input> inbox = input -> host.inbox().put(new InboxItems.Completion(group, input));
     EntryCache cache = new EntryCache(host.memory().cachedBytes(), log.lastIndex());
@@ -168,7 +170,7 @@ final class GroupStartup<R> {
             context,
             new LogCompaction(context, lastSnapshotIndex(recovery), appliedBytes(recovery)),
             () -> publishedStatus.current().firstIndex(),
-            recovery.appliedMeta(host.logStore(), group));
+            recovery.appliedMeta(host.logStore(), group, lineage));
     // A node applies only entries that are durable in its own log.
     applier.raiseLocalReadFloor(recovery.lastEntry());
     applier.raiseLocalReadFloor(log.hardState().lostThrough());

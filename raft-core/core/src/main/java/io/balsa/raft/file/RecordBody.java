@@ -66,7 +66,9 @@ final class RecordBody {
   }
 
   static long sizeOf(SnapshotMeta meta) {
-    return FIXED_BYTES + (long) meta.membership().membership().encode().size();
+    return FIXED_BYTES
+        + (long) meta.lineage().size()
+        + meta.membership().membership().encode().size();
   }
 
   static long sizeOfGroupState(GroupIndex group) {

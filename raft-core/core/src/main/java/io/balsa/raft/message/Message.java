@@ -34,17 +34,19 @@ public sealed interface Message {
    * proposed term of 0, the message isn't a response, and only tells the receiver that it was removed.
    *
    * @param excludedBy the id of the newest committed membership if it doesn't contain the receiver; otherwise empty
+   * @param lineage the {@linkplain SnapshotMeta#lineage lineage} of the sender's committed entries if the receiver isn't a member, so that
+   *     another history removes no node; otherwise empty
    */
   record PreVoteResponse(
-      long term, long proposedTerm, boolean granted, Optional<EntryId> excludedBy)
+      long term, long proposedTerm, boolean granted, Optional<EntryId> excludedBy, Bytes lineage)
       implements Message {
     public PreVoteResponse(long term, long proposedTerm, boolean granted) {
-      this(term, proposedTerm, granted, Optional.empty());
+      this(term, proposedTerm, granted, Optional.empty(), Bytes.EMPTY);
     }
 
     /** Tells a node that isn't a member, without a request, that the committed membership {@code by} excludes it. */
-    public static PreVoteResponse excluded(long term, EntryId by) {
-      return new PreVoteResponse(term, 0, false, Optional.of(by));
+    public static PreVoteResponse excluded(long term, EntryId by, Bytes lineage) {
+      return new PreVoteResponse(term, 0, false, Optional.of(by), lineage);
     }
   }
 
@@ -61,8 +63,11 @@ public sealed interface Message {
   /**
    * The AppendEntries RPC (Figure 2). A request without entries only checks whether the follower's log contains
    * {@code prev}.
+   *
+   * @param prevNonce the random number that identifies the term of {@code prev} in the leader's history; 0 if unknown
    */
-  record AppendRequest(long term, EntryId prev, List<Entry> entries, long leaderCommit)
+  record AppendRequest(
+      long term, EntryId prev, long prevNonce, List<Entry> entries, long leaderCommit)
       implements Message {
     public AppendRequest {
       entries = List.copyOf(entries);
@@ -94,6 +99,7 @@ public sealed interface Message {
    * @param retainLog whether the receiver must not compact its log, because another member is recovering from a
    *     snapshot. If the receiver becomes the leader, it must send that member the entries after the snapshot
    * @param directory the directory with which the receiver votes; 0 if the membership records none
+   * @param nonce the random number that identifies the leader's term; 0 if unknown
    */
   record HeartbeatRequest(
       long term,
@@ -102,7 +108,8 @@ public sealed interface Message {
       Optional<EntryId> learnerSince,
       boolean quiesce,
       boolean retainLog,
-      long directory)
+      long directory,
+      long nonce)
       implements Message {}
 
   /**
@@ -136,7 +143,7 @@ public sealed interface Message {
    * Tells a member whose history contradicts the leader's which members continue without it.
    *
    * @param directory the receiver's directory that holds the other history
-   * @param supporters the leader, and the members in contact that store entries of its term
+   * @param supporters the leader, and the voters in contact that store entries of its term
    */
   record Outvoted(long term, long directory, List<NodeId> supporters) implements Message {
     public Outvoted {

@@ -28,6 +28,9 @@ final class MessageSize {
     if (message instanceof Message.Introduction introduction) {
       return (long) OVERHEAD_BYTES + introduction.state().size();
     }
+    if (message instanceof Message.PreVoteResponse response) {
+      return (long) OVERHEAD_BYTES + response.lineage().size();
+    }
     return OVERHEAD_BYTES; // no other message has a payload
   }
 
@@ -49,6 +52,9 @@ final class MessageSize {
 
   private static long ofChunk(Message.InstallSnapshotRequest request) {
     Bytes membership = request.meta().membership().membership().encode();
-    return (long) OVERHEAD_BYTES + request.chunk().size() + membership.size();
+    return (long) OVERHEAD_BYTES
+        + request.chunk().size()
+        + membership.size()
+        + request.meta().lineage().size();
   }
 }

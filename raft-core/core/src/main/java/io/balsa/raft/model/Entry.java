@@ -3,7 +3,8 @@ package io.balsa.raft.model;
 import java.util.Objects;
 
 /**
- * A log entry. The payload is a command or an encoded membership. A no-op has an empty payload.
+ * A log entry. The payload is a command or an encoded membership. The no-op that begins a term holds 8 random bytes, which
+ * identify this term; other no-ops are empty.
  *
  * @param timeMillis when the leader appended the entry, in milliseconds since 1970 by its wall clock, but not before the
  *     previous entry, unless that is more than {@link #SKEW_MILLIS} ahead. It is the same on all replicas. 0 means unknown, and is what the factories set
@@ -17,7 +18,7 @@ public record Entry(EntryId id, Kind kind, Bytes payload, long timeMillis) {
 
   /** The kind of a log entry. */
   public enum Kind {
-    /** An entry without a payload. A new leader appends it to find out which entries are committed (paper §8). */
+    /** An entry without an effect. A new leader appends it to find out which entries are committed (paper §8). */
     NOOP(0),
     COMMAND(1),
     /** A {@link Membership}, which takes effect as soon as the entry is appended (thesis §4.1). */

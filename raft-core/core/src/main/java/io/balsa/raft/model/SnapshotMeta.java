@@ -8,8 +8,11 @@ import java.util.Objects;
  * describes the base of a log: the entry that precedes the log's first entry.
  *
  * @param timeMillis the {@linkplain Entry#timeMillis time} of the entry {@code last}
+ * @param lineage identifies the history that led to {@code last}, so that members notice disks that were rolled back. Stores and
+ *     transports must keep these opaque bytes, at most 2 KiB. Empty if unknown
  */
-public record SnapshotMeta(EntryId last, MembershipEntry membership, long timeMillis) {
+public record SnapshotMeta(
+    EntryId last, MembershipEntry membership, long timeMillis, Bytes lineage) {
   /** The base of an empty log whose group has no known members. */
   public static final SnapshotMeta NONE =
       new SnapshotMeta(EntryId.ZERO, new MembershipEntry(EntryId.ZERO, Membership.NONE));
@@ -17,6 +20,7 @@ public record SnapshotMeta(EntryId last, MembershipEntry membership, long timeMi
   public SnapshotMeta {
     Objects.requireNonNull(last, "last");
     Objects.requireNonNull(membership, "membership");
+    Objects.requireNonNull(lineage, "lineage");
     Invariant.check(
         membership.id().index() <= last.index(),
         "a snapshot that ends at %s can't contain the later membership entry %s",
@@ -24,7 +28,12 @@ public record SnapshotMeta(EntryId last, MembershipEntry membership, long timeMi
         membership.id());
   }
 
-  /** Describes a snapshot whose time is unknown. */
+  /** Describes a snapshot whose lineage is unknown. */
+  public SnapshotMeta(EntryId last, MembershipEntry membership, long timeMillis) {
+    this(last, membership, timeMillis, Bytes.EMPTY);
+  }
+
+  /** Describes a snapshot whose time and lineage are unknown. */
   public SnapshotMeta(EntryId last, MembershipEntry membership) {
     this(last, membership, 0);
   }
@@ -34,7 +43,7 @@ public record SnapshotMeta(EntryId last, MembershipEntry membership, long timeMi
   }
 
   public SnapshotMeta withTime(long newTimeMillis) {
-    return new SnapshotMeta(last, membership, newTimeMillis);
+    return new SnapshotMeta(last, membership, newTimeMillis, lineage);
   }
 
   public long index() {

@@ -106,9 +106,9 @@ final class BlankDiskGuard {
     boolean hadOtherDirectory =
         heartbeat.directory() != 0 && heartbeat.directory() != state.host.directory();
     if (hadOtherDirectory && !state.config.refillEmptyDirectory()) {
-      state.problem =
+      state.reportProblem(
           "this voter has run with directory %s, but its present directory is empty. If its volume isn't mounted, mount it. If the data is lost, restart with the setting refill-empty-directory to copy it from the other members"
-              .formatted(HostIdentity.format(heartbeat.directory()));
+              .formatted(HostIdentity.format(heartbeat.directory())));
       return;
     }
     Optional<Sponsor> newSponsor =

@@ -5,7 +5,9 @@ import io.balsa.raft.message.Message.AppendAccepted;
 import io.balsa.raft.message.Message.AppendRequest;
 import io.balsa.raft.message.Message.Contradiction;
 import io.balsa.raft.message.Message.HeartbeatRequest;
+import io.balsa.raft.message.Message.InstallSnapshotRequest;
 import io.balsa.raft.message.Message.Outvoted;
+import io.balsa.raft.message.Message.PreVoteResponse;
 import io.balsa.raft.message.Message.ProposeAccepted;
 import io.balsa.raft.message.Message.ReadIndexRequest;
 import io.balsa.raft.message.Message.ReadIndexResponse;
@@ -14,8 +16,11 @@ import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
-import io.balsa.raft.protocol.RoleState.Dissent;
+import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.protocol.RoleState.FollowerState;
 import io.balsa.raft.protocol.RoleState.LeaderState;
+import io.balsa.raft.protocol.log.Lineage;
+import io.balsa.raft.protocol.membership.Epochs;
 import io.balsa.raft.protocol.quorum.JointQuorum;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,12 +33,13 @@ final class ContradictionGuard {
    * committed entries, or a second leader of a term.
    *
    *   follower                                          leader
-   *   a term in a message contradicts its commits
+   *   a term or a nonce (see Lineage) contradicts its log
    *   refuses this leader           ── Contradiction ─► ignores this member; also after an acknowledgement beyond its log
-   *                                 ◄─── Outvoted ───── still leads an election timeout later, and names its supporters
+   *                                 ◄─── Outvoted ───── has a quorum without it, and names its supporters
    *   stops, if these are a quorum of its own voters
    *
-   * A leader's word alone isn't enough, because it may have returned to a membership in which it was the only voter.
+   * A leader's word alone isn't enough, because it may have returned to a membership in which it was the only voter. In the
+   * opposite case, the supporters are unknown to the follower. It then keeps its data, but no longer campaigns.
    */
 
   private final CoreState state;
@@ -53,7 +59,10 @@ final class ContradictionGuard {
    * @throws DataCorruptionException if a majority continues with another history than this node's
    */
   boolean admits(NodeId from, long directory, Message message) {
-    boolean isForOtherRules = !(message instanceof Contradiction || message instanceof Outvoted);
+    boolean isForOtherRules =
+        !(message instanceof Contradiction
+            || message instanceof Outvoted
+            || message instanceof InstallSnapshotRequest);
     if (message.term() != state.term()) {
       return isForOtherRules;
     }
@@ -81,8 +90,13 @@ final class ContradictionGuard {
       onOutvoted(from, verdict);
       return false;
     }
-    if (!contradictsCommits(message)) {
+    if (!contradicts(message)) {
       return true;
+    }
+    if (refusedTerm != state.term() && !state.hasYielded) {
+      state.reportProblem(
+          finding(from)
+              + ". Start all members: if a majority agrees, the others are repaired. If this lasts, no history has a majority: recover the cluster from the member whose data you want to keep");
     }
     refuseLeader();
     state.outbox.sendAfterPersist(from, new Contradiction(state.term()));
@@ -90,72 +104,122 @@ final class ContradictionGuard {
   }
 
   /** Compares each entry that a leader's message names. A leader grants reads only at entries of its own term. */
-  private boolean contradictsCommits(Message message) {
+  private boolean contradicts(Message message) {
+    boolean isRefused = refusedTerm == state.term();
     if (message instanceof AppendRequest append) {
-      return contradictsCommits(append.prev()) || contradictsCommits(append.entries());
+      return isRefused
+          || contradicts(append.prev(), append.prevNonce())
+          || contradicts(append.entries());
     } else if (message instanceof HeartbeatRequest heartbeat) {
-      return contradictsCommits(heartbeat.leaderCommit());
+      return isRefused
+          || isUsedTwice(heartbeat.term(), heartbeat.nonce())
+          || contradicts(heartbeat.leaderCommit(), Lineage.UNKNOWN);
     } else if (message instanceof ReadIndexResponse read) {
-      return contradictsCommits(new EntryId(read.term(), read.readIndex()));
+      return isRefused || contradicts(new EntryId(read.term(), read.readIndex()), Lineage.UNKNOWN);
+    } else if (message instanceof ProposeAccepted accepted) {
+      return isRefused || contradicts(accepted.first(), Lineage.UNKNOWN);
     }
-    return message instanceof ProposeAccepted accepted && contradictsCommits(accepted.first());
+    return message instanceof InstallSnapshotRequest request && contradicts(request.meta());
   }
 
-  private boolean contradictsCommits(List<Entry> entries) {
-    for (int i = 0;
-        i < entries.size() && entries.get(i).index() <= state.positions.commitIndex();
-        i++) {
-      if (contradictsCommits(entries.get(i).id())) {
+  private boolean contradicts(List<Entry> entries) {
+    for (int i = 0; i < entries.size() && entries.get(i).index() <= state.log.lastIndex(); i++) {
+      if (contradicts(entries.get(i).id(), Lineage.nonceIn(entries.get(i)))) {
         return true;
       }
     }
     return false;
   }
 
-  private boolean contradictsCommits(EntryId id) {
-    return refusedTerm == state.term()
-        || (id.term() > 0 && state.log.contradicts(id, state.positions.commitIndex()));
+  boolean contradicts(SnapshotMeta snapshot) {
+    return contradicts(snapshot.last(), Lineage.decode(snapshot.lineage()));
   }
 
+  /** Compares a history that is committed through {@code last}, also if that is far beyond this node's log. */
+  private boolean contradicts(EntryId last, Lineage other) {
+    long common = Math.min(last.index(), state.positions.commitIndex());
+    return contradicts(last, other.nonceAt(last.index()))
+        || Lineage.differ(state.lineage.nonceAt(common), other.nonceAt(common));
+  }
+
+  private boolean contradicts(EntryId id, long nonce) {
+    long commitIndex = state.positions.commitIndex();
+    return isUsedTwice(id.term(), nonce)
+        || (id.index() <= commitIndex && Lineage.differ(state.lineage.nonceAt(id.index()), nonce))
+        || (id.term() > 0 && state.log.contradicts(id, commitIndex));
+  }
+
+  /** Also counts for entries that aren't committed, because they would pass for the leader's (Log Matching). */
+  private boolean isUsedTwice(long term, long nonce) {
+    return Lineage.differ(state.lineage.nonceOfTerm(term), nonce);
+  }
+
+  /** @throws DataCorruptionException if this node has committed another history while the snapshot's last chunk was written */
+  void checkStored(SnapshotMeta snapshot) {
+    if (contradicts(snapshot)) {
+      throw new DataCorruptionException(finding("the snapshot that it has stored"));
+    }
+  }
+
+  /** Returns whether the message calls this node no member, but comes from another history. Only a recovery may do that. */
+  boolean excludesFromOtherHistory(NodeId from, Message message) {
+    if (!(message instanceof PreVoteResponse response)
+        || Epochs.of(message.term()) != Epochs.of(state.term())) {
+      return false;
+    }
+    Lineage other = Lineage.decode(response.lineage());
+    if (!contradicts(other.latestStart(), other)) {
+      return false;
+    }
+    state.reportProblem(
+        finding(from)
+            + ". This node is no member in that history. To keep that history, add this node there with an empty directory. To keep this one, recover the cluster from this node");
+    return true;
+  }
+
+  /** A pre-vote continues, because the refused leader's heartbeats would otherwise end each one on a long link. */
   private void refuseLeader() {
     refusedTerm = state.term();
-    roles.clearLeader(roles.becomeFollower(state.term(), Optional.empty()));
+    if (state.role instanceof FollowerState follower) {
+      roles.clearLeader(follower);
+    }
   }
 
   private void onOutvoted(NodeId leader, Outvoted verdict) {
-    long commitIndex = state.positions.commitIndex();
-    Membership own = state.memberships.at(commitIndex).membership();
-    String finding =
-        "the entries that %s has committed through %s contradict the log of %s, because a disk was restored from an older copy"
-            .formatted(state.self(), state.log.idAt(commitIndex), leader);
-    if (new JointQuorum(own).isMetBy(verdict.supporters()::contains)) {
+    Membership own = state.memberships.at(state.positions.commitIndex()).membership();
+    List<NodeId> supporters = verdict.supporters();
+    if (new JointQuorum(own).isMetBy(supporters::contains)) {
       throw new DataCorruptionException(
-          finding
-              + ". The majority "
-              + verdict.supporters()
-              + " continues without them, so acknowledged writes may be lost");
+          "%s. The majority %s continues without them, so acknowledged writes may be lost"
+              .formatted(finding(leader), supporters));
     }
     refuseLeader();
-    state.problem =
-        "%s. %s follow that log, but are no majority of the voters %s. Decide which history to keep, and start the members of the other one with empty directories"
-            .formatted(finding, verdict.supporters(), own.voters());
+    state.hasYielded |= 2 * supporters.size() > own.voters().size();
+    state.reportProblem(
+        "%s. %s follow that history, but are no majority of this node's voters %s. Decide which history to keep, and start the members of the other one with empty directories"
+            .formatted(finding(leader), supporters, own.voters()));
+  }
+
+  private String finding(Object other) {
+    return "the entries of %s, committed through %s, contradict those of %s, because a disk was restored from an older copy"
+        .formatted(state.self(), state.log.idAt(state.positions.commitIndex()), other);
   }
 
   // ---- At the leader
 
   private boolean admitsMember(LeaderState leader, NodeId from, long directory, Message message) {
-    Dissent dissent = leader.dissents.get(from);
-    if (dissent != null && dissent.directory() == directory && !isFromBlankNode(message)) {
-      // By then, check-quorum has deposed a leader that needs this member.
-      if (state.now - dissent.since() >= state.config.electionTimeoutNanos()) {
-        state.outbox.send(from, new Outvoted(state.term(), directory, supporters(leader)));
+    Long dissenting = leader.dissents.get(from);
+    if (dissenting != null && dissenting == directory && !isFromBlankNode(message)) {
+      List<NodeId> supporters = supporters(leader);
+      if (state.quorum().isMetBy(supporters::contains)) {
+        state.outbox.send(from, new Outvoted(state.term(), directory, supporters));
       }
       return false;
     }
     if (message instanceof Contradiction
         || (message instanceof AppendAccepted accepted
             && accepted.matchIndex() > state.log.lastIndex())) {
-      leader.dissents.put(from, new Dissent(directory, state.now));
+      leader.dissents.put(from, directory);
       return false;
     }
     leader.dissents.remove(from);
@@ -170,7 +234,8 @@ final class ContradictionGuard {
     List<NodeId> supporters = new ArrayList<>(List.of(state.self()));
     leader.progress.forEach(
         (member, progress) -> {
-          if (progress.matchIndex() >= leader.firstIndexOfTerm
+          if (state.membership().isVoter(member)
+              && progress.matchIndex() >= leader.firstIndexOfTerm
               && state.now - progress.lastContactAt() < state.config.electionTimeoutNanos()
               && !leader.dissents.containsKey(member)) {
             supporters.add(member);

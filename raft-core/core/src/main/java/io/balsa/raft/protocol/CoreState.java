@@ -1,6 +1,7 @@
 package io.balsa.raft.protocol;
 
 import io.balsa.raft.invariant.Invariant;
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
@@ -16,6 +17,7 @@ import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.protocol.election.ElectionTimer;
 import io.balsa.raft.protocol.election.LeaderStickiness;
 import io.balsa.raft.protocol.log.ApplyLag;
+import io.balsa.raft.protocol.log.Lineage;
 import io.balsa.raft.protocol.log.LogPositions;
 import io.balsa.raft.protocol.log.LogSizes;
 import io.balsa.raft.protocol.log.LogTerms;
@@ -29,6 +31,7 @@ import io.balsa.raft.protocol.replication.InflightWindow;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
@@ -88,8 +91,18 @@ final class CoreState {
 
   RoleState role;
 
-  /** See {@link RaftCore#takeProblem}. */
-  String problem = "";
+  /** The lineage of the whole log. */
+  Lineage lineage;
+
+  private final SplittableRandom nonces;
+
+  /** See {@link RaftCore#problem}. It is solved when the commit index passes {@link #problemIndex}. */
+  private String problem = "";
+
+  private long problemIndex = -1;
+
+  /** Whether a quorum with unknown voters has outvoted this node. Its own quorum would serve a second history. */
+  boolean hasYielded;
 
   /** Whether the leader has forbidden log compaction, because a member is recovering from a snapshot. */
   boolean mustRetainLog;
@@ -126,6 +139,8 @@ final class CoreState {
     this.group = replica.group();
     this.config = replica.settings();
     this.log = new LogTerms(restored.base().last(), restored.termStarts(), restored.lastIndex());
+    this.lineage = Lineage.decode(restored.base().lineage());
+    this.nonces = new SplittableRandom(seed).split();
     this.sizes = new LogSizes(restored.base().index(), restored.lastIndex());
     this.writes = new PendingWrites(restored.lastIndex());
     this.positions = new LogPositions(appliedIndex);
@@ -163,6 +178,19 @@ final class CoreState {
         "the log ends with %s, but the current term is %d",
         log.last(),
         term);
+  }
+
+  Bytes committedLineage() {
+    return lineage.through(positions.commitIndex()).encode();
+  }
+
+  void reportProblem(String description) {
+    problem = description;
+    problemIndex = positions.commitIndex();
+  }
+
+  Optional<String> problem() {
+    return problemIndex == positions.commitIndex() ? Optional.of(problem) : Optional.empty();
   }
 
   InflightWindow inflightWindow() {
@@ -258,6 +286,7 @@ final class CoreState {
         && (isVotersDirectory(self(), host.directory()) || quorum.isMetBy(self()::equals))
         && !isWitness()
         && !isRemoved()
+        && !hasYielded
         && (isVoter()
             || (current.id().index() > positions.commitIndex()
                 && memberships.at(current.id().index() - 1).membership().isVoter(self())));
@@ -334,9 +363,13 @@ final class CoreState {
     persistHardState();
   }
 
-  /** Writes the commit hint if it is at least {@code lagMin} entries behind the commit index. */
+  /**
+   * Writes the commit hint if it is at least {@code lagMin} entries behind the commit index, or in an earlier term. After a restart,
+   * the {@link ContradictionGuard} then still defends the latest term.
+   */
   void persistCommitHint(long lagMin) {
-    if (positions.commitIndex() - commitHint.index() >= lagMin) {
+    long lag = positions.commitIndex() - commitHint.index();
+    if (lag >= lagMin || (lag > 0 && log.termAt(positions.commitIndex()) > commitHint.term())) {
       commitHint = log.idAt(positions.commitIndex());
       persistHardState();
     }
@@ -344,6 +377,11 @@ final class CoreState {
 
   private void persistHardState() {
     outbox.persist(new HardState(term, votedFor, lostThrough, commitHint));
+  }
+
+  /** Appends the no-op with which a new leader begins its term. */
+  void appendFirstOfTerm(EntryId id) {
+    appendNew(Lineage.firstEntry(id, nonces.nextLong(1, Long.MAX_VALUE)));
   }
 
   /** Gives a leader's new entry its time, and appends it. */
@@ -370,6 +408,7 @@ final class CoreState {
       truncateFrom(entry.index());
     }
     log.append(entry.id());
+    lineage = lineage.with(entry);
     lastTimeMillis = entry.timeMillis();
     sizes.append(entry.sizeBytes());
     outbox.persist(entry);
@@ -387,6 +426,7 @@ final class CoreState {
         fromIndex,
         positions.commitIndex());
     log.truncateFrom(fromIndex);
+    lineage = lineage.through(fromIndex - 1);
     sizes.truncateFrom(fromIndex);
     writes.truncateFrom(fromIndex);
     if (memberships.truncateFrom(fromIndex)) {
@@ -398,6 +438,7 @@ final class CoreState {
   void install(SnapshotMeta meta) {
     writes.truncateFrom(meta.index() + 1);
     log.reset(meta.last());
+    lineage = Lineage.decode(meta.lineage());
     lastTimeMillis = meta.timeMillis();
     sizes.reset(meta.index());
     memberships.reset(meta.membership());
@@ -421,6 +462,7 @@ final class CoreState {
     log.compactThrough(throughIndex);
     sizes.compactThrough(throughIndex);
     memberships.compactThrough(throughIndex);
-    outbox.compact(new SnapshotMeta(log.base(), membership));
+    outbox.compact(
+        new SnapshotMeta(log.base(), membership, 0, lineage.through(throughIndex).encode()));
   }
 }

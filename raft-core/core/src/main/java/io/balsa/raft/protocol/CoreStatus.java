@@ -5,6 +5,7 @@ import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.Participation;
 import io.balsa.raft.model.Role;
+import io.balsa.raft.protocol.log.Lineage;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -42,4 +43,5 @@ public record CoreStatus(
     SortedMap<NodeId, Long> matchIndex,
     SortedSet<NodeId> missingVoters,
     boolean quiescent,
-    EntryId lastForVoting) {}
+    EntryId lastForVoting,
+    Lineage lineage) {}

@@ -5,6 +5,7 @@ import io.balsa.raft.message.Message.PreVoteResponse;
 import io.balsa.raft.message.Message.TimeoutNow;
 import io.balsa.raft.message.Message.VoteRequest;
 import io.balsa.raft.message.Message.VoteResponse;
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.protocol.RoleState.CandidateState;
@@ -89,7 +90,9 @@ final class ElectionRules {
             && !state.stickiness.blocksVoteFor(from, state.now)
             && !takesPrecedenceOver(from, request);
     Optional<EntryId> exclusion = state.removal.exclusionOf(from, state.positions.commitIndex());
-    state.outbox.send(from, new PreVoteResponse(state.term(), request.term(), granted, exclusion));
+    Bytes lineage = state.membership().contains(from) ? Bytes.EMPTY : state.committedLineage();
+    state.outbox.send(
+        from, new PreVoteResponse(state.term(), request.term(), granted, exclusion, lineage));
   }
 
   /**

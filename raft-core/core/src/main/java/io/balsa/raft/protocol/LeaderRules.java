@@ -266,7 +266,8 @@ final class LeaderRules {
   private void sendAppend(
       LeaderState leader, NodeId to, EntryId prev, EntryId last, long commitIndex) {
     boolean toWitness = state.membership().isWitness(to) || isRemovedWitness(leader, to);
-    state.outbox.send(new Send.Append(to, state.term(), prev, last, commitIndex, toWitness));
+    state.outbox.send(
+        new Send.Append(to, state.term(), prev, last, state.lineage, commitIndex, toWitness));
   }
 
   private static boolean isRemovedWitness(LeaderState leader, NodeId node) {
@@ -560,7 +561,8 @@ final class LeaderRules {
                 : Optional.empty(),
             quiesce,
             mustRetainLog(leader),
-            state.directoryOf(peer)));
+            state.directoryOf(peer),
+            state.lineage.nonceOfTerm(state.term())));
   }
 
   /**

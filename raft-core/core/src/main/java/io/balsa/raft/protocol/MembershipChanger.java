@@ -347,6 +347,8 @@ final class MembershipChanger {
   private void notifyRemoved(NodeId member) {
     Optional<EntryId> exclusion = state.removal.exclusionOf(member, state.positions.commitIndex());
     exclusion.ifPresent(
-        by -> state.outbox.send(member, PreVoteResponse.excluded(state.term(), by)));
+        by ->
+            state.outbox.send(
+                member, PreVoteResponse.excluded(state.term(), by, state.committedLineage())));
   }
 }

@@ -26,8 +26,10 @@ import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.Role;
 import io.balsa.raft.model.Role.Stall;
+import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.protocol.RoleState.FollowerState;
 import io.balsa.raft.protocol.RoleState.LeaderState;
+import io.balsa.raft.protocol.log.Lineage;
 import io.balsa.raft.protocol.membership.Epochs;
 import java.time.Duration;
 import java.util.List;
@@ -137,9 +139,10 @@ public final class RaftCore {
         + state.health.allowanceNanos(COMMIT_HINT_IDLE_WRITES);
   }
 
-  /** Sets the time of the restored log's last entry. Call this method before the first input. */
-  public void restoreLastTime(long timeMillis) {
-    state.lastTimeMillis = timeMillis;
+  /** Sets what only the restored log's entries tell: the time of the last one, and the lineage. Call this before the first input. */
+  public void restoreFromEntries(long lastTimeMillis, Lineage lineage) {
+    state.lastTimeMillis = lastTimeMillis;
+    state.lineage = lineage;
   }
 
   /** Sets the milliseconds since 1970, which may jump. They are only copied into new entries, and decide nothing. */
@@ -168,11 +171,17 @@ public final class RaftCore {
     return state.health.logWriteStall(state.now);
   }
 
-  /** Returns why an input since the last call has kept this node from following its leader, if only an operator can change that. */
-  public Optional<String> takeProblem() {
-    String problem = state.problem;
-    state.problem = "";
-    return problem.isEmpty() ? Optional.empty() : Optional.of(problem);
+  /** Returns what keeps this node from following a leader, and what an operator can do about it. */
+  public Optional<String> problem() {
+    return state.problem();
+  }
+
+  /**
+   * Returns whether a snapshot belongs to another history than this node's. The driver must not store it, and passes the
+   * request to {@link #step} instead.
+   */
+  public boolean contradicts(SnapshotMeta snapshot) {
+    return contradictionGuard.contradicts(snapshot);
   }
 
   /** Returns the duration of the slowest recent write of the log. */
@@ -300,7 +309,8 @@ public final class RaftCore {
         matchIndex,
         state.host.missing(),
         quiescence.isQuiescent(),
-        state.lastForVoting());
+        state.lastForVoting(),
+        state.lineage);
   }
 
   private Participation participation() {
@@ -325,6 +335,7 @@ public final class RaftCore {
     } else if (input instanceof Input.SnapshotIncoming incoming) {
       state.incomingSnapshotIndex = incoming.throughIndex();
     } else if (input instanceof Input.SnapshotReceived received) {
+      contradictionGuard.checkStored(received.meta());
       followerRules.onSnapshotReceived(received.from(), received.meta());
     } else if (input instanceof Input.Identified identified) {
       state.host = identified;
@@ -425,7 +436,9 @@ public final class RaftCore {
         && Epochs.areRivals(message.term(), state.term())) {
       return; // The sender's history comes from a separate recovery.
     }
-    detectRemoval(message);
+    if (!contradictionGuard.excludesFromOtherHistory(from, message)) {
+      detectRemoval(message);
+    }
     if (blankDiskGuard.isPending() && !blankDiskGuard.admits(from, message)) {
       return;
     }

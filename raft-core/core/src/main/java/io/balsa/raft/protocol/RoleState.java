@@ -116,8 +116,8 @@ sealed interface RoleState {
     /** The end of the log when the first request of each start with a blank disk arrived, by the id of the request. */
     final Map<Long, Long> blankSince = new TreeMap<>();
 
-    /** The members whose history contradicts this leader's. See {@link ContradictionGuard}. */
-    final Map<NodeId, Dissent> dissents = new TreeMap<>();
+    /** The directory of each member whose history contradicts this leader's. */
+    final Map<NodeId, Long> dissents = new TreeMap<>();
 
     final LeaderLease lease;
     final UncommittedBytes uncommitted;
@@ -183,9 +183,6 @@ sealed interface RoleState {
    * @param isWitness whether the member was a witness, which the membership no longer shows
    */
   record Removal(long throughIndex, long deadline, boolean isWitness) {}
-
-  /** A member's directory that contradicts the leader, and the time at which the leader has noticed it. */
-  record Dissent(long directory, long since) {}
 
   /** A requested leadership transfer. */
   record Transfer(NodeId target, long deadline, boolean timeoutNowSent) {}

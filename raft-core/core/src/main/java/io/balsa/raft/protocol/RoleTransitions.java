@@ -3,7 +3,6 @@ package io.balsa.raft.protocol;
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.message.Message.PreVoteRequest;
 import io.balsa.raft.message.Message.VoteRequest;
-import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RejectReason;
@@ -147,7 +146,7 @@ final class RoleTransitions {
     state.role = leader;
     state.electionTimer.resetBackoff();
     state.deduplicator = new ProposalDeduplicator(state.term());
-    state.appendNew(Entry.noop(noop));
+    state.appendFirstOfTerm(noop);
   }
 
   /** Ends the current role: rejects pending reads, which are safe to retry. Forwarded proposals remain pending. */

@@ -1,8 +1,11 @@
 package io.balsa.raft.protocol;
 
 import io.balsa.raft.message.Message;
+import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.protocol.log.Lineage;
+import java.util.List;
 
 /** An outgoing message. */
 public sealed interface Send {
@@ -16,11 +19,24 @@ public sealed interface Send {
    * them in one or more consecutive {@code AppendRequest}s. If the log still contains {@code last}, all earlier entries
    * are also unchanged (Log Matching). Otherwise, the driver drops the message.
    *
-   * @param toWitness whether the driver omits the commands; see {@link io.balsa.raft.model.Entry#forWitness}
+   * @param toWitness whether the driver omits the commands; see {@link Entry#forWitness}
    */
   record Append(
-      NodeId to, long term, EntryId prev, EntryId last, long leaderCommit, boolean toWitness)
-      implements Send {}
+      NodeId to,
+      long term,
+      EntryId prev,
+      EntryId last,
+      Lineage lineage,
+      long leaderCommit,
+      boolean toWitness)
+      implements Send {
+    /** Returns the request for those of the entries that follow {@code after}. */
+    public Message.AppendRequest request(EntryId after, List<Entry> entries) {
+      List<Entry> sent = toWitness ? entries.stream().map(Entry::forWitness).toList() : entries;
+      return new Message.AppendRequest(
+          term, after, lineage.nonceAt(after.index()), sent, leaderCommit);
+    }
+  }
 
   /**
    * Sends a snapshot that covers at least all entries through {@code atLeast}, because the peer needs compacted

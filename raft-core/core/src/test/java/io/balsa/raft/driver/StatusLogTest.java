@@ -13,6 +13,7 @@ import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.Participation;
 import io.balsa.raft.model.Role;
 import io.balsa.raft.protocol.CoreStatus;
+import io.balsa.raft.protocol.log.Lineage;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -142,6 +143,7 @@ class StatusLogTest {
         new TreeMap<>(),
         new TreeSet<>(),
         false,
-        EntryId.ZERO);
+        EntryId.ZERO,
+        Lineage.EMPTY);
   }
 }

@@ -103,7 +103,7 @@ final class CoreUnderTest {
 
   /** Returns an append whose entries, of the given terms, follow {@code prev}. */
   static AppendRequest append(long term, EntryId prev, long commit, long... terms) {
-    return new AppendRequest(term, prev, entries(prev.index() + 1, terms), commit);
+    return new AppendRequest(term, prev, 0, entries(prev.index() + 1, terms), commit);
   }
 
   /** Returns a heartbeat to a voter from an older version, which does not send the term of the commit index. */
@@ -113,7 +113,7 @@ final class CoreUnderTest {
 
   static HeartbeatRequest heartbeat(
       long term, EntryId commit, Optional<EntryId> learnerSince, long sequence) {
-    return new HeartbeatRequest(term, commit, sequence, learnerSince, false, false, 0);
+    return new HeartbeatRequest(term, commit, sequence, learnerSince, false, false, 0, 0);
   }
 
   static HeartbeatResponse heartbeatResponse(long term, long sequence) {

@@ -487,7 +487,7 @@ class PaperFigure2Test {
       CoreUnderTest leader = leader(1);
       leader.acknowledge(B, 1);
       assertThat(leader.propose("x"))
-          .contains("persist #3 2@t2 \"x\"", "proposals 1 accepted at 2@t2")
+          .contains("persist #3 t2 vote=a commit=1@t2 2@t2 \"x\"", "proposals 1 accepted at 2@t2")
           .noneMatch(line -> line.startsWith("apply"));
       leader.completeWrites();
       assertThat(leader.acknowledge(B, 2)).contains("apply 2..2");

@@ -128,7 +128,7 @@ class PaperSectionsTest {
     CoreUnderTest node = follower(1, 1);
     Membership four = Membership.ofVoters(List.of(A, B, C, D));
     Entry entry = Entry.membership(id(2, 1), four);
-    node.receive(B, new AppendRequest(1, id(1, 1), List.of(entry), 0));
+    node.receive(B, new AppendRequest(1, id(1, 1), 0, List.of(entry), 0));
     assertThat(node.status().membership().membership()).isEqualTo(four);
     node.receive(C, append(2, id(1, 1), 0, 2));
     assertThat(node.status().membership().membership().voters()).containsExactly(A, B, C);

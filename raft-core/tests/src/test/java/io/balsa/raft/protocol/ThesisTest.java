@@ -130,7 +130,7 @@ class ThesisTest {
   void removedVoterStartsElectionsUntilRemovalIsCommitted() {
     CoreUnderTest node = follower(1, 1);
     Entry removal = Entry.membership(id(2, 1), Membership.ofVoters(List.of(B, C)));
-    node.receive(B, new AppendRequest(1, id(1, 1), List.of(removal), 1));
+    node.receive(B, new AppendRequest(1, id(1, 1), 0, List.of(removal), 1));
     node.completeWrites();
     assertThat(node.electionTimeout())
         .containsExactly(

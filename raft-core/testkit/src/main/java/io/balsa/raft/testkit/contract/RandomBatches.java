@@ -10,6 +10,7 @@ import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.protocol.log.Lineage;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -76,7 +77,7 @@ public final class RandomBatches {
   private Entry entry(GroupId group, EntryId id) {
     Entry entry =
         switch (random.nextInt(12)) {
-          case 0 -> Entry.noop(id);
+          case 0 -> id.index() % 2 == 0 ? Entry.noop(id) : Lineage.firstEntry(id, id.term());
           case 1 -> Entry.membership(id, membership());
           case 2 -> Entry.command(id, Bytes.EMPTY);
           default -> Entry.command(id, payload(group, id));
@@ -104,7 +105,11 @@ public final class RandomBatches {
     long term = Math.max(1, log.termAt(log.lastIndex()) + random.nextInt(2));
     EntryId last = index == 0 ? EntryId.ZERO : new EntryId(term, index);
     EntryId membershipId = new EntryId(last.term(), between(0, last.index()));
-    return new SnapshotMeta(last, new MembershipEntry(membershipId, membership()), timeOf(last));
+    return new SnapshotMeta(
+        last,
+        new MembershipEntry(membershipId, membership()),
+        timeOf(last),
+        Lineage.EMPTY.with(Lineage.firstEntry(last, index)).encode());
   }
 
   private HardState newHardState(LogModel log) {

@@ -13,6 +13,7 @@ import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.protocol.log.Lineage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -70,7 +71,8 @@ public final class RandomMessages {
               random.nextBoolean() ? Optional.of(entryId()) : Optional.empty(),
               false,
               false,
-              0);
+              0,
+              number());
       case 8 ->
           new Message.HeartbeatResponse(
               number(), number(), false, random.nextBoolean(), random.nextInt(-1, 3), number());
@@ -96,7 +98,8 @@ public final class RandomMessages {
     long proposedTerm = number();
     boolean granted = random.nextBoolean();
     return random.nextBoolean()
-        ? new Message.PreVoteResponse(term, proposedTerm, granted, Optional.of(entryId()))
+        ? new Message.PreVoteResponse(
+            term, proposedTerm, granted, Optional.of(entryId()), lineage())
         : new Message.PreVoteResponse(term, proposedTerm, granted);
   }
 
@@ -108,24 +111,28 @@ public final class RandomMessages {
       term += random.nextInt(2);
       entries.add(entry(new EntryId(term, prev.index() + i)));
     }
-    return new Message.AppendRequest(term + random.nextInt(2), prev, entries, number());
+    return new Message.AppendRequest(term + random.nextInt(2), prev, number(), entries, number());
   }
 
   private Entry entry(EntryId id) {
     Entry entry =
         switch (random.nextInt(3)) {
-          case 0 -> Entry.noop(id);
+          case 0 -> random.nextBoolean() ? Entry.noop(id) : Lineage.firstEntry(id, number());
           case 1 -> Entry.command(id, bytes());
           default -> Entry.membership(id, membership());
         };
     return (random.nextBoolean() ? entry.forWitness() : entry).withTime(number());
   }
 
+  private Bytes lineage() {
+    return Lineage.EMPTY.with(Lineage.firstEntry(entryId(), number())).encode();
+  }
+
   private Message snapshotChunk() {
     EntryId last = entryId();
     EntryId changed = new EntryId(last.term(), last.index() / 2);
     SnapshotMeta meta =
-        new SnapshotMeta(last, new MembershipEntry(changed, membership()), number());
+        new SnapshotMeta(last, new MembershipEntry(changed, membership()), number(), lineage());
     return new Message.InstallSnapshotRequest(
         number(),
         meta,

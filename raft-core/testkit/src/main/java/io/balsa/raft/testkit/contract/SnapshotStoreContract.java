@@ -194,7 +194,8 @@ public abstract class SnapshotStoreContract {
     return new SnapshotMeta(
         new EntryId(term, index),
         new MembershipEntry(new EntryId(1, 1), membership),
-        1_800_000_000_000L);
+        1_800_000_000_000L,
+        Bytes.utf8("an opaque lineage"));
   }
 
   protected static byte[] content(long seed, int size) {

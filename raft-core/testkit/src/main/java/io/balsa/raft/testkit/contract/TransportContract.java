@@ -104,7 +104,7 @@ public abstract class TransportContract {
     GroupMessage big =
         new GroupMessage(
             GroupId.DEFAULT,
-            new Message.AppendRequest(1, EntryId.ZERO, entries, 0),
+            new Message.AppendRequest(1, EntryId.ZERO, 0, entries, 0),
             HostIdentity.NONE);
     a.send(B, List.of(big));
 

@@ -17,6 +17,7 @@ import io.balsa.raft.protocol.RaftCore;
 import io.balsa.raft.protocol.ReadDecision;
 import io.balsa.raft.protocol.Ready;
 import io.balsa.raft.protocol.Send;
+import io.balsa.raft.protocol.log.Lineage;
 import io.balsa.raft.testkit.invariant.LogImage;
 import io.balsa.raft.testkit.invariant.NodeView;
 import java.util.ArrayDeque;
@@ -98,8 +99,13 @@ final class ScenarioNode implements NodeView {
   }
 
   private void identify() {
+    core.restoreFromEntries(0, lineage());
     core.step(nowNanos, new Input.Identified(directory, founders, new TreeSet<>()));
     status = core.status();
+  }
+
+  private Lineage lineage() {
+    return Lineage.of(cache.restored(incarnation), index -> cache.entries(index, index).get(0));
   }
 
   long directory() {
@@ -212,6 +218,7 @@ final class ScenarioNode implements NodeView {
   }
 
   private void stepOnce(Input input) {
+    String knownProblem = core.problem().orElse("");
     CoreStatus before = status;
     try {
       core.step(nowNanos, input);
@@ -224,7 +231,9 @@ final class ScenarioNode implements NodeView {
     Ready ready = core.takeReady(nowNanos);
     List<String> lines = changes(before);
     lines.addAll(ProtocolPrinter.ready(ready));
-    core.takeProblem().ifPresent(problem -> lines.add("warns: " + problem));
+    core.problem()
+        .filter(problem -> !problem.equals(knownProblem))
+        .ifPresent(problem -> lines.add("warns: " + problem));
     if (!lines.isEmpty() || isAlwaysPrinted(input)) {
       cluster.print(id() + " <- " + ProtocolPrinter.input(input));
       lines.forEach(line -> cluster.print("   " + line));
@@ -338,12 +347,8 @@ final class ScenarioNode implements NodeView {
     if (!cache.holds(append.last()) || !cache.holds(append.prev())) {
       return;
     }
-    List<Entry> all = cache.entries(append.prev().index() + 1, append.last().index());
-    List<Entry> entries = append.toWitness() ? all.stream().map(Entry::forWitness).toList() : all;
-    cluster.send(
-        this,
-        append.to(),
-        new Message.AppendRequest(append.term(), append.prev(), entries, append.leaderCommit()));
+    List<Entry> entries = cache.entries(append.prev().index() + 1, append.last().index());
+    cluster.send(this, append.to(), append.request(append.prev(), entries));
   }
 
   private void sendSnapshot(Send.SendSnapshot send) {
@@ -365,7 +370,9 @@ final class ScenarioNode implements NodeView {
 
   /** Receives a message. The driver handles snapshot messages, and the core handles all others. */
   void receive(Envelope envelope) {
-    if (running && envelope.message() instanceof Message.InstallSnapshotRequest request) {
+    if (running
+        && envelope.message() instanceof Message.InstallSnapshotRequest request
+        && !core.contradicts(request.meta())) {
       if (request.meta().membership().membership().isWitness(id()) != isWitness()) {
         cluster.print(id() + " ignores a snapshot for the other kind of member");
         return;
@@ -434,7 +441,9 @@ final class ScenarioNode implements NodeView {
 
   private void takeSnapshot() {
     EntryId last = cache.idAt(status.appliedIndex()).orElseThrow();
-    storeSnapshot(new SnapshotMeta(last, cache.membershipAt(last.index())));
+    storeSnapshot(
+        new SnapshotMeta(
+            last, cache.membershipAt(last.index()), 0, lineage().through(last.index()).encode()));
   }
 
   @Override

@@ -188,7 +188,7 @@ final class RareCallsTest {
 
   /** Returns an append that lies beyond the receiver's log. */
   private static Message probe(long term) {
-    return new Message.AppendRequest(term, new EntryId(1, 100), List.of(), 0);
+    return new Message.AppendRequest(term, new EntryId(1, 100), 0, List.of(), 0);
   }
 
   private static Message chunk(RaftNode<?> a, long term, long id, long lastIndex, long offset) {

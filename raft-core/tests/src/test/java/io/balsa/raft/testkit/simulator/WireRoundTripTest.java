@@ -90,7 +90,8 @@ final class WireRoundTripTest {
 
   private static Message withoutCommit(GroupMessage sent) {
     return sent.message() instanceof Message.AppendRequest append
-        ? new Message.AppendRequest(append.term(), append.prev(), append.entries(), 0)
+        ? new Message.AppendRequest(
+            append.term(), append.prev(), append.prevNonce(), append.entries(), 0)
         : sent.message();
   }
 

@@ -45,6 +45,8 @@ import java.util.Optional;
  * {@link WireFormatException}. Stateless and thread-safe.
  */
 final class MessageDecoder {
+  private static final int LINEAGE_BYTES_MAX = 2 << 10;
+
   private MessageDecoder() {}
 
   static GroupId group(long group) throws WireFormatException {
@@ -89,7 +91,8 @@ final class MessageDecoder {
         w.getGranted(),
         w.hasExcludedBy()
             ? Optional.of(id(true, w.getExcludedBy(), "excluded by"))
-            : Optional.empty());
+            : Optional.empty(),
+        lineage(w.getLineage()));
   }
 
   private static Message voteRequest(WireVoteRequest w) throws WireFormatException {
@@ -110,7 +113,7 @@ final class MessageDecoder {
     }
     checkOrder(term, prev, entries);
     return new Message.AppendRequest(
-        term, prev, entries, atLeast0(w.getLeaderCommit(), "leader commit"));
+        term, prev, w.getPrevNonce(), entries, atLeast0(w.getLeaderCommit(), "leader commit"));
   }
 
   /** Checks that indexes are consecutive and terms don't decrease (paper §5.3). */
@@ -165,7 +168,8 @@ final class MessageDecoder {
             : Optional.empty(),
         w.getQuiesce(),
         w.getRetainLog(),
-        w.getDirectory());
+        w.getDirectory(),
+        w.getNonce());
   }
 
   private static Message heartbeatResponse(WireHeartbeatResponse w) throws WireFormatException {
@@ -245,9 +249,10 @@ final class MessageDecoder {
     EntryId id = new EntryId(term(w.getTerm()), atLeast0(w.getIndex(), "index"));
     Entry.Kind kind = kind(w.getKind());
     Bytes payload = PayloadBytes.fromWire(w.getPayload());
+    boolean isNonce = kind == Entry.Kind.NOOP && payload.size() == Long.BYTES;
     if (kind == Entry.Kind.MEMBERSHIP) {
       membership(payload); // validates the payload: an invalid entry in the log would stop the node
-    } else if (kind != Entry.Kind.COMMAND && !payload.isEmpty()) {
+    } else if (kind != Entry.Kind.COMMAND && !payload.isEmpty() && !isNonce) {
       throw new WireFormatException("the entry " + id + " of kind " + kind + " has a payload");
     }
     return new Entry(id, kind, payload, atLeast0(w.getTimeMillis(), "time"));
@@ -273,7 +278,17 @@ final class MessageDecoder {
               + changed);
     }
     return new SnapshotMeta(
-        last, new MembershipEntry(changed, membership), atLeast0(wire.getTimeMillis(), "time"));
+        last,
+        new MembershipEntry(changed, membership),
+        atLeast0(wire.getTimeMillis(), "time"),
+        lineage(wire.getLineage()));
+  }
+
+  private static Bytes lineage(ByteString wire) throws WireFormatException {
+    if (wire.size() > LINEAGE_BYTES_MAX) {
+      throw new WireFormatException("a lineage has " + wire.size() + " bytes");
+    }
+    return Bytes.wrap(wire.toByteArray()); // A copy, because it outlives a snapshot's large chunk.
   }
 
   private static Membership membership(Bytes encoded) throws WireFormatException {

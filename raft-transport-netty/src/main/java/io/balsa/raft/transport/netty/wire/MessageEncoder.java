@@ -108,6 +108,7 @@ final class MessageEncoder {
         WirePreVoteResponse.newBuilder()
             .setTerm(m.term())
             .setProposedTerm(m.proposedTerm())
+            .setLineage(PayloadBytes.toWire(m.lineage()))
             .setGranted(m.granted());
     m.excludedBy().ifPresent(by -> response.setExcludedBy(id(by)));
     return response;
@@ -129,6 +130,7 @@ final class MessageEncoder {
             .setReadSequence(m.readSequence())
             .setQuiesce(m.quiesce())
             .setRetainLog(m.retainLog())
+            .setNonce(m.nonce())
             .setDirectory(m.directory());
     m.learnerSince().ifPresent(since -> heartbeat.setLearnerSince(id(since)));
     return heartbeat;
@@ -148,6 +150,7 @@ final class MessageEncoder {
         WireAppendRequest.newBuilder()
             .setTerm(m.term())
             .setPrev(id(m.prev()))
+            .setPrevNonce(m.prevNonce())
             .setLeaderCommit(m.leaderCommit());
     for (Entry entry : m.entries()) {
       append.addEntries(
@@ -224,6 +227,7 @@ final class MessageEncoder {
     return WireSnapshotMeta.newBuilder()
         .setLast(id(meta.last()))
         .setTimeMillis(meta.timeMillis())
+        .setLineage(PayloadBytes.toWire(meta.lineage()))
         .setMembershipId(id(meta.membership().id()))
         .setMembership(PayloadBytes.toWire(meta.membership().membership().encode()))
         .build();

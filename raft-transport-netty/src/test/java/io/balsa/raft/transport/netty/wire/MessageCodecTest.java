@@ -67,7 +67,7 @@ final class MessageCodecTest {
             new GroupMessage(
                 GroupId.of(1),
                 new Message.HeartbeatRequest(
-                    2, new EntryId(1, 3), 4, Optional.of(new EntryId(1, 2)), true, true, -5),
+                    2, new EntryId(1, 3), 4, Optional.of(new EntryId(1, 2)), true, true, -5, 6),
                 HostIdentity.NONE),
             new GroupMessage(
                 GroupId.of(1), new Message.HeartbeatResponse(2, 4, true), HostIdentity.NONE),

@@ -1,0 +1,48 @@
+package io.balsa.raft.protocol;
+
+import static io.balsa.raft.protocol.CoreUnderTest.B;
+import static io.balsa.raft.protocol.CoreUnderTest.C;
+import static io.balsa.raft.protocol.CoreUnderTest.id;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.balsa.raft.message.Message.AppendRequest;
+import io.balsa.raft.protocol.log.Lineage;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Messages from another history (decision 85). The scenarios with {@code rollback} show how such a history arises. */
+final class ContradictionTest {
+  @Test
+  void acknowledgementBeyondTheLogNeitherCountsNorStopsTheLeader() {
+    CoreUnderTest leader = CoreUnderTest.leader(1, 1);
+    leader.acknowledge(B, 9);
+    assertThat(leader.commitIndex()).isZero();
+
+    leader.acknowledge(C, 2);
+    assertThat(leader.acknowledge(B, 9)).containsExactly("send b Outvoted t2 by [a, c]");
+  }
+
+  @Test
+  void uncommittedEntryOfATermThatIsUsedTwiceMatchesNothing() {
+    CoreUnderTest node = CoreUnderTest.follower(1, 1);
+    node.receive(B, new AppendRequest(2, id(1, 1), 0, List.of(Lineage.firstEntry(id(2, 2), 7)), 0));
+    node.completeWrites();
+
+    assertThat(node.receive(C, new AppendRequest(3, id(2, 2), 8, List.of(), 2)))
+        .anyMatch(line -> line.endsWith("send c Contradiction t3"));
+    assertThat(node.commitIndex()).isZero();
+  }
+
+  @Test
+  void lineageForgetsOnlyItsOldestTerms() {
+    Lineage lineage = Lineage.EMPTY;
+    for (int term = 1; term <= Lineage.TERMS_MAX + 1; term++) {
+      lineage = lineage.with(Lineage.firstEntry(id(10L * term, term), 100 + term));
+    }
+
+    Lineage decoded = Lineage.decode(lineage.encode());
+    assertThat(decoded.nonceAt(19)).isEqualTo(Lineage.UNKNOWN);
+    assertThat(decoded.nonceAt(20)).isEqualTo(102);
+    assertThat(decoded.through(39).latestStart()).isEqualTo(id(30, 3));
+  }
+}
