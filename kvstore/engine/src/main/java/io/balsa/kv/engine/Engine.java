@@ -189,15 +189,15 @@ public final class Engine {
   }
 
   /** Publishes this member's name and URLs, and compares its state with the others', with retries. Afterwards, it is {@link #ready}. */
-  public void publish(Member self) {
+  public void publish(Member self, boolean hasMoved) {
     var unused =
         membership
-            .publish(self)
+            .publish(self, hasMoved)
             .thenCompose(published -> maintenance.confirmState())
-            .whenComplete((done, failure) -> onPublished(self, failure));
+            .whenComplete((done, failure) -> onPublished(self, hasMoved, failure));
   }
 
-  private void onPublished(Member self, @Nullable Throwable failure) {
+  private void onPublished(Member self, boolean hasMoved, @Nullable Throwable failure) {
     if (failure == null) {
       features.forEach(Feature::onReady);
       ready.complete(null);
@@ -210,7 +210,7 @@ public final class Engine {
           "can't become ready yet ({}), retrying; {}",
           KvException.unwrap(failure).getMessage(),
           context.fitness().problem().orElse("not ready"));
-      context.timers().schedule(PUBLISH_RETRY, () -> publish(self));
+      context.timers().schedule(PUBLISH_RETRY, () -> publish(self, hasMoved));
     }
   }
 

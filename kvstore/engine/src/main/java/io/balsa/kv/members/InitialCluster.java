@@ -60,6 +60,13 @@ public record InitialCluster(SortedMap<String, List<URI>> peerUrls, String token
     return peerUrls.getOrDefault(name, List.of());
   }
 
+  public List<URI> peerUrlsExcept(String name) {
+    return peerUrls.keySet().stream()
+        .filter(other -> !other.equals(name))
+        .flatMap(other -> peerUrlsOf(other).stream())
+        .toList();
+  }
+
   public List<MemberId> memberIds() {
     return peerUrls.keySet().stream().map(this::memberId).toList();
   }

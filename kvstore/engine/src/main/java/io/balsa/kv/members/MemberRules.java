@@ -99,13 +99,14 @@ final class MemberRules {
    * its promotion, so that a ready voter always counts for the quorum.
    *
    * @param self also contains peer URLs, in case {@code --force-new-cluster} found none
+   * @param hasMoved whether these peer URLs replace the listed ones. Another member may still be listed with them, if it has moved too
    */
-  Optional<MembershipChange> publish(Member self) {
+  Optional<MembershipChange> publish(Member self, boolean hasMoved) {
     MemberId id = new MemberId(self.getID());
     refuseIf(list.isPendingVoter(id), KvError.LEARNER_NOT_READY);
     Member listed = member(id);
     Member published =
-        listed.getPeerURLsCount() == 0
+        hasMoved || listed.getPeerURLsCount() == 0
             ? self
             : self.toBuilder().clearPeerURLs().addAllPeerURLs(listed.getPeerURLsList()).build();
     return MemberList.encode(published).equals(MemberList.encode(listed))

@@ -31,9 +31,9 @@ public final class MembershipFeature implements Feature {
     this.service = new ClusterService(context, members, changer);
   }
 
-  /** Stores this member's name and client URLs, if they have changed. Completes only after a read barrier. */
-  public CompletableFuture<Void> publish(Member self) {
-    return changer.change(rules -> rules.publish(self));
+  /** Stores this member's name and client URLs, and its peer URLs if it has moved. Completes only after a read barrier. */
+  public CompletableFuture<Void> publish(Member self, boolean hasMoved) {
+    return changer.change(rules -> rules.publish(self, hasMoved));
   }
 
   public PeerPortService peerPort() {

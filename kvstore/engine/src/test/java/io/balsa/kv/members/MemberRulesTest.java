@@ -144,7 +144,7 @@ final class MemberRulesTest {
   @Test
   void voterIsStartedOnlyAfterItsPromotion() {
     MemberRules rules = rules(membership("AP"), false);
-    assertThat(refusal(() -> rules.publish(member('P').toBuilder().setName("p").build())))
+    assertThat(refusal(() -> rules.publish(member('P').toBuilder().setName("p").build(), false)))
         .contains(KvError.LEARNER_NOT_READY);
     assertThat(refusal(() -> rules.promote(id('P')))).contains(KvError.MEMBER_NOT_LEARNER);
   }
@@ -153,9 +153,11 @@ final class MemberRulesTest {
   void publicationKeepsThePeerUrlsAndIsSkippedIfNothingChanges() {
     Membership before = membership("AB");
     Member flags = member(NEW.value()).toBuilder().setID('A').setName("A").build();
-    assertThat(rules(before, true).publish(flags)).isEmpty();
+    assertThat(rules(before, true).publish(flags, false)).isEmpty();
     MembershipChange change =
-        rules(before, true).publish(flags.toBuilder().setName("renamed").build()).orElseThrow();
+        rules(before, true)
+            .publish(flags.toBuilder().setName("renamed").build(), false)
+            .orElseThrow();
     assertThat(new MemberList(MembershipRules.firstStep(before, change)).member(id('A')))
         .contains(member('A').toBuilder().setName("renamed").build());
   }

@@ -100,6 +100,7 @@ final class ForceNewCluster {
     MembershipEntry entry = makeOnlyVoter(directory, environment, config.state());
     // No other member can repair this one now. Damage that remains is detected again.
     directory.forgetDamage();
+    directory.forgetMembers();
     long clusterId = directory.identity().clusterId();
     directory.changeIdentity(old.asOnlyMember(clusterId, Kind.FORCED));
     log.warn(

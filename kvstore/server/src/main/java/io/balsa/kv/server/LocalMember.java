@@ -64,6 +64,7 @@ public final class LocalMember {
   private final Frontend frontend;
   private final DataDirectory directory;
   private final RaftRuntime runtime;
+  private final PeerAddresses addresses;
   private final Engine engine;
   private final CompletableFuture<Void> stopped = new CompletableFuture<>();
 
@@ -146,6 +147,7 @@ public final class LocalMember {
     this.runtime = environment.runtime(resources);
     ForceNewCluster.apply(config, directory, environment, runtime);
     releasePeerPort.run(); // The transport binds the same port again.
+    this.addresses = new MemberLocation(config, directory, runtime, peerPort).arrive();
     this.engine = createEngine(peerPort, etcd);
     engine.context().node().setMetrics(raftMetrics(frontend.measure(engine)));
     if (config.consistency().atStart()) {
@@ -202,8 +204,12 @@ public final class LocalMember {
     UnknownPeers unknownPeers = new UnknownPeers();
     PeerPort.Connections peers = peerPort.open(self.member(), self.clusterId(), unknownPeers);
     resources.add("the peer transport", peers.transport()::close);
-    setEndpoints(peers.transport(), known.list());
-    RaftNode<KvResult> node = createNode(state, peers.transport(), etcd);
+    addresses.connect(peers.transport(), known.list());
+    known
+        .list()
+        .member(self.member())
+        .ifPresent(member -> warnIfSchemesDiffer(self.member(), addresses.urlsOf(member)));
+    RaftNode<KvResult> node = createNode(state, addresses.forRaft(peers.transport()), etcd);
     EngineParts parts =
         new EngineParts(
             self.member(),
@@ -230,26 +236,16 @@ public final class LocalMember {
     node.addListener(status -> known.recordCluster(node.identity().cluster()));
     // A member that is being refilled passes through earlier member lists.
     var unused = created.ready().thenRun(() -> node.addListener(known::update));
+    addresses.follow(created, peers.transport(), known, resources);
     return created;
   }
 
-  /** Sets the members to connect to, until the node replaces their endpoints by those in its log. */
-  private void setEndpoints(Transport transport, MemberList known) {
-    MemberId self = directory.identity().member();
-    known.members().stream()
-        .filter(member -> member.getPeerURLsCount() > 0)
-        .forEach(
-            member -> transport.setEndpoint(MemberList.node(member), MemberList.endpoint(member)));
-    known.member(self).ifPresent(member -> warnIfSchemesDiffer(self, member.getPeerURLsList()));
-  }
-
   /** Only a warning, because a single member needs no peers, and a proxy may add or remove TLS. */
-  private void warnIfSchemesDiffer(MemberId self, List<String> listed) {
+  private void warnIfSchemesDiffer(MemberId self, List<URI> listed) {
     List<URI> listen = config.urls().listenPeer();
     boolean acceptsPlaintext = !listen.stream().allMatch(MemberUrls::isTls);
     if (!listed.isEmpty()
         && listed.stream()
-            .map(URI::create)
             .noneMatch(
                 url -> MemberUrls.isTls(url) ? config.peerTls().isEnabled() : acceptsPlaintext)) {
       log.warn(
@@ -361,16 +357,16 @@ public final class LocalMember {
     return null;
   }
 
-  /** Publishes this member's name and client URLs, with retries. Afterwards, the member has caught up and is ready. */
+  /** Publishes this member's name and URLs, with retries. Afterwards, the member has caught up and is ready. */
   public void publish() {
     Member published =
         Member.newBuilder()
             .setID(engine.context().self().value())
             .setName(config.name())
-            .addAllPeerURLs(MemberUrls.texts(config.urls().advertisePeer()))
+            .addAllPeerURLs(addresses.ownUrls())
             .addAllClientURLs(MemberUrls.texts(config.urls().advertiseClient()))
             .build();
-    engine.publish(published);
+    engine.publish(published, addresses.hasMoved());
   }
 
   public Engine engine() {

@@ -146,9 +146,14 @@ final class MemberBootstrap {
     }
     Set<String> urls = Set.copyOf(MemberUrls.texts(config.urls().advertisePeer()));
     return cluster.getMembersList().stream()
-        .filter(member -> urls.equals(Set.copyOf(member.getPeerURLsList())))
+        .filter(member -> urls.equals(Set.copyOf(member.getPeerURLsList())) || hasMovedHere(member))
         .filter(member -> !MemberList.isStarted(member) || member.getName().equals(config.name()))
         .findFirst();
+  }
+
+  private boolean hasMovedHere(Member member) {
+    return member.getName().equals(config.name())
+        && MemberLocation.isDeclared(config, member.getPeerURLsList());
   }
 
   private MemberIdentity joining(MembersResponse cluster, Member self) {
@@ -210,10 +215,7 @@ final class MemberBootstrap {
   }
 
   private List<URI> others() {
-    return initialCluster.peerUrls().keySet().stream()
-        .filter(name -> !name.equals(config.name()))
-        .flatMap(name -> initialCluster.peerUrlsOf(name).stream())
-        .toList();
+    return initialCluster.peerUrlsExcept(config.name());
   }
 
   /**

@@ -104,8 +104,9 @@ final class SelfRepair {
   private void run(MemberIdentity self, String damage) {
     try (DataDirectory directory =
         DataDirectory.open(environment.disk(), config.dataDir(), self, config.storage().walDir())) {
+      Steps steps = new Steps(directory);
       log.error("the data of member {} is damaged; starting a repair: {}", self.member(), damage);
-      repair.run(damage, runtime.currentTimeMillis(), new Steps(directory));
+      repair.run(damage, runtime.currentTimeMillis(), steps);
       log.warn(
           "member {} has set its log aside, and copies the data of the other members",
           self.member());
@@ -124,10 +125,12 @@ final class SelfRepair {
     private final DataDirectory directory;
     private final MemberIdentity self;
     private final PeerPort port = environment.peerPort(config);
+    private final PeerAddresses addresses;
 
     Steps(DataDirectory directory) {
       this.directory = directory;
       this.self = directory.identity();
+      this.addresses = new MemberLocation(config, directory, runtime, port).arrive();
     }
 
     @Override
@@ -139,6 +142,10 @@ final class SelfRepair {
       RepairDiagnosis diagnosis = new RepairDiagnosis(self, cluster);
       try (Transport transport = listenOnly()) {
         QuorumProbe probe = new QuorumProbe(transport, runtime, cluster, List.of(GroupId.DEFAULT));
+        if (addresses.hasMoved()) {
+          // The leader learns the new URLs only from this member's call.
+          addresses.connect(transport, directory.membersFile().list());
+        }
         transport.start(probe);
         long deadline = runtime.nanoTime() + timeout.toNanos();
         Duration round = config.raft().electionTimeout().multipliedBy(2);
@@ -178,11 +185,8 @@ final class SelfRepair {
       Set<URI> urls = new LinkedHashSet<>();
       directory.membersFile().list().members().stream()
           .filter(member -> member.getID() != self.member().value())
-          .flatMap(member -> member.getPeerURLsList().stream())
-          .forEach(url -> urls.add(URI.create(url)));
-      config.initialCluster().peerUrls().keySet().stream()
-          .filter(name -> !name.equals(config.name()))
-          .forEach(name -> urls.addAll(config.initialCluster().peerUrlsOf(name)));
+          .forEach(member -> urls.addAll(addresses.urlsOf(member)));
+      urls.addAll(config.initialCluster().peerUrlsExcept(config.name()));
       config.urls().advertisePeer().forEach(urls::remove);
       return urls;
     }

@@ -132,6 +132,16 @@ public final class DirectoryLocation {
     return read().filter(content -> !content.endpoint().equals(endpoint)).isPresent();
   }
 
+  /** Returns the endpoint at which the directory has last run. */
+  public Optional<String> endpoint() throws IOException {
+    return read().map(Content::endpoint);
+  }
+
+  /** Records a move. For an owner that has other evidence than {@link #arrive}, and forks in its own way. */
+  public void confine(String endpoint) throws IOException {
+    write(new Content(State.CONFINED, 0, endpoint));
+  }
+
   /** Returns whether stored endpoints may be those of an original, so that the host must use only configured ones. */
   public boolean isConfined() throws IOException {
     return read().filter(content -> content.state() != State.SETTLED).isPresent();

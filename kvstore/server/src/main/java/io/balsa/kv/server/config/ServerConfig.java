@@ -86,6 +86,8 @@ public record ServerConfig(
    *
    * @param listenHttp separate URLs for clients' HTTP requests; if there are any, the client URLs serve only gRPC
    * @param listenMetrics URLs for metrics and health checks only
+   * @param isPeerAdvertised whether a flag has set {@code advertisePeer}, which only the first start needs
+   * @param movedFrom the former peer URLs of members that have moved
    */
   public record Urls(
       List<URI> listenClient,
@@ -93,7 +95,9 @@ public record ServerConfig(
       List<URI> listenMetrics,
       List<URI> advertiseClient,
       List<URI> listenPeer,
-      List<URI> advertisePeer) {
+      List<URI> advertisePeer,
+      boolean isPeerAdvertised,
+      List<URI> movedFrom) {
     /** Returns all URLs to which the TLS settings of the client port apply. */
     public List<URI> listenWithClientTls() {
       return Stream.of(listenClient, listenHttp, listenMetrics).flatMap(List::stream).toList();
@@ -306,14 +310,16 @@ public record ServerConfig(
         optionalUrls(flags, "listen-metrics-urls"),
         advertiseClient,
         listenPeer,
-        MemberUrls.parse("initial-advertise-peer-urls", flags.get("initial-advertise-peer-urls")));
+        MemberUrls.parse("initial-advertise-peer-urls", flags.get("initial-advertise-peer-urls")),
+        flags.given("initial-advertise-peer-urls").isPresent(),
+        optionalUrls(flags, "balsa-moved-from"));
   }
 
   private static List<URI> optionalUrls(Flags flags, String name) {
     return flags.given(name).map(given -> MemberUrls.parse(name, given)).orElse(List.of());
   }
 
-  /** Validates the initial cluster before the first start only, because later starts ignore it. */
+  /** Validates the initial cluster before the first start only, because later starts don't need it. */
   private static InitialCluster initialCluster(
       Flags flags, String name, Urls urls, boolean hasStarted) {
     String alone =

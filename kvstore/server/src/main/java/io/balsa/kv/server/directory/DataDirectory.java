@@ -3,6 +3,7 @@ package io.balsa.kv.server.directory;
 import io.balsa.kv.model.StartupException;
 import io.balsa.raft.file.FileLogAudit;
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.lifecycle.DirectoryLocation;
 import io.balsa.raft.lifecycle.DirectoryRepair;
 import io.balsa.raft.model.DataCorruptionException;
 import java.io.Closeable;
@@ -24,6 +25,7 @@ import org.slf4j.LoggerFactory;
  * version      the finalized store version, if it isn't the first; see VersionFile
  * removed      exists if the member was removed from its cluster
  * members      a recent member list, see MembersFile
+ * location     the URLs at which the member has last run, see MemberLocation
  * lock         locked by the running process
  * log/         Raft log, unless --wal-dir names another directory
  * log.location where the Raft log is, see LogLocation
@@ -106,7 +108,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  static StartupException unusable(Path dir, IOException e) {
+  public static StartupException unusable(Path dir, IOException e) {
     return new StartupException(
         "can't use the data directory "
             + dir
@@ -303,8 +305,22 @@ public final class DataDirectory implements AutoCloseable {
     return new VersionFile(disk, filesIn(dir));
   }
 
+  public DirectoryLocation location() {
+    return new DirectoryLocation(disk, filesIn(dir));
+  }
+
   public MembersFile membersFile() {
     return new MembersFile(disk, filesIn(dir), identity);
+  }
+
+  /** Durably deletes the {@link MembersFile}, so that only the members in the identity are known. */
+  public void forgetMembers() {
+    try {
+      disk.deleteAll(filesIn(dir).resolve(MembersFile.FILE));
+      disk.force(filesIn(dir));
+    } catch (IOException e) {
+      throw unusable(dir, e);
+    }
   }
 
   /** Replaces the identity; durable on return. */

@@ -16,11 +16,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The file {@code members}: a recent membership, which tells a member where to find the others while it can't read its
- * log. It may be outdated or missing, and no decision depends on it. Thread-safe.
+ * log. It may be outdated or missing. Thread-safe.
  */
 public final class MembersFile implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(MembersFile.class);
-  private static final String FILE = "members";
+  static final String FILE = "members";
 
   private final Disk disk;
   private final Path dir;

@@ -126,7 +126,7 @@ final class DataFaults implements MemberListener {
     victim.wipe();
   }
 
-  /** Someone tries a damaged backup on another host, which reaches the cluster. The original is often down. */
+  /** Someone tries a damaged backup with the original's flags on another host, which reaches the cluster. The original is often down. */
   private void startDamagedCopy(SimMember original) {
     if (!original.isReady() || !original.hasFlushedState() || copies.size() == 2) {
       return;
@@ -135,7 +135,11 @@ final class DataFaults implements MemberListener {
     copies.add(copy);
     copy.copyDiskFrom(original);
     copy.damageState();
-    copy.start(List.of("--name=" + original.name(), "--initial-cluster-state=existing"));
+    copy.start(
+        List.of(
+            "--name=" + original.name(),
+            "--initial-advertise-peer-urls=" + original.peerUrl(),
+            "--initial-cluster-state=existing"));
     if (dice.random().nextInt(6) > 0) {
       cluster.startAfter(original, 4 * run.electionNanos() + dice.nanos());
       original.crash();

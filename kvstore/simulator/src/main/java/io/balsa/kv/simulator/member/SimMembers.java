@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
@@ -101,6 +102,11 @@ public final class SimMembers {
 
   ObjectStore bucket(String url) {
     return Objects.requireNonNull(buckets.get(url), url);
+  }
+
+  /** Reports the two hosts of each attempt to connect to a peer port. */
+  public void observeDials(BiConsumer<String, String> observer) {
+    peerPorts.observeDials(observer);
   }
 
   public void addListener(MemberListener listener) {

@@ -242,6 +242,11 @@ public final class CarelessOperator implements Workload, MemberListener {
     return isOver ? Optional.empty() : Optional.of("the careless operator hasn't finished");
   }
 
+  @Override
+  public void check() {
+    new Relocations(run).run();
+  }
+
   private static MemberContext context(SimMember member) {
     return member.engine().orElseThrow().context();
   }

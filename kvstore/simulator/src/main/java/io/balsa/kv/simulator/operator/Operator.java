@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 
 /** Changes the members while the faults last. It is hasty, and relies on the cluster to refuse what is dangerous. */
 public final class Operator implements Workload {
@@ -145,8 +146,11 @@ public final class Operator implements Workload {
     cluster.retire(from);
     to.copyDiskFrom(from);
     from.wipe();
+    String declaration = "--balsa-moved-from=" + (random.nextBoolean() ? from.peerUrl() : "");
     cluster
-        .supervise(to, () -> cluster.joinFlags(to))
+        .supervise(
+            to,
+            () -> Stream.concat(cluster.joinFlags(to).stream(), Stream.of(declaration)).toList())
         .startAfter(random.nextLong(run.electionNanos()));
     boolean isCertain = true;
     while (cluster.ledger().committed().contains(node) && !calls.update(member, to)) {
@@ -156,7 +160,16 @@ public final class Operator implements Workload {
     caretaker.moving.removeAll(List.of(from, to));
     // A late duplicate of the request would undo another move.
     if (isCertain) {
+      recoverOnceStarted(node, to);
+    }
+  }
+
+  /** Without a declaration, the member exits until it reaches a peer that knows of the move. */
+  private void recoverOnceStarted(NodeId node, SimMember machine) {
+    if (cluster.id(machine).isPresent()) {
       cluster.ledger().onRecovered(node);
+    } else {
+      run.after(run.electionNanos(), () -> recoverOnceStarted(node, machine));
     }
   }
 

@@ -208,7 +208,7 @@ final class PeerLink {
     HostAndPort address =
         HostAndPort.of(
             URI.create(usesClaimed && claimedEndpoint != null ? claimedEndpoint : endpoint));
-    PeerTransport server = owner.ports.listener(address);
+    PeerTransport server = owner.ports.dial(process, address);
     if (server == null && !owner.ports.isSilent(process.host(), address.host())) {
       process.io().schedule(owner.ports.roundTrip(), unlessObsolete(this::onConnectionRefused));
       return;

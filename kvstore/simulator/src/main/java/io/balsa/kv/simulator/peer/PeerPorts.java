@@ -31,6 +31,8 @@ public final class PeerPorts {
 
   private final Set<String> withoutPower = new HashSet<>();
 
+  private BiConsumer<String, String> dialObserver = (from, to) -> {};
+
   public PeerPorts(SimNetwork network) {
     this.network = network;
   }
@@ -53,7 +55,17 @@ public final class PeerPorts {
     listeners.put(address, transport);
   }
 
-  @Nullable PeerTransport listener(HostAndPort address) {
+  /** Reports the two hosts of each attempt to connect. */
+  public void observeDials(BiConsumer<String, String> observer) {
+    dialObserver = observer;
+  }
+
+  @Nullable PeerTransport dial(SimProcess caller, HostAndPort address) {
+    dialObserver.accept(caller.host(), address.host());
+    return listener(address);
+  }
+
+  private @Nullable PeerTransport listener(HostAndPort address) {
     PeerTransport transport = listeners.get(address);
     return transport != null && transport.isOpen() ? transport : null;
   }
@@ -82,7 +94,7 @@ public final class PeerPorts {
       Consumer<String> fail = reason -> answer.completeExceptionally(new IOException(reason));
       process.io().schedule(timeout, () -> fail.accept("no answer in time"));
       HostAndPort address = HostAndPort.of(peerUrl);
-      PeerTransport server = listener(address);
+      PeerTransport server = dial(process, address);
       if (server == null) {
         if (!isSilent(process.host(), address.host())) {
           process.io().schedule(roundTrip(), () -> fail.accept("connection refused"));

@@ -100,7 +100,11 @@ final class SimMemberTest {
     SimMember copy = machines.create("copy");
     copy.copyDiskFrom(first);
     first.restart();
-    copy.start(List.of("--name=a", "--initial-cluster-state=existing"));
+    copy.start(
+        List.of(
+            "--name=a",
+            "--initial-advertise-peer-urls=" + first.peerUrl(),
+            "--initial-cluster-state=existing"));
     assertThat(world.await(() -> first.isReady() && !copy.isUp(), MINUTE)).isTrue();
     assertThat(copy.hasFlushedState()).isTrue();
   }

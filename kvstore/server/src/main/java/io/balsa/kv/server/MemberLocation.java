@@ -1,0 +1,192 @@
+package io.balsa.kv.server;
+
+import io.balsa.kv.members.MemberList;
+import io.balsa.kv.members.MemberUrls;
+import io.balsa.kv.model.StartupException;
+import io.balsa.kv.proto.Member;
+import io.balsa.kv.proto.members.MembersResponse;
+import io.balsa.kv.server.config.ServerConfig;
+import io.balsa.kv.server.directory.DataDirectory;
+import io.balsa.kv.server.directory.MemberIdentity;
+import io.balsa.kv.server.peer.PeerPort;
+import io.balsa.kv.server.peer.PeerPortClient;
+import io.balsa.raft.lifecycle.DirectoryLocation;
+import io.balsa.raft.spi.RaftRuntime;
+import java.io.IOException;
+import java.net.URI;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/**
+ * Decides whether a data directory may run at the URLs in the flags (decision 86). A copy has the ids of its original, and its log names the
+ * original's peers, so other URLs need a declaration or the cluster's consent. Blocks. Used once, while the directory is locked.
+ */
+final class MemberLocation {
+  private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(10);
+
+  /** The endpoint in the {@link DirectoryLocation}. The URLs to listen on count only for a start that advertises none. */
+  record Place(List<String> advertised, String listening) {
+    Place {
+      advertised = advertised.stream().sorted().toList();
+    }
+
+    static Place parse(String endpoint) {
+      String[] parts = endpoint.split(" ", 2);
+      return new Place(List.of(parts[0].split(",")), parts[parts.length - 1]);
+    }
+
+    String urls() {
+      return String.join(",", advertised);
+    }
+
+    String endpoint() {
+      return urls() + " " + listening;
+    }
+  }
+
+  private final ServerConfig config;
+  private final DataDirectory directory;
+  private final MemberIdentity self;
+  private final MemberList known;
+  private final RaftRuntime runtime;
+  private final PeerPortClient peers;
+
+  MemberLocation(ServerConfig config, DataDirectory directory, RaftRuntime runtime, PeerPort port) {
+    this.config = config;
+    this.directory = directory;
+    this.self = directory.identity();
+    this.known = directory.membersFile().list();
+    this.runtime = runtime;
+    this.peers = new PeerPortClient(port);
+  }
+
+  /**
+   * Records where the directory runs, and returns the addresses that it may use. Call it before the member connects to any peer.
+   *
+   * @throws StartupException if the directory has last run elsewhere, and may be a copy
+   */
+  PeerAddresses arrive() {
+    DirectoryLocation location = directory.location();
+    try {
+      Optional<Place> recorded = location.endpoint().map(Place::parse);
+      Place before = recorded.orElseGet(this::firstPlace);
+      Place now = configured().orElse(placeAt(before.advertised()));
+      boolean isConfined = location.isConfined();
+      if (configured().isPresent() ? !now.urls().equals(before.urls()) : !now.equals(before)) {
+        rejectOtherMembersFlags();
+        if (isAlone() || (configured().isPresent() && isDeclared(config, before.advertised()))) {
+          isConfined |= configured().isPresent();
+        } else {
+          now = findMemberUpdate(before).orElseThrow(() -> undeclared(before));
+        }
+      }
+      if (!recorded.equals(Optional.of(now))) {
+        if (isConfined) {
+          location.confine(now.endpoint());
+        } else {
+          location.settle(now.endpoint());
+        }
+      }
+      return new PeerAddresses(config, directory, now, isConfined);
+    } catch (IOException e) {
+      throw DataDirectory.unusable(directory.path(), e);
+    }
+  }
+
+  /** Returns whether the flags declare a move from these peer URLs. */
+  static boolean isDeclared(ServerConfig config, List<String> formerUrls) {
+    return !Collections.disjoint(formerUrls, MemberUrls.texts(config.urls().movedFrom()));
+  }
+
+  /** A directory that has never been ready may run anywhere. etcd ignores the flag, so that of a converted member may be outdated. */
+  private Place firstPlace() {
+    Member listed = known.member(self.member()).orElseThrow();
+    Place place = placeAt(listed.getPeerURLsList());
+    return MemberList.isStarted(listed) || isDeclared(config, place.advertised())
+        ? place
+        : configured().orElse(place);
+  }
+
+  private Optional<Place> configured() {
+    return config.urls().isPeerAdvertised()
+        ? Optional.of(placeAt(MemberUrls.texts(config.urls().advertisePeer())))
+        : Optional.empty();
+  }
+
+  private Place placeAt(List<String> advertised) {
+    return new Place(advertised, String.join(",", MemberUrls.texts(config.urls().listenPeer())));
+  }
+
+  /** The only member of a cluster has no peer to disturb. If the flags name others, the wrong volume may be mounted. */
+  private boolean isAlone() {
+    return known.members().size() == 1 && (config.forceNewCluster() || otherUrls().isEmpty());
+  }
+
+  private List<URI> otherUrls() {
+    return config.initialCluster().peerUrlsExcept(config.name());
+  }
+
+  /** Swapped volumes are no move, even if one is declared. Names needn't be unique. */
+  private void rejectOtherMembersFlags() {
+    List<Long> named =
+        known.members().stream()
+            .filter(member -> member.getName().equals(config.name()))
+            .map(Member::getID)
+            .toList();
+    if (!named.isEmpty() && !named.contains(self.member().value())) {
+      throw new StartupException(
+          "the data directory %s belongs to another member: %s (%s), not %s. Mount the right volume, or correct --data-dir or --name"
+              .formatted(directory.path(), self.member(), self.name(), config.name()));
+    }
+  }
+
+  /** Finds the result of {@code member update}. A member that was down has missed it, and asks the members that its flags name. */
+  private Optional<Place> findMemberUpdate(Place before) {
+    Optional<Place> stored = findMemberUpdate(before, known.members());
+    if (stored.isPresent()) {
+      return stored;
+    }
+    CompletableFuture<Optional<Place>> found = new CompletableFuture<>();
+    Consumer<MembersResponse> examine =
+        list -> {
+          if (list.getClusterId() == self.clusterId()) {
+            findMemberUpdate(before, list.getMembersList())
+                .map(Optional::of)
+                .ifPresent(found::complete);
+          }
+        };
+    CompletableFuture<?>[] queries =
+        otherUrls().stream()
+            .map(url -> peers.requestMembers(url, false, QUERY_TIMEOUT).thenAccept(examine))
+            .toArray(CompletableFuture<?>[]::new);
+    runtime.awaitQuietly(
+        CompletableFuture.anyOf(found, CompletableFuture.allOf(queries)), QUERY_TIMEOUT);
+    return found.getNow(Optional.empty());
+  }
+
+  private Optional<Place> findMemberUpdate(Place before, List<Member> members) {
+    return members.stream()
+        .filter(member -> member.getID() == self.member().value())
+        .map(member -> placeAt(member.getPeerURLsList()))
+        .filter(
+            listed -> configured().map(listed::equals).orElse(!listed.urls().equals(before.urls())))
+        .findFirst();
+  }
+
+  private StartupException undeclared(Place before) {
+    String now =
+        configured()
+            .map(place -> "at " + place.urls())
+            .orElse("with other --listen-peer-urls. Set --initial-advertise-peer-urls");
+    return new StartupException(
+        ("%1$s last ran at %2$s, but is now started %3$s. It holds member %4$s of cluster %5$x; if you expect another, mount the right volume."
+                + " If the member has moved, and its original never runs again, add --balsa-moved-from=%2$s and list the present URLs of all members in --initial-cluster."
+                + " If this is a copy for a separate cluster, add --force-new-cluster, or run 'balsactl snapshot restore %1$s --data-dir NEW_DIR'."
+                + " No member outside --initial-cluster was contacted")
+            .formatted(directory.path(), before.urls(), now, self.name(), self.clusterId()));
+  }
+}

@@ -1,0 +1,154 @@
+package io.balsa.kv.server;
+
+import io.balsa.kv.engine.Engine;
+import io.balsa.kv.members.InitialCluster;
+import io.balsa.kv.members.MemberList;
+import io.balsa.kv.members.MemberUrls;
+import io.balsa.kv.model.ResourceStack;
+import io.balsa.kv.proto.Member;
+import io.balsa.kv.server.config.ServerConfig;
+import io.balsa.kv.server.directory.DataDirectory;
+import io.balsa.kv.server.directory.MembersFile;
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.Transport;
+import java.io.IOException;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides at which URLs this member looks for the others (decision 86). Usually, these are the URLs in the member list. A member that
+ * has moved is <i>confined</i> to those in {@code --initial-cluster}, until the list agrees with them. Thread-safe.
+ */
+final class PeerAddresses {
+  private static final Logger log = LoggerFactory.getLogger(PeerAddresses.class);
+  private static final Duration WARNING_PERIOD = Duration.ofMinutes(1);
+
+  private final ServerConfig config;
+  private final DataDirectory directory;
+  private final MemberLocation.Place place;
+  private final boolean hasMoved;
+
+  private volatile boolean isConfined;
+
+  PeerAddresses(
+      ServerConfig config,
+      DataDirectory directory,
+      MemberLocation.Place place,
+      boolean isConfined) {
+    this.config = config;
+    this.directory = directory;
+    this.place = place;
+    this.hasMoved = isConfined;
+    this.isConfined = isConfined;
+  }
+
+  /** Returns whether the member has started confined, so that the member list may have its former URLs. */
+  boolean hasMoved() {
+    return hasMoved;
+  }
+
+  List<String> ownUrls() {
+    return place.advertised();
+  }
+
+  /** Returns the URLs at which a member may be contacted; possibly none. */
+  List<URI> urlsOf(Member member) {
+    List<URI> listed = member.getPeerURLsList().stream().map(URI::create).toList();
+    if (!isConfined) {
+      return listed;
+    }
+    if (member.getID() == directory.identity().member().value()) {
+      return ownUrls().stream().map(URI::create).toList();
+    }
+    InitialCluster flags = config.initialCluster();
+    List<URI> named =
+        member.getName().equals(config.name()) ? List.of() : flags.peerUrlsOf(member.getName());
+    // A member has no name until it has started.
+    return named.isEmpty() && flags.peerUrlsExcept(config.name()).containsAll(listed)
+        ? listed
+        : named;
+  }
+
+  /** Tells the transport where these members are. */
+  void connect(Transport transport, MemberList list) {
+    for (Member member : list.members()) {
+      List<URI> urls = urlsOf(member);
+      if (!urls.isEmpty()) {
+        transport.setEndpoint(MemberList.node(member), MemberUrls.endpoint(urls));
+      }
+    }
+  }
+
+  /** Returns the transport for Raft. After a move, {@link #follow} sets its endpoints instead of Raft. */
+  Transport forRaft(Transport transport) {
+    return hasMoved ? new ConfinedTransport(transport) : transport;
+  }
+
+  /** After a move, keeps the transport's endpoints up to date, and ends the confinement. */
+  void follow(Engine engine, Transport transport, MembersFile known, ResourceStack resources) {
+    if (!isConfined) {
+      return;
+    }
+    log.info(
+        "the directory has new peer URLs; contacting only {} until the cluster has recorded them",
+        config.initialCluster().peerUrls());
+    RaftNode<?> node = engine.context().node();
+    RaftRuntime.Lane lane = engine.context().runtime().lane("kv-addresses");
+    resources.add("the addresses of the peers", lane::close);
+    Runnable reconnect = () -> connect(transport, new MemberList(node.status().membership()));
+    node.addListener(status -> lane.execute(reconnect));
+    lane.repeat(
+        WARNING_PERIOD, () -> warnOfDifferences(new MemberList(node.status().membership())));
+    // No listener reports that an entry has become durable.
+    Runnable check =
+        () -> {
+          if (isConfined && isRecorded(node.status(), known.list())) {
+            settle();
+          }
+        };
+    var unused = engine.ready().thenRun(() -> lane.repeat(config.raft().electionTimeout(), check));
+  }
+
+  /** The next start must find the former URLs neither in the log nor in the {@link MembersFile}. */
+  private boolean isRecorded(NodeStatus status, MemberList stored) {
+    return status.persistedIndex() >= status.membershipId().index()
+        && stored.members().equals(new MemberList(status.membership()).members())
+        && differences(stored).isEmpty();
+  }
+
+  private List<String> differences(MemberList list) {
+    return list.members().stream()
+        .filter(
+            member ->
+                !Set.copyOf(MemberUrls.texts(urlsOf(member)))
+                    .equals(Set.copyOf(member.getPeerURLsList())))
+        .map(member -> member.getName() + "=" + String.join(",", member.getPeerURLsList()))
+        .toList();
+  }
+
+  private void warnOfDifferences(MemberList list) {
+    if (!differences(list).isEmpty()) {
+      log.warn(
+          "this member has moved, and still contacts only the URLs in --initial-cluster, because the member list differs in {}."
+              + " Start or remove these members, or correct the flag",
+          differences(list));
+    }
+  }
+
+  private void settle() {
+    try {
+      directory.location().settle(place.endpoint());
+      isConfined = false;
+      log.info("the cluster has recorded the new peer URLs");
+    } catch (IOException e) {
+      log.warn(
+          "can't record the end of the move in {}, retrying: {}", directory.path(), e.toString());
+    }
+  }
+}

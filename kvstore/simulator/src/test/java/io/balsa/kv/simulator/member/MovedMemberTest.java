@@ -1,0 +1,93 @@
+package io.balsa.kv.simulator.member;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.testkit.world.World;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Members at new URLs, in the cases that {@code Relocations} doesn't draw. */
+@Tag("slow")
+final class MovedMemberTest {
+  private static final long MINUTE = 60 * World.SECOND;
+
+  @AutoClose private final World world = new World(1, Set.of("small-limits"));
+  private final SimMembers machines = new SimMembers(world);
+  private final SimMember a = machines.create("a");
+  private final SimMember b = machines.create("b");
+  private final SimMember c = machines.create("c");
+  private final SimMember target = machines.create("target");
+
+  @Test
+  void onlyMemberMovesWithoutADeclaration() {
+    bootstrap(a);
+    target.copyDiskFrom(a);
+    target.start(List.of("--name=a"));
+
+    assertListedAtItsMachine(target);
+  }
+
+  @Test
+  void copyThatAdvertisesNothingIsRecognizedByItsListenUrls() {
+    bootstrap(a, b, c);
+    target.copyDiskFrom(a);
+    MemberProcess copy =
+        target.start(
+            List.of("--initial-advertise-peer-urls=", "--listen-peer-urls=http://localhost:2380"));
+
+    assertThat(world.await(copy.exited()::isDone, MINUTE)).isTrue();
+    assertThat(copy.exited().join().message())
+        .contains("last ran at http://a:2380", "Set --initial-advertise-peer-urls");
+  }
+
+  @Test
+  void emptiedMemberMovesAndIsRefilled() {
+    bootstrap(a, b, c);
+    a.crash();
+    target.start(
+        List.of(
+            "--name=a",
+            cluster(target, b),
+            "--balsa-moved-from=" + a.peerUrl(),
+            "--balsa-refill-empty-directory"));
+
+    assertListedAtItsMachine(target);
+  }
+
+  @Test
+  void twoMembersExchangeTheirAddresses() {
+    bootstrap(a, b, c);
+    target.copyDiskFrom(a);
+    a.copyDiskFrom(b);
+    b.copyDiskFrom(target);
+    String declaration = "--balsa-moved-from=" + a.peerUrl() + "," + b.peerUrl();
+    a.start(List.of("--name=b", cluster(b, a), declaration, "--initial-cluster-state=existing"));
+    b.start(List.of("--name=a", cluster(b, a), declaration, "--initial-cluster-state=existing"));
+
+    assertListedAtItsMachine(a);
+    assertListedAtItsMachine(b);
+  }
+
+  private static String cluster(SimMember ofA, SimMember ofB) {
+    return "--initial-cluster=a=%s,b=%s,c=http://c:2380".formatted(ofA.peerUrl(), ofB.peerUrl());
+  }
+
+  private void bootstrap(SimMember... members) {
+    Stream.of(members)
+        .forEach(member -> member.start(List.of(SimMembers.initialCluster(List.of(members)))));
+    Stream.of(members).forEach(this::assertListedAtItsMachine);
+    world.sleep(World.SECOND);
+  }
+
+  private void assertListedAtItsMachine(SimMember member) {
+    assertThat(world.await(member::isReady, MINUTE)).isTrue();
+    NodeStatus status = member.engine().orElseThrow().context().node().status();
+    assertThat(status.committedMembership().endpoints())
+        .containsEntry(status.self(), member.peerUrl());
+  }
+}
