@@ -34,9 +34,9 @@ final class OfflineMemberLog implements AutoCloseable {
     }
     Path member = owner(dir);
     if (member != null) {
-      DataDirectory.requireSupportedFormat(member);
+      DataDirectory.requireSupportedFormat(Disk.ofSystem(), member);
     }
-    Path log = dir.equals(member) ? DataDirectory.findLog(dir) : dir;
+    Path log = dir.equals(member) ? DataDirectory.findLog(Disk.ofSystem(), dir) : dir;
     if (!FileLogAudit.isLog(Disk.ofSystem(), log)) {
       throw new CtlException(
           member != null

@@ -13,7 +13,7 @@ import java.util.function.Supplier;
  */
 public final class Fitness {
   private static final String LOST_MAJORITY =
-      ". If the majority is lost permanently, stop this member and save its data with 'balsactl snapshot export'";
+      ". If the majority is lost permanently, stop all members, and make a new cluster from the newest data directory with 'balsactl snapshot restore DIR'";
 
   /** A member never returns to the first state. */
   public enum State {
@@ -23,7 +23,7 @@ public final class Fitness {
     FIT,
     /** Can't store what the others commit. */
     DISK_FULL,
-    /** Has no leader, although others have one. */
+    /** Has no leader, although others have one, or because its history contradicts theirs. */
     CUT_OFF,
     /** Is so far behind the others that its calls time out. */
     BEHIND;
@@ -34,6 +34,7 @@ public final class Fitness {
     }
   }
 
+  private final Supplier<Optional<String>> raftProblem;
   private final Supplier<NodeStatus> status;
 
   /** Guarded by this. */
@@ -41,7 +42,9 @@ public final class Fitness {
 
   private volatile State state = State.STARTING;
 
-  public Fitness(Supplier<NodeStatus> status) {
+  /** @param raftProblem see {@link io.balsa.raft.RaftNode#problem} */
+  public Fitness(Supplier<Optional<String>> raftProblem, Supplier<NodeStatus> status) {
+    this.raftProblem = raftProblem;
     this.status = status;
   }
 
@@ -75,6 +78,7 @@ public final class Fitness {
   String reason(State cause) {
     NodeStatus node = status.get();
     boolean hasLeader = node.leader().isPresent();
+    Optional<String> problem = hasLeader ? Optional.empty() : raftProblem.get();
     String what =
         switch (cause) {
           case STARTING ->
@@ -88,11 +92,11 @@ public final class Fitness {
         };
     return "%s (term %d, applied index %d, last index %d%s)%s"
         .formatted(
-            what,
+            problem.orElse(what),
             node.term(),
             node.appliedIndex(),
             node.lastIndex(),
             node.stall().map(stall -> "; " + stall).orElse(""),
-            cause == State.STARTING && !hasLeader ? LOST_MAJORITY : "");
+            problem.isPresent() || (cause == State.STARTING && !hasLeader) ? LOST_MAJORITY : "");
   }
 }

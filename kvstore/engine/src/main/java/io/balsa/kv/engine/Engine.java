@@ -167,7 +167,7 @@ public final class Engine {
         parts.state(),
         members,
         parts.node(),
-        new Fitness(parts.node()::status),
+        new Fitness(parts.node()::problem, parts.node()::status),
         router,
         reads,
         parts.memory(),

@@ -38,17 +38,11 @@ public final class PeerPortService {
   /**
    * Returns whether to accept an unknown node as a peer.
    *
-   * <p>A member with a leader learns of new members from its log. The only voter can't have missed a change: a caller that
-   * it doesn't know belongs to an earlier cluster with the same id. A listed member is unknown only to a member that has moved,
-   * and whose flags don't name it.
+   * <p>This member may have missed the node's addition. That includes a leader and the only voter: its disk may have been rolled
+   * back, and only the node's messages can show this. The host ignores those of another Raft cluster.
    */
   public boolean admits(NodeId node) {
-    if (context.replica().status().membership().contains(node)) {
-      return true;
-    }
-    return !context.hasLeader()
-        && node.value().matches("[0-9a-f]{16}")
-        && !new MemberList(context.replica().status().membership()).isOnlyVoter(context.self());
+    return node.value().matches("[0-9a-f]{16}");
   }
 
   /** Handles a peer's report that this member was removed. */

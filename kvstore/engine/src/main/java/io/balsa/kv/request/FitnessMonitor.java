@@ -178,7 +178,9 @@ public final class FitnessMonitor implements Feature {
       leaderSeenAt = now;
     }
     long peerAge = now - peerServedAt;
-    if (peerAge >= requestTimeoutNanos) {
+    if (leaderSeenAt != now && node.problem().isPresent()) {
+      letClientsGo(State.CUT_OFF); // Even its serializable reads may come from a history that ends.
+    } else if (peerAge >= requestTimeoutNanos) {
       outdoneSince = null;
       if (fitness.state().isUnfit()) {
         log.warn("no other member is known to serve clients; this member serves what it can");

@@ -42,6 +42,7 @@ public final class TestMember implements Authenticator {
     Lane timer = runtime.lane("calls");
     Fitness fitness =
         new Fitness(
+            Optional::empty,
             () -> {
               throw new AssertionError("the member is fit");
             });

@@ -156,7 +156,7 @@ final class EtcdConversion {
 
   /** The log comes first, because the other files record its location. */
   private void deleteUnfinished() throws IOException {
-    Path unfinishedLog = DataDirectory.findLog(staging);
+    Path unfinishedLog = DataDirectory.findLog(Disk.ofSystem(), staging);
     if (disk.exists(unfinishedLog)) {
       disk.deleteAll(unfinishedLog);
       disk.force(unfinishedLog.resolveSibling(""));

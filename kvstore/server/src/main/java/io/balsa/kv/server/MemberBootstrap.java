@@ -115,7 +115,9 @@ final class MemberBootstrap {
     if (answers.isEmpty()) {
       throw new StartupException(
           "cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs "
-              + others());
+              + others()
+              + ". This member has no data, so it needs a majority of the others: start them, and check that all volumes are mounted."
+              + " If no majority can return, make a new cluster from a remaining data directory or a backup with 'balsactl snapshot restore'");
     }
     MembersResponse cluster = answers.get(0);
     for (MembersResponse other : answers) {

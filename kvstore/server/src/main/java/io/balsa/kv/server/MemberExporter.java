@@ -11,6 +11,7 @@ import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.history.PublishedState;
 import io.balsa.kv.state.store.StoreSnapshot;
+import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.EntryId;
 import java.io.IOException;
 import java.io.InputStream;
@@ -46,9 +47,9 @@ public final class MemberExporter {
    * @throws StartupException if the member is running, or its data is missing or damaged
    */
   public Result export(Path dataDir, Optional<Path> walDir, Path file) throws IOException {
-    StoppedMemberState.requireMember(dataDir);
-    var unusedLog = DataDirectory.requireLog(dataDir, walDir);
-    StoppedMemberState member = new StoppedMemberState(dataDir, walDir);
+    StoppedMemberState.requireMember(Disk.ofSystem(), dataDir);
+    var unusedLog = DataDirectory.requireLog(Disk.ofSystem(), dataDir, walDir);
+    StoppedMemberState member = new StoppedMemberState(Disk.ofSystem(), dataDir, walDir);
     member.recoverInto(stateCopy, config);
     StoppedMemberState.Recovered end = member.recovered();
     if (!end.problems().isEmpty()) {

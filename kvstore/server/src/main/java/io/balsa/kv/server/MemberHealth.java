@@ -26,12 +26,7 @@ final class MemberHealth implements HealthSource {
 
   @Override
   public Optional<String> refusal() {
-    return member
-        .node()
-        .problem()
-        .filter(any -> !member.hasLeader())
-        .map(problem -> "this member isn't ready: " + problem)
-        .or(member.fitness()::problem);
+    return member.fitness().problem();
   }
 
   @Override

@@ -20,7 +20,7 @@ import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
-import io.balsa.raft.spi.PrivateFiles;
+import io.balsa.raft.protocol.replication.Progress;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.SnapshotStore;
 import java.io.BufferedInputStream;
@@ -28,16 +28,12 @@ import java.io.Closeable;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -57,7 +53,9 @@ public final class StoppedMemberState implements StateSource {
   /** Bounds the memory of the responses to one batch. */
   private static final long BATCH_BYTES = 64 << 10;
 
-  private final Disk disk = Disk.ofSystem();
+  private static final int COPY_BYTES = 128 << 10;
+
+  private final Disk disk;
   private final Path dataDir;
   private final Optional<Path> walDir;
   private final List<String> problems = new ArrayList<>();
@@ -81,7 +79,8 @@ public final class StoppedMemberState implements StateSource {
       List<String> problems) {}
 
   /** @param walDir the member's {@code --wal-dir}; empty for that of its last start */
-  public StoppedMemberState(Path dataDir, Optional<Path> walDir) {
+  public StoppedMemberState(Disk disk, Path dataDir, Optional<Path> walDir) {
+    this.disk = disk;
     this.dataDir = dataDir;
     this.walDir = walDir;
   }
@@ -97,7 +96,7 @@ public final class StoppedMemberState implements StateSource {
 
   /** Creates the state directory. Keeps temporary files next to it. */
   void recoverInto(Path directory, KvStateConfig config) throws IOException {
-    requireMember(dataDir);
+    requireMember(disk, dataDir);
     Path scratch = directory.resolveSibling("source");
     try (Closeable unused = DataDirectory.lockForReading(dataDir)) {
       addRecordedDamage();
@@ -132,10 +131,10 @@ public final class StoppedMemberState implements StateSource {
   }
 
   /** Throws a {@link StartupException} unless the directory has files of a member that this build can read. */
-  static void requireMember(Path dataDir) throws IOException {
-    if (DataDirectory.hasIdentity(dataDir)) {
-      DataDirectory.requireSupportedFormat(dataDir);
-    } else if (!Files.isDirectory(DataDirectory.filesIn(dataDir).resolve("state"))) {
+  static void requireMember(Disk disk, Path dataDir) throws IOException {
+    if (DataDirectory.hasIdentity(disk, dataDir)) {
+      DataDirectory.requireSupportedFormat(disk, dataDir);
+    } else if (!disk.isDirectory(DataDirectory.filesIn(dataDir).resolve("state"))) {
       throw new StartupException(
           dataDir
               + " contains no member of Balsa. Name the directory that contains member/balsa, or, for a member of etcd, restore its file member/snap/db");
@@ -156,7 +155,7 @@ public final class StoppedMemberState implements StateSource {
 
   private Optional<Path> findLog() throws IOException {
     try {
-      return Optional.of(DataDirectory.requireLog(dataDir, walDir));
+      return Optional.of(DataDirectory.requireLog(disk, dataDir, walDir));
     } catch (StartupException e) {
       problems.add(
           firstSentence(e.getMessage())
@@ -178,18 +177,21 @@ public final class StoppedMemberState implements StateSource {
   }
 
   private void copy(Path from, Path to) throws IOException {
-    if (Files.isDirectory(from)) {
-      PrivateFiles.createDirectories(to);
+    if (disk.isDirectory(from)) {
+      disk.createDirectories(to);
       for (String name : disk.list(from)) {
         if (!name.equals("lost+found")) {
           copy(from.resolve(name), to.resolve(name));
         }
       }
-    } else if (!Files.notExists(from)) {
+    } else if (disk.exists(from)) {
       // Unlike a copy of the file, this doesn't copy permissions that forbid writing.
-      try (FileChannel out =
-          PrivateFiles.open(to, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE))) {
-        Files.copy(from, Channels.newOutputStream(out));
+      try (Disk.File in = disk.open(from, Disk.Access.READ);
+          Disk.File out = disk.open(to, Disk.Access.CREATE)) {
+        ByteBuffer part = ByteBuffer.allocate(COPY_BYTES);
+        for (long offset = 0; in.read(part.clear(), offset) >= 0; offset += part.limit()) {
+          out.writeFully(part.flip(), offset);
+        }
       }
     }
   }
@@ -199,7 +201,7 @@ public final class StoppedMemberState implements StateSource {
       throws IOException {
     Path original = DataDirectory.filesIn(dataDir).resolve("snapshots");
     copy(original, copy);
-    try (SnapshotStore snapshots = FileSnapshotStore.at(copy)) {
+    try (SnapshotStore snapshots = FileSnapshotStore.on(disk, copy)) {
       Optional<SnapshotMeta> received = snapshots.latest(GROUP);
       if (received.isPresent() && received.get().index() > state.lastApplied().index()) {
         try (InputStream in = snapshots.open(GROUP, received.get())) {

@@ -15,6 +15,7 @@ import io.balsa.kv.server.config.Tuning;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.testkit.process.Await;
 import io.balsa.raft.archive.ObjectStore;
+import io.balsa.raft.file.disk.Disk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -152,7 +153,7 @@ final class StoreRecorder {
   private void keep(String name, StoreMember running, Path dir) throws Exception {
     kept.write(name, StoreContent.of(running));
     // Copying isn't atomic, and even an idle member writes its commit hint.
-    Path mark = DataDirectory.findLog(dir).resolve("tail");
+    Path mark = DataDirectory.findLog(Disk.ofSystem(), dir).resolve("tail");
     byte[] before;
     do {
       before = Files.readAllBytes(mark);

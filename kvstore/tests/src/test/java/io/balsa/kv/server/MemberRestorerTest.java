@@ -98,7 +98,9 @@ final class MemberRestorerTest {
 
     assertThat(kept).exists();
     assertThat(target.resolve(".restoring")).doesNotExist();
-    assertThat(DataDirectory.findLog(target)).startsWith(walDir).isNotEmptyDirectory();
+    assertThat(DataDirectory.findLog(Disk.ofSystem(), target))
+        .startsWith(walDir)
+        .isNotEmptyDirectory();
     assertRefusesEtcd(walDir);
   }
 

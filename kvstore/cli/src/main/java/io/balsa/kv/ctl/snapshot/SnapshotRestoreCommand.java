@@ -8,6 +8,7 @@ import io.balsa.kv.server.MemberEnvironment;
 import io.balsa.kv.server.MemberRestorer;
 import io.balsa.kv.server.StoppedMemberState;
 import io.balsa.kv.server.config.Tuning;
+import io.balsa.raft.file.disk.Disk;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -108,7 +109,7 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
           CtlException.INVALID_ARGUMENTS,
           "--skip-hash-check applies only to a file, but " + file + " is a directory");
     }
-    StoppedMemberState source = new StoppedMemberState(file, sourceWalDir);
+    StoppedMemberState source = new StoppedMemberState(Disk.ofSystem(), file, sourceWalDir);
     MemberRestorer.Result restored =
         new MemberRestorer(MemberEnvironment.SYSTEM, Tuning.NONE)
             .run(source, member.toOptions(false));

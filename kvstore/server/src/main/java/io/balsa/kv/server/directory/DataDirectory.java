@@ -174,12 +174,12 @@ public final class DataDirectory implements AutoCloseable {
    *
    * @throws StartupException if another build of Balsa wrote the directory in a format that this one can't read
    */
-  public static void requireSupportedFormat(Path dir) throws IOException {
-    new VersionFile(Disk.ofSystem(), filesIn(dir)).requireSupported();
-    requireSupportedFormat(Disk.ofSystem(), filesIn(dir).resolve(IDENTITY));
+  public static void requireSupportedFormat(Disk disk, Path dir) throws IOException {
+    new VersionFile(disk, filesIn(dir)).requireSupported();
+    requireSupportedIdentity(disk, filesIn(dir).resolve(IDENTITY));
   }
 
-  private static void requireSupportedFormat(Disk disk, Path file) throws IOException {
+  private static void requireSupportedIdentity(Disk disk, Path file) throws IOException {
     try {
       MemberIdentity.requireSupportedFormat(disk.read(file));
     } catch (IllegalArgumentException e) {
@@ -249,7 +249,7 @@ public final class DataDirectory implements AutoCloseable {
   private static void rejectMisplacedData(Disk disk, Path dir) throws IOException {
     Path ofOlderFormat = dir.resolve(IDENTITY);
     if (disk.exists(ofOlderFormat) && !disk.isDirectory(ofOlderFormat)) {
-      requireSupportedFormat(disk, ofOlderFormat);
+      requireSupportedIdentity(disk, ofOlderFormat);
     }
     if (disk.exists(dir.resolve(LogLocation.FILE))) {
       throw new StartupException(
@@ -366,19 +366,19 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /** Returns the directory of a stopped member's Raft log. */
-  public static Path findLog(Path dir) throws IOException {
-    return LogLocation.recorded(Disk.ofSystem(), filesIn(dir)).orElse(filesIn(dir).resolve("log"));
+  public static Path findLog(Disk disk, Path dir) throws IOException {
+    return LogLocation.recorded(disk, filesIn(dir)).orElse(filesIn(dir).resolve("log"));
   }
 
   /**
-   * Like {@link #findLog(Path)}, but prefers the given {@code --wal-dir}, and verifies the log's id. Writes nothing.
+   * Like {@link #findLog}, but prefers the given {@code --wal-dir}, and verifies the log's id. Writes nothing.
    *
    * @throws StartupException if the directory contains no log, or that of another member
    */
-  public static Path requireLog(Path dir, Optional<Path> walDir) throws IOException {
-    Path parent = walDir.isPresent() ? walDir.get() : findLog(dir).resolveSibling("");
-    LogLocation location = LogLocation.of(Disk.ofSystem(), filesIn(dir), Optional.of(parent));
-    if (!FileLogAudit.isLog(Disk.ofSystem(), location.path())) {
+  public static Path requireLog(Disk disk, Path dir, Optional<Path> walDir) throws IOException {
+    Path parent = walDir.isPresent() ? walDir.get() : findLog(disk, dir).resolveSibling("");
+    LogLocation location = LogLocation.of(disk, filesIn(dir), Optional.of(parent));
+    if (!FileLogAudit.isLog(disk, location.path())) {
       throw new StartupException(
           "the Raft log of this member isn't in "
               + location.path()

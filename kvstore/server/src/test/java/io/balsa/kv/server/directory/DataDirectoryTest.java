@@ -170,7 +170,7 @@ final class DataDirectoryTest {
     assertWalDirRefused(dir, other, "contains the Raft log of another member");
     assertWalDirRefused(dir, parent.resolve("empty"), "was last in " + disk);
     DataDirectory.open(Disk.ofSystem(), dir, SELF, Optional.of(unmounted)).close();
-    assertThat(DataDirectory.findLog(dir)).isEqualTo(disk.resolve("log"));
+    assertThat(DataDirectory.findLog(Disk.ofSystem(), dir)).isEqualTo(disk.resolve("log"));
   }
 
   @Test
