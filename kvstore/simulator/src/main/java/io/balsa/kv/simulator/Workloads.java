@@ -16,7 +16,6 @@ import io.balsa.kv.simulator.maintenance.CorruptionWorkload;
 import io.balsa.kv.simulator.maintenance.MaintenanceWorkload;
 import io.balsa.kv.simulator.memory.GreedyWorkload;
 import io.balsa.kv.simulator.memory.MemoryOracle;
-import io.balsa.kv.simulator.operator.CarelessOperator;
 import io.balsa.kv.simulator.operator.Caretaker;
 import io.balsa.kv.simulator.operator.ForcedCluster;
 import io.balsa.kv.simulator.operator.Operator;
@@ -84,7 +83,7 @@ final class Workloads {
           sometimes("maintenance", 30, MaintenanceWorkload::new),
           sometimes("backup", 30, BackupWorkload::new),
           sometimes("corruption", 6, CorruptionWorkload::new),
-          sometimes("careless", 5, CarelessOperator::new),
+
           // The environment.
           always("caretaker", Caretaker::new),
           sometimes("operator", 50, Operator::new),

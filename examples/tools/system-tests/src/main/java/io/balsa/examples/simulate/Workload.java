@@ -1,6 +1,7 @@
 package io.balsa.examples.simulate;
 
 import io.balsa.kv.simulator.StoreSeeds;
+import io.balsa.kv.simulator.careless.CarelessStoreSeeds;
 import io.balsa.raft.testkit.cluster.ClusterSeeds;
 import io.balsa.raft.testkit.simulator.RegisterMap;
 import io.balsa.raft.testkit.simulator.SeedRunner;
@@ -23,10 +24,12 @@ enum Workload implements Supplier<SeedRunner> {
   /** Two clusters of servers, with clients, locks and a careless operator. */
   CLUSTER,
   /** Whole members of the store. */
-  STORE;
+  STORE,
+  /** Members of the store, any subset of which is emptied, damaged, rolled back, moved or copied. */
+  STORE_CARELESS;
 
   static Workload of(PlantedBug bug) {
-    return valueOf(bug.workload().toUpperCase(Locale.ROOT));
+    return valueOf(bug.workload().toUpperCase(Locale.ROOT).replace('-', '_'));
   }
 
   @Override
@@ -37,6 +40,7 @@ enum Workload implements Supplier<SeedRunner> {
       case GROUPS -> library(SimOptions.of(RegisterMap.always(toString())));
       case CLUSTER -> new ClusterSeeds();
       case STORE -> new StoreSeeds();
+      case STORE_CARELESS -> new CarelessStoreSeeds();
     };
   }
 
@@ -57,6 +61,6 @@ enum Workload implements Supplier<SeedRunner> {
   /** Returns the name used on the command line. */
   @Override
   public String toString() {
-    return name().toLowerCase(Locale.ROOT);
+    return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 }

@@ -4,14 +4,17 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.balsa.kv.call.Dispatcher;
 import io.balsa.kv.engine.Engine;
 import io.balsa.kv.server.MemberRestorer;
+import io.balsa.kv.server.StoppedMemberState;
 import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.MemberIdentity;
 import io.balsa.kv.snapshot.StateSource;
 import io.balsa.kv.state.store.HeapStore;
+import io.balsa.raft.testkit.disk.MemoryDisk;
 import io.balsa.raft.testkit.world.SimDisk;
 import io.balsa.raft.testkit.world.SimProcess;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -220,6 +223,32 @@ public final class SimMember {
         List.of(this),
         Optional.empty(),
         (restorer, options) -> restorer.run(source, options));
+  }
+
+  /** Replaces the disk by this copy, moves its directories aside, and runs {@code balsactl snapshot restore DIR} on them. */
+  public CompletableFuture<MemberRestorer.Result> restore(
+      MemoryDisk copy, List<SimMember> cluster) {
+    Path source = Path.of("/source");
+    MemoryDisk moved = new MemoryDisk();
+    for (Path file : copy.files()) {
+      if (!file.startsWith(source)) {
+        Path target = Path.of(source + file.toString());
+        moved.createDirectories(target.resolveSibling(""));
+        try {
+          moved.replace(target, copy.content(file));
+        } catch (IOException e) {
+          throw new UncheckedIOException(e);
+        }
+      }
+    }
+    disk.restore(moved);
+    StateSource state =
+        new StoppedMemberState(
+            disk.files(),
+            Path.of(source + DATA_DIR.toString()),
+            Optional.of(source.resolve("wal")).filter(moved::exists));
+    return restore(
+        false, cluster, Optional.of(0L), (restorer, options) -> restorer.run(state, options));
   }
 
   private CompletableFuture<MemberRestorer.Result> restore(

@@ -1,4 +1,4 @@
-package io.balsa.kv.simulator.operator;
+package io.balsa.kv.simulator.careless;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.ByteString;
@@ -34,7 +34,7 @@ import java.util.stream.IntStream;
  * Moves, copies and mixes up the directories of any members (decision 86), and follows the advice in their errors. No copy may dial
  * an original, and each cluster must end up serving all its writes. This has its own cluster, because its machines change.
  */
-public final class Relocations implements MemberListener {
+final class Relocations implements MemberListener {
   private static final Pattern MOVE_ADVICE = Pattern.compile("--balsa-moved-from=\\S+");
   private static final String FORK_ADVICE = "--force-new-cluster";
   private static final String EXISTING = "--initial-cluster-state=existing";
@@ -55,7 +55,7 @@ public final class Relocations implements MemberListener {
   /** The checksum of all keys after the latest write. */
   private Optional<HashKv> written = Optional.empty();
 
-  public Relocations(StoreRun run) {
+  Relocations(StoreRun run) {
     this.run = run;
     this.random = run.random();
     this.site = new SimMembers(run.world());
@@ -71,7 +71,7 @@ public final class Relocations implements MemberListener {
   }
 
   /** Blocks until the cluster has recovered from all mistakes. */
-  public void run() {
+  void run() {
     IntStream.rangeClosed(1, random.nextInt(4) == 0 ? 5 : 3)
         .forEach(n -> members.put("n" + n, newMachine("host")));
     members.keySet().forEach(name -> start(name, members));
