@@ -26,6 +26,7 @@ import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioDomainSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import java.net.StandardProtocolFamily;
 import java.net.URI;
@@ -255,6 +256,8 @@ final class UrlFormsTest {
 
   /** Returns all that the server sends until it closes the connection. */
   private String get(String url, String path, SslContextBuilder tls) throws Exception {
+    // First, because the peer port closes a connection that stays silent on a busy machine.
+    SslContext context = tls.trustManager(authority.certificate().toFile()).build();
     Response response = new Response();
     Channel channel =
         new Bootstrap()
@@ -265,12 +268,7 @@ final class UrlFormsTest {
             .sync()
             .channel();
     if (MemberUrls.isTls(URI.create(url))) {
-      channel
-          .pipeline()
-          .addFirst(
-              tls.trustManager(authority.certificate().toFile())
-                  .build()
-                  .newHandler(channel.alloc(), "localhost", 0));
+      channel.pipeline().addFirst(context.newHandler(channel.alloc(), "localhost", 0));
     }
     String request = "GET " + path + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
     channel.writeAndFlush(Unpooled.copiedBuffer(request, StandardCharsets.UTF_8)).await();
