@@ -202,7 +202,8 @@ final class LogAppender {
 
   /** Creates a segment whose head contains the state of all groups, and renames the file once the head is durable. */
   private Segment makeSegment(long number, long bodyBytesMax) {
-    long bytesMin = overheadBytes() + RecordFrame.sizeOf(bodyBytesMax);
+    // With very many groups, the head alone could fill each segment.
+    long bytesMin = 2 * overheadBytes() + RecordFrame.sizeOf(bodyBytesMax);
     SegmentPreallocator.PreparedFile ready = spare.take(bytesMin);
     Path path = Segment.pathOf(directory.path(), number);
     Segment created = Segment.create(path, ready.file(), directory.storeId(), number);
