@@ -10,7 +10,8 @@ import java.util.Optional;
  *
  * @param lostThrough the last entry that the node may have acknowledged before it lost its disk. Until the node's log
  *     reaches this entry again, the node votes only for candidates whose logs are at least as up to date as this entry.
- *     {@link EntryId#ZERO} unless a leader admitted the node with a blank disk, or this is a {@link #tombstone}
+ *     {@link EntryId#ZERO} unless a leader admitted the node with a blank disk, a quorum of unknown voters has outvoted it,
+ *     or this is a {@link #tombstone}
  * @param commitHint an entry that is known to be committed, or {@link EntryId#ZERO}. It is written lazily, so it can be
  *     older than the commit index. A restarted node applies its log through this entry without waiting for a leader. The
  *     node ignores the hint if its log doesn't contain this entry

@@ -93,7 +93,7 @@ final class ContradictionGuard {
     if (!contradicts(message)) {
       return true;
     }
-    if (refusedTerm != state.term() && !state.hasYielded) {
+    if (refusedTerm != state.term() && state.problem().isEmpty()) {
       state.reportProblem(
           finding(from)
               + ". Start all members: if a majority agrees, the others are repaired. If this lasts, no history has a majority: recover the cluster from the member whose data you want to keep");
@@ -194,9 +194,12 @@ final class ContradictionGuard {
               .formatted(finding(leader), supporters));
     }
     refuseLeader();
-    state.hasYielded |= 2 * supporters.size() > own.voters().size();
+    if (2 * supporters.size() > own.voters().size() && state.hasRecoveredLog()) {
+      // Its own quorum would serve a second history, also after a restart.
+      state.recordLostThrough(new EntryId(state.term(), state.log.lastIndex() + 1));
+    }
     state.reportProblem(
-        "%s. %s follow that history, but are no majority of this node's voters %s. Decide which history to keep, and start the members of the other one with empty directories"
+        "%s. %s follow that history, but are no majority of this node's voters %s. To keep that history, start this node with an empty directory. To keep this one, stop those members; if no leader appears, recover the cluster from this node"
             .formatted(finding(leader), supporters, own.voters()));
   }
 

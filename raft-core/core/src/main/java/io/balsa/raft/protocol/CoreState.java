@@ -101,9 +101,6 @@ final class CoreState {
 
   private long problemIndex = -1;
 
-  /** Whether a quorum with unknown voters has outvoted this node. Its own quorum would serve a second history. */
-  boolean hasYielded;
-
   /** Whether the leader has forbidden log compaction, because a member is recovering from a snapshot. */
   boolean mustRetainLog;
 
@@ -286,7 +283,6 @@ final class CoreState {
         && (isVotersDirectory(self(), host.directory()) || quorum.isMetBy(self()::equals))
         && !isWitness()
         && !isRemoved()
-        && !hasYielded
         && (isVoter()
             || (current.id().index() > positions.commitIndex()
                 && memberships.at(current.id().index() - 1).membership().isVoter(self())));
