@@ -82,11 +82,16 @@ final class Segment {
   }
 
   static Segment open(Disk disk, Path path, long storeId, long number) {
-    FileGuard guard = FileGuard.of(disk, path);
+    FileGuard.checkExists(disk, path);
     Disk.File file = FileCalls.call("open", path, () -> disk.open(path, Disk.Access.WRITE));
     Segment opened = new Segment(path, file, storeId, number);
-    opened.guard = guard;
-    return opened;
+    try {
+      opened.guard = FileGuard.of(disk, path); // Only an open file keeps its number.
+      return opened;
+    } catch (RuntimeException e) {
+      opened.release();
+      throw e;
+    }
   }
 
   /** Called when the file of a new segment has received its final name. */

@@ -1,6 +1,7 @@
 package io.balsa.raft.file;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftHost;
@@ -19,11 +20,15 @@ import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -42,7 +47,7 @@ final class VanishingFilesTest {
   private RaftHost host;
   private RaftNode<Integer> node;
 
-  private static final class Stateless implements StateMachine<Integer> {
+  static final class Stateless implements StateMachine<Integer> {
     @Override
     public Integer apply(EntryId id, Bytes command) {
       return 0;
@@ -76,6 +81,27 @@ final class VanishingFilesTest {
   @AfterEach
   void close() {
     host.close();
+  }
+
+  /** Some file systems give a file another number when it is opened again. */
+  @Test
+  void renumberedSegmentIsNotTakenForReplaced() {
+    AtomicBoolean isOpen = new AtomicBoolean();
+    InvocationHandler renumbers =
+        (proxy, method, arguments) -> {
+          isOpen.compareAndSet(false, method.getName().equals("open"));
+          return method.getName().equals("stat")
+              ? Optional.of(new Disk.Stat(isOpen.get(), 0))
+              : method.invoke(Disk.ofSystem(), arguments);
+        };
+    Disk disk =
+        (Disk)
+            Proxy.newProxyInstance(
+                Disk.class.getClassLoader(), new Class<?>[] {Disk.class}, renumbers);
+    Segment opened = Segment.open(disk, segment, 0, 2);
+
+    assertThatCode(opened::checkInPlace).doesNotThrowAnyException();
+    opened.release();
   }
 
   @Test
