@@ -1,5 +1,6 @@
 package io.balsa.raft.driver;
 
+import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.protocol.Input;
@@ -30,6 +31,12 @@ record GroupContext<R>(
     Set<EntryId> skipped,
     FatalErrorHandler failStop,
     Consumer<Input> inbox) {
+
+  /** Stops the host after a failure of its snapshot store. A damaged snapshot stops only its group. */
+  void onSnapshotStoreFailure(String problem, Throwable cause) {
+    boolean isDamage = DataCorruptionException.findIn(cause).isPresent();
+    (isDamage ? failStop : host.failStop()).fail(group + ": " + problem, cause);
+  }
 
   boolean isWitness() {
     return stateMachine instanceof WitnessState;

@@ -140,7 +140,7 @@ final class SnapshotDownload {
     } catch (StorageException.Retryable e) {
       log.warn("{}: can't clean up a received snapshot: {}", context.group(), e.getMessage());
     } catch (RuntimeException | Error e) {
-      context.host().failStop().fail(context.group() + ": can't clean up a received snapshot", e);
+      context.onSnapshotStoreFailure("can't clean up a received snapshot", e);
     }
   }
 }

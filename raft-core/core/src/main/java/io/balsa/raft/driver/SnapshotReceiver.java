@@ -295,7 +295,7 @@ final class SnapshotReceiver {
       incoming.diskWasFull = true;
       fail(incoming, request);
     } else {
-      host.failStop().fail(group + ": can't store a received snapshot", e);
+      context.onSnapshotStoreFailure("can't store a received snapshot", e);
     }
   }
 

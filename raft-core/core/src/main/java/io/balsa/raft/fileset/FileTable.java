@@ -1,8 +1,10 @@
 package io.balsa.raft.fileset;
 
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.StorageException;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.StreamCorruptedException;
@@ -73,13 +75,22 @@ public record FileTable(List<Part> parts) {
     return new FileTable(parts);
   }
 
-  /** Returns the table of a stream, if its head contains all of the table, and nothing follows the files. */
+  /**
+   * Returns the table of a stream, if its head contains all of the table, and nothing follows the files.
+   *
+   * @throws StorageException.Retryable if the table is damaged. Restoring such a snapshot would stop its healthy receiver
+   */
   public static Optional<FileTable> find(Bytes head, long streamBytes) {
+    if (head.size() < Long.BYTES || head.getLong(0) != MAGIC) {
+      return Optional.empty();
+    }
     try {
       return Optional.of(read(new ByteArrayInputStream(head.toByteArray())))
           .filter(table -> table.streamBytes() == streamBytes);
-    } catch (IOException otherContent) {
+    } catch (EOFException longerThanHead) {
       return Optional.empty();
+    } catch (IOException e) {
+      throw new StorageException.Retryable(String.valueOf(e.getMessage()), e);
     }
   }
 

@@ -112,6 +112,16 @@ final class ReceivedFilesTest {
   }
 
   @Test
+  void damagedListOfFilesFailsOnlyItsTransfer() throws IOException {
+    byte[] damaged = content(1).toByteArray();
+    damaged[20] ^= 1;
+
+    assertThatThrownBy(
+            () -> store.receiveFiles(GROUP, meta(1), Bytes.wrap(damaged), damaged.length))
+        .isInstanceOf(StorageException.Retryable.class);
+  }
+
+  @Test
   void otherStreamsAreNotUnpacked() throws IOException {
     Bytes files = content(1);
 
