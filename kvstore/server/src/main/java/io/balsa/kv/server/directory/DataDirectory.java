@@ -75,6 +75,7 @@ public final class DataDirectory implements AutoCloseable {
         rejectOwnerlessFiles(disk, filesIn(dir));
       }
       logLocation.verify();
+      logLocation.rejectLogOfOriginal();
       if (!logLocation.isDefault() && !disk.exists(logLocation.path())) {
         disk.createDirectories(logLocation.path());
       }
@@ -385,6 +386,9 @@ public final class DataDirectory implements AutoCloseable {
               + ". Mount its disk, or name its location with --wal-dir");
     }
     location.verify();
+    if (walDir.isEmpty()) {
+      location.rejectLogOfOriginal();
+    }
     return location.path();
   }
 

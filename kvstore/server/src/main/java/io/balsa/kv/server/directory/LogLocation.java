@@ -4,6 +4,8 @@ import io.balsa.kv.model.StartupException;
 import io.balsa.raft.file.FileLogAudit;
 import io.balsa.raft.file.disk.Disk;
 import java.io.IOException;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
@@ -22,6 +24,7 @@ final class LogLocation {
    * The file "log.location" in the data directory:
    *
    *   id=0123456789abcdef     the id in the log's file "store"; empty until the log has been created
+   * owner=%2Fdata%2F...     the directory of this file, URL-encoded; only with --wal-dir
    *   path=/fast-disk/log     the rest of the file, because a path may contain line breaks
    *
    * A directory in --wal-dir is recorded before the log is created in it. If the member crashes between these steps, no
@@ -30,10 +33,12 @@ final class LogLocation {
   static final String FILE = "log.location";
 
   private static final Pattern TEXT =
-      Pattern.compile("id=([0-9a-f]{16})?\npath=(.+)\n", Pattern.DOTALL);
+      Pattern.compile(
+          "id=([0-9a-f]{16})?\n(?:owner=((?:[\\w.*+-]|%[0-9A-F]{2})++)\n)?path=(.+)\n",
+          Pattern.DOTALL);
   private static final String NAME = "log";
 
-  private record Recorded(Optional<String> id, Path path) {}
+  private record Recorded(Optional<String> id, Optional<Path> owner, Path path) {}
 
   private final Disk disk;
   private final Path files;
@@ -100,6 +105,27 @@ final class LogLocation {
     }
   }
 
+  /**
+   * Throws a {@link StartupException} if this data directory is a copy, and its original still uses the log. Both have recorded the log's id.
+   * If the original is gone, the directory has only moved.
+   */
+  void rejectLogOfOriginal() throws IOException {
+    Optional<Path> original =
+        read().filter(last -> last.path().equals(path)).flatMap(Recorded::owner);
+    if (original.isPresent()
+        && recorded(disk, original.get()).equals(Optional.of(path))
+        && !disk.stat(original.get().resolve(FILE)).equals(disk.stat(files.resolve(FILE)))) {
+      throw new StartupException(
+          "%s is the Raft log of %s, of which %s is a copy. Copy the log too, and name the copy with --wal-dir. If the original never runs again, move it away instead"
+              .formatted(path, original.get(), files));
+    }
+  }
+
+  private Recorded withId(Optional<String> id) {
+    return new Recorded(
+        id, isDefault ? Optional.empty() : Optional.of(files.toAbsolutePath()), path);
+  }
+
   private String missing(Path last) {
     if (last.equals(path)) {
       return "the Raft log of this member isn't in "
@@ -137,13 +163,13 @@ final class LogLocation {
   /** Records the location before the log is created. Does nothing if the log exists or is in the data directory. */
   void recordBeforeCreation() throws IOException {
     if (!isDefault && read().isEmpty()) {
-      write(new Recorded(Optional.empty(), path));
+      write(withId(Optional.empty()));
     }
   }
 
   /** Records the location of the open log. */
   void record() throws IOException {
-    Recorded current = new Recorded(FileLogAudit.findId(disk, path), path);
+    Recorded current = withId(FileLogAudit.findId(disk, path));
     if (!read().equals(Optional.of(current))) {
       write(current);
     }
@@ -151,7 +177,7 @@ final class LogLocation {
 
   /** Forgets the id of the log, because a new log will be created at the same location. */
   void forget() throws IOException {
-    write(new Recorded(Optional.empty(), path));
+    write(withId(Optional.empty()));
   }
 
   private Optional<Recorded> read() throws IOException {
@@ -165,13 +191,23 @@ final class LogLocation {
           file + " is damaged. Delete it if --wal-dir names the directory with this member's log");
     }
     return Optional.of(
-        new Recorded(Optional.ofNullable(text.group(1)), files.resolve(text.group(2))));
+        new Recorded(
+            Optional.ofNullable(text.group(1)),
+            Optional.ofNullable(text.group(2))
+                .map(owner -> Path.of(URLDecoder.decode(owner, StandardCharsets.UTF_8))),
+            files.resolve(text.group(3))));
   }
 
   private void write(Recorded location) throws IOException {
     String text =
         "id="
             + location.id().orElse("")
+            + location
+                .owner()
+                .map(
+                    owner ->
+                        "\nowner=" + URLEncoder.encode(owner.toString(), StandardCharsets.UTF_8))
+                .orElse("")
             + "\npath="
             + (isDefault ? NAME : location.path().toString())
             + "\n";

@@ -174,6 +174,33 @@ final class DataDirectoryTest {
   }
 
   @Test
+  void copyNeverUsesTheLogOfItsOriginal() throws IOException {
+    Path original = parent.resolve("original");
+    Path copy = parent.resolve("copy");
+    Optional<Path> wal = Optional.of(parent.resolve("disk"));
+    try (DataDirectory directory = DataDirectory.open(Disk.ofSystem(), original, SELF, wal)) {
+      createLog(directory.log());
+      directory.recordLogLocation();
+    }
+    Files.createDirectories(filesIn(copy));
+    for (String name : namesIn(filesIn(original))) {
+      Files.copy(filesIn(original).resolve(name), filesIn(copy).resolve(name));
+    }
+
+    assertWalDirRefused(copy, wal.get(), "is the Raft log of " + filesIn(original));
+    assertThatThrownBy(() -> DataDirectory.requireLog(Disk.ofSystem(), copy, Optional.empty()))
+        .hasMessageContaining("is the Raft log of");
+    assertThat(DataDirectory.requireLog(Disk.ofSystem(), copy, wal)).as("reading on request").startsWith(wal.get());
+
+    // Another name of the original is no copy.
+    DataDirectory.open(
+            Disk.ofSystem(), Files.createSymbolicLink(parent.resolve("link"), original), SELF, wal)
+        .close();
+    DataDirectory.open(Disk.ofSystem(), Files.move(original, parent.resolve("moved")), SELF, wal)
+        .close();
+  }
+
+  @Test
   void repairCanContinueAfterFailureBehindTheMoveOfTheLog() throws IOException {
     Path dir = parent.resolve("member");
     Path wal = parent.resolve("disk");
