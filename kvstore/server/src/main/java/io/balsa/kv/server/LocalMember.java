@@ -147,6 +147,10 @@ public final class LocalMember {
     this.runtime = environment.runtime(resources);
     ForceNewCluster.apply(config, directory, environment, runtime);
     releasePeerPort.run(); // The transport binds the same port again.
+    if (owner.isPresent()) {
+      new TentativeIdentity(config, directory.identity(), peerPort)
+          .correct(directory, environment, runtime);
+    }
     this.addresses = new MemberLocation(config, directory, runtime, peerPort).arrive();
     this.engine = createEngine(peerPort, etcd);
     engine.context().node().setMetrics(raftMetrics(frontend.measure(engine)));
@@ -157,6 +161,8 @@ public final class LocalMember {
       directory.forgetDamage(); // The operator vouches for the data, which could be opened.
     }
     engine.start();
+    stopIfFails(
+        new TentativeIdentity(config, directory.identity(), peerPort).watch(engine.context()));
     completeWhenStopped();
     Runnable stopAccepting = frontend.serve(engine);
     // Closing the client port waits for open calls. Streams never end on their own, so they are
@@ -334,7 +340,11 @@ public final class LocalMember {
             .removed()
             .thenRun(
                 () -> {
-                  directory.markRemoved();
+                  // An emptied member may only have guessed the removed id; see TentativeIdentity.
+                  if (!directory.identity().origin().isFounder()
+                      || engine.context().node().identity().cluster() != 0) {
+                    directory.markRemoved();
+                  }
                   stopped.completeExceptionally(new RemovedException(config.dataDir()));
                 });
     var unusedEnd = engine.context().node().stopped().thenRun(() -> stopped.complete(null));

@@ -143,17 +143,23 @@ final class MemberBootstrap {
    * the flags were written, so only this member's name and peer URLs are compared.
    */
   private Optional<Member> findForRefill(MembersResponse cluster) {
-    if (!config.raft().refillEmptyDirectory() || cluster.getRaftClusterId() == 0) {
+    return config.raft().refillEmptyDirectory() ? findSelf(config, cluster) : Optional.empty();
+  }
+
+  static Optional<Member> findSelf(ServerConfig config, MembersResponse cluster) {
+    if (cluster.getRaftClusterId() == 0) {
       return Optional.empty();
     }
     Set<String> urls = Set.copyOf(MemberUrls.texts(config.urls().advertisePeer()));
     return cluster.getMembersList().stream()
-        .filter(member -> urls.equals(Set.copyOf(member.getPeerURLsList())) || hasMovedHere(member))
+        .filter(
+            member ->
+                urls.equals(Set.copyOf(member.getPeerURLsList())) || hasMovedHere(config, member))
         .filter(member -> !MemberList.isStarted(member) || member.getName().equals(config.name()))
         .findFirst();
   }
 
-  private boolean hasMovedHere(Member member) {
+  private static boolean hasMovedHere(ServerConfig config, Member member) {
     return member.getName().equals(config.name())
         && MemberLocation.isDeclared(config, member.getPeerURLsList());
   }
@@ -206,14 +212,18 @@ final class MemberBootstrap {
 
   private void rejectIfStarted(Member self) {
     if (MemberList.isStarted(self)) {
-      throw new StartupException(
-          "member "
-              + new MemberId(self.getID())
-              + " has already been bootstrapped, but its data isn't in "
-              + config.dataDir()
-              + ". Mount its volume, or correct --data-dir. If the data is lost, add --balsa-refill-empty-directory to"
-              + " copy it from the other members, or remove the member (etcdctl member remove) and add a new one");
+      throw alreadyBootstrapped(config, self);
     }
+  }
+
+  static StartupException alreadyBootstrapped(ServerConfig config, Member self) {
+    return new StartupException(
+        "member "
+            + new MemberId(self.getID())
+            + " has already been bootstrapped, but its data isn't in "
+            + config.dataDir()
+            + ". Mount its volume, or correct --data-dir. If the data is lost, add --balsa-refill-empty-directory to"
+            + " copy it from the other members, or remove the member (etcdctl member remove) and add a new one");
   }
 
   private List<URI> others() {

@@ -138,7 +138,8 @@ public final class DirectoryRepair {
     DamagedLogs.moveAside(disk, log);
   }
 
-  private long cluster() throws IOException {
+  /** Returns the {@linkplain #recordCluster recorded} id; 0 if there is none. */
+  public long cluster() throws IOException {
     return parse(CLUSTER, Pattern.compile("([0-9a-f]{16})\n"))
         .map(text -> Long.parseUnsignedLong(text.group(1), 16))
         .orElse(0L);

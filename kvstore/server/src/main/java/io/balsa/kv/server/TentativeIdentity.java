@@ -1,0 +1,191 @@
+package io.balsa.kv.server;
+
+import io.balsa.kv.api.KvException;
+import io.balsa.kv.members.BootstrapInfo;
+import io.balsa.kv.members.MemberList;
+import io.balsa.kv.model.MemberId;
+import io.balsa.kv.model.RestoredClusterId;
+import io.balsa.kv.model.StartupException;
+import io.balsa.kv.proto.Member;
+import io.balsa.kv.proto.members.MembersResponse;
+import io.balsa.kv.request.MemberContext;
+import io.balsa.kv.server.config.ServerConfig;
+import io.balsa.kv.server.directory.DataDirectory;
+import io.balsa.kv.server.directory.MemberIdentity;
+import io.balsa.kv.server.peer.PeerPort;
+import io.balsa.kv.server.peer.PeerPortClient;
+import io.balsa.raft.lifecycle.DirectoryRepair;
+import io.balsa.raft.model.GroupId;
+import io.balsa.raft.spi.LogStore;
+import io.balsa.raft.spi.RaftRuntime;
+import java.io.IOException;
+import java.net.URI;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Corrects ids that a member has chosen without its peers, as long as it belongs to no Raft cluster. The peers would otherwise refuse it
+ * forever. Immutable. There are two cases:
+ *
+ * <ul>
+ *   <li>An emptied member that reaches no peer derives a founder's ids from its flags. The cluster may know it under others.
+ *   <li>An unused restore of etcd gets a {@linkplain RestoredClusterId partial id}, but the members on which etcd has run keep etcd's.
+ * </ul>
+ */
+final class TentativeIdentity {
+  private static final Logger log = LoggerFactory.getLogger(TentativeIdentity.class);
+  private static final Duration TIMEOUT = Duration.ofSeconds(3);
+
+  private final ServerConfig config;
+  private final MemberIdentity self;
+  private final PeerPortClient peers;
+
+  TentativeIdentity(ServerConfig config, MemberIdentity self, PeerPort port) {
+    this.config = config;
+    this.self = self;
+    this.peers = new PeerPortClient(port);
+  }
+
+  private boolean mayBeWrong() {
+    boolean isPartial =
+        self.origin().kind() == BootstrapInfo.Kind.JOINED
+            && self.clusterId() == RestoredClusterId.partial(self.clusterId());
+    return (self.origin().isFounder() || isPartial) && !config.forceNewCluster();
+  }
+
+  /**
+   * Replaces the identity if a peer knows better. The log and the state must be closed. Blocks.
+   *
+   * @throws StartupException if the member has lost its data, and mustn't be refilled
+   */
+  void correct(DataDirectory directory, MemberEnvironment environment, RaftRuntime runtime) {
+    try {
+      if (!mayBeWrong()
+          || new DirectoryRepair(environment.disk(), DataDirectory.filesIn(directory.path()))
+                  .cluster()
+              != 0) {
+        return;
+      }
+      CompletableFuture<MemberIdentity> found = new CompletableFuture<>();
+      runtime.awaitQuietly(CompletableFuture.anyOf(found, ask(found)), TIMEOUT);
+      if (!found.isDone() || (self.origin().isFounder() && hasEntries(directory, environment))) {
+        return;
+      }
+      MemberIdentity right = found.join();
+      log.warn("{}; taking these ids", describe(right));
+      if (self.origin().isFounder()) {
+        directory.clear(); // The log names the node.
+      }
+      directory.changeIdentity(right);
+    } catch (IOException e) {
+      throw DataDirectory.unusable(directory.path(), e);
+    } catch (CompletionException e) {
+      throw new StartupException(String.valueOf(KvException.unwrap(e).getMessage()), e);
+    }
+  }
+
+  /** The record of the cluster's id can be lost, so its absence doesn't prove that there is no data. */
+  private static boolean hasEntries(DataDirectory directory, MemberEnvironment environment) {
+    try (LogStore raftLog = environment.log(directory.log())) {
+      return raftLog.open(GroupId.DEFAULT).lastIndex() > 0
+          || MemberList.isStarted(
+              directory.membersFile().list().member(directory.identity().member()).orElseThrow());
+    }
+  }
+
+  /** Keeps asking while the member runs without a cluster. The result fails if a peer knows better, because only a start can change ids. */
+  CompletableFuture<Void> watch(MemberContext member) {
+    CompletableFuture<MemberIdentity> found = new CompletableFuture<>();
+    if (mayBeWrong()) {
+      askLater(member, found);
+    }
+    return found.thenAccept(
+        right -> {
+          throw new StartupException(
+              describe(right) + ". Start it again, so that it takes these ids");
+        });
+  }
+
+  private void askLater(MemberContext member, CompletableFuture<MemberIdentity> found) {
+    member
+        .timers()
+        .schedule(
+            TIMEOUT,
+            () -> {
+              if (member.node().identity().cluster() == 0) {
+                var unused = ask(found);
+                askLater(member, found);
+              }
+            });
+  }
+
+  /** Completes {@code found} if a peer knows better. The result completes when all queries have ended. */
+  private CompletableFuture<Void> ask(CompletableFuture<MemberIdentity> found) {
+
+    return CompletableFuture.allOf(
+        config.initialCluster().peerUrlsExcept(config.name()).stream()
+            .map(
+                url ->
+                    self.origin().isFounder()
+                        ? askAsFounder(url, found)
+                        : askAsConverted(url, found))
+            .toArray(CompletableFuture<?>[]::new));
+  }
+
+  private CompletableFuture<Void> askAsConverted(URI url, CompletableFuture<MemberIdentity> found) {
+    return peers
+        .requestMembers(url, false, TIMEOUT)
+        .thenAccept(
+            list -> {
+              long id = list.getClusterId();
+              if (id != self.clusterId() && RestoredClusterId.partial(id) == self.clusterId()) {
+                found.complete(new MemberIdentity(id, self.member(), self.name(), self.origin()));
+              }
+            });
+  }
+
+  /** The first query doesn't wait for a leader, which a new cluster lacks. The second one excludes an outdated list. */
+  private CompletableFuture<Void> askAsFounder(URI url, CompletableFuture<MemberIdentity> found) {
+    return peers
+        .requestMembers(url, false, TIMEOUT)
+        .thenCompose(
+            list ->
+                findUnderOtherIds(list).isPresent()
+                    ? peers.requestMembers(url, true, TIMEOUT)
+                    : CompletableFuture.completedFuture(list))
+        .thenAccept(
+            list -> findUnderOtherIds(list).ifPresent(listed -> decide(list, listed, found)));
+  }
+
+  private Optional<Member> findUnderOtherIds(MembersResponse list) {
+    return MemberBootstrap.findSelf(config, list)
+        .filter(
+            listed ->
+                list.getClusterId() != self.clusterId() || listed.getID() != self.member().value());
+  }
+
+  /** Applies the rules for an empty directory. */
+  private void decide(
+      MembersResponse list, Member listed, CompletableFuture<MemberIdentity> found) {
+    boolean mayRefill = config.raft().refillEmptyDirectory();
+    if (MemberList.isStarted(listed) && !mayRefill) {
+      found.completeExceptionally(MemberBootstrap.alreadyBootstrapped(config, listed));
+    } else if (mayRefill || config.joinsExisting()) {
+      found.complete(
+          new MemberIdentity(
+              list.getClusterId(),
+              new MemberId(listed.getID()),
+              config.name(),
+              BootstrapInfo.joined(list.getMembersList())));
+    }
+  }
+
+  private static String describe(MemberIdentity right) {
+    return "this member chose its ids without its peers, which know it as member %s of cluster %x"
+        .formatted(right.member(), right.clusterId());
+  }
+}

@@ -1,0 +1,83 @@
+package io.balsa.kv.simulator.member;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.balsa.kv.members.BootstrapInfo;
+import io.balsa.kv.members.InitialCluster;
+import io.balsa.kv.model.MemberId;
+import io.balsa.kv.model.RestoredClusterId;
+import io.balsa.kv.server.directory.DataDirectory;
+import io.balsa.kv.server.directory.MemberIdentity;
+import io.balsa.raft.testkit.world.World;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** A member chooses its ids while its peers are down, and they turn out to be wrong. */
+@Tag("slow")
+final class TentativeIdentityTest {
+  private static final long MINUTE = 60 * World.SECOND;
+  private static final String REFILL = "--balsa-refill-empty-directory";
+
+  @AutoClose private final World world = new World(1, Set.of("small-limits"));
+  private final SimMembers machines = new SimMembers(world);
+  private final List<SimMember> members = Stream.of("a", "b", "c").map(machines::create).toList();
+  private final SimMember late = members.get(0);
+  private final List<SimMember> others = members.subList(1, 3);
+  private final String cluster = SimMembers.initialCluster(members);
+
+  /** The flags yield other ids than the cluster has, as after a restore or a replacement. */
+  @Test
+  void emptiedMemberTakesItsIdsFromTheCluster() {
+    members.forEach(member -> member.start(List.of(cluster, "--initial-cluster-token=other")));
+    awaitReady(members);
+    MemberId id = late.identity().orElseThrow().member();
+    members.forEach(SimMember::crash);
+    late.wipe();
+
+    assertThat(errorAfterStartingFirst()).contains(REFILL);
+    assertThat(world.join(late.restart().exited()).message()).contains(REFILL);
+    late.start(List.of(cluster, REFILL));
+
+    awaitReady(members);
+    assertThat(late.identity().orElseThrow().member()).isEqualTo(id);
+  }
+
+  /** The conversion gives a partial id to a member that has missed etcd's run after a restore. */
+  @Test
+  void partialClusterIdIsCompletedFromThePeers() {
+    others.forEach(member -> member.start(List.of(cluster)));
+    awaitReady(others);
+    others.forEach(SimMember::crash);
+    InitialCluster flags = InitialCluster.parse(SimMembers.peerUrls(members), "etcd-cluster");
+    MemberIdentity converted =
+        new MemberIdentity(
+            RestoredClusterId.partial(flags.clusterId()),
+            flags.memberId("a"),
+            "a",
+            BootstrapInfo.joined(BootstrapInfo.initial(flags).members()));
+    DataDirectory.open(late.disk().files(), SimMember.DATA_DIR, converted, Optional.empty())
+        .close();
+
+    assertThat(errorAfterStartingFirst()).contains("Start it again");
+    late.restart();
+
+    awaitReady(members);
+  }
+
+  private String errorAfterStartingFirst() {
+    MemberProcess process = late.start(List.of(cluster));
+    assertThat(world.await(() -> late.engine().isPresent(), MINUTE)).isTrue();
+    others.forEach(SimMember::restart);
+    assertThat(world.await(process.exited()::isDone, MINUTE)).as("has exited").isTrue();
+    return process.exited().join().message();
+  }
+
+  private void awaitReady(List<SimMember> awaited) {
+    assertThat(world.await(() -> awaited.stream().allMatch(SimMember::isReady), MINUTE)).isTrue();
+  }
+}
