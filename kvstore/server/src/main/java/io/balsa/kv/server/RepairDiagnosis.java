@@ -28,7 +28,7 @@ final class RepairDiagnosis {
       finding =
           Optional.of(
               ("it belongs to Raft cluster %s, but the other members have bootstrapped cluster %s. Keep this directory, which"
-                      + " may hold the only copy of the data. To join them without it, remove this member and add a new one")
+                      + " may hold the only copy of the data. To join them without it, move it away, and start with --balsa-refill-empty-directory")
                   .formatted(
                       HostIdentity.format(raftCluster),
                       HostIdentity.format(list.getRaftClusterId())));

@@ -53,8 +53,8 @@ import org.jspecify.annotations.Nullable;
 final class LogRecovery {
   private static final int BLOCK_BYTES = 1 << 20;
   private static final String ADVICE =
-      ". Nothing was written. Restore the file, or remove this member and add it again, so that the"
-          + " other members send it the log";
+      ". Nothing was written. Restore the file, or let the other members refill this one. The store and RaftServer do so by themselves;"
+          + " start a plain RaftNode with an empty directory and refillEmptyDirectory";
 
   private final Disk disk;
   private final ConcurrentNavigableMap<Long, Segment> segments;

@@ -88,8 +88,8 @@ public final class EtcdFiles {
       }
       if (disk.exists(walDir().resolve(MARKER))) {
         throw new StartupException(
-            ("etcd's files in %s are outdated: Balsa has continued from them, but its data in %s is missing. Put it back, or remove this"
-                    + " member from the cluster and add a new one. To return all members to the state of etcd's files, delete %s")
+            ("etcd's files in %s are outdated: Balsa has continued from them, but its data in %s is missing. Put it back, or move the"
+                    + " directory away and start with --balsa-refill-empty-directory. To return all members to the state of etcd's files, delete %s")
                 .formatted(dataDir, DataDirectory.filesIn(dataDir), walDir().resolve(MARKER)));
       }
       if (!hasLog()) {

@@ -14,6 +14,10 @@ import java.nio.file.Path;
  */
 final class WriteMark implements AutoCloseable {
   /** The magic "BALSAWRT" and the sequence number. */
+  private static final String ADVICE =
+      ". Let the other members refill this one. The store and RaftServer do so by themselves;"
+          + " start a plain RaftNode with an empty directory and refillEmptyDirectory";
+
   private static final TwoSlotFile.Layout LAYOUT =
       new TwoSlotFile.Layout(0x42414c5341575254L, 1, 20);
 
@@ -43,9 +47,8 @@ final class WriteMark implements AutoCloseable {
               + path
               + " says that write "
               + acknowledged
-              + " was acknowledged: the end of its write-ahead log is damaged or missing."
-              + " Remove this member and add it again; the other members then replicate the data"
-              + " to it");
+              + " was acknowledged: the end of its write-ahead log is damaged or missing"
+              + ADVICE);
     }
   }
 
@@ -59,8 +62,7 @@ final class WriteMark implements AutoCloseable {
               + bytes
               + " bytes, but the limit is "
               + 2 * LAYOUT.slotBytes()
-              + ". Remove this member and add it again; the other members then replicate the data"
-              + " to it");
+              + ADVICE);
     }
   }
 
