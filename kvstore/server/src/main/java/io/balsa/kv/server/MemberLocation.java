@@ -20,6 +20,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * Decides whether a data directory may run at the URLs in the flags (decision 86). A copy has the ids of its original, and its log names the
@@ -28,15 +30,24 @@ import java.util.function.Consumer;
 final class MemberLocation {
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(10);
 
-  /** The endpoint in the {@link DirectoryLocation}. The URLs to listen on count only for a start that advertises none. */
-  record Place(List<String> advertised, String listening) {
+  /**
+   * The endpoint in the {@link DirectoryLocation}.
+   *
+   * @param listening counts only for a start that advertises no URL
+   * @param outdated the URLs in the directory's own member list, if it has missed their update; otherwise empty
+   */
+  record Place(List<String> advertised, String listening, String outdated) {
     Place {
       advertised = advertised.stream().sorted().toList();
     }
 
     static Place parse(String endpoint) {
-      String[] parts = endpoint.split(" ", 2);
-      return new Place(List.of(parts[0].split(",")), parts[parts.length - 1]);
+      String[] parts = (endpoint + "  ").split(" ", -1);
+      return new Place(List.of(parts[0].split(",")), parts[1], parts[2]);
+    }
+
+    Place replacing(String urls) {
+      return new Place(advertised, listening, urls);
     }
 
     String urls() {
@@ -44,7 +55,7 @@ final class MemberLocation {
     }
 
     String endpoint() {
-      return urls() + " " + listening;
+      return String.join(" ", urls(), listening, outdated).strip();
     }
   }
 
@@ -74,14 +85,21 @@ final class MemberLocation {
     try {
       Optional<Place> recorded = location.endpoint().map(Place::parse);
       Place before = recorded.orElseGet(this::firstPlace);
-      Place now = configured().orElse(placeAt(before.advertised()));
+      String listed = placeAt(listedSelf().getPeerURLsList()).urls();
+      Place now =
+          configured()
+              .orElse(placeAt(before.advertised()))
+              .replacing(listed.equals(before.outdated()) ? listed : "");
       boolean isConfined = location.isConfined();
-      if (configured().isPresent() ? !now.urls().equals(before.urls()) : !now.equals(before)) {
+      if (configured().isPresent()
+          ? !now.urls().equals(before.urls())
+          : !now.listening().equals(before.listening())) {
         rejectOtherMembersFlags();
         if (isAlone() || (configured().isPresent() && isDeclared(config, before.advertised()))) {
           isConfined |= configured().isPresent();
         } else {
           now = findMemberUpdate(before).orElseThrow(() -> undeclared(before));
+          now = now.urls().equals(listed) ? now : now.replacing(listed);
         }
       }
       if (!recorded.equals(Optional.of(now))) {
@@ -102,11 +120,33 @@ final class MemberLocation {
     return !Collections.disjoint(formerUrls, MemberUrls.texts(config.urls().movedFrom()));
   }
 
-  /** A directory that has never been ready may run anywhere. etcd ignores the flag, so that of a converted member may be outdated. */
+  private Member listedSelf() {
+    return known.member(self.member()).orElseThrow();
+  }
+
+  /** Returns whether no flag has an address of any member, as with a copy of etcd's directory for staging. */
+  private boolean isAmongStrangers() {
+    UnaryOperator<String> address = url -> url.substring(url.indexOf(':') + 1);
+    List<String> flags =
+        Stream.of(otherUrls(), config.urls().advertisePeer(), config.urls().listenPeer())
+            .flatMap(List::stream)
+            .map(URI::toString)
+            .map(address)
+            .toList();
+    return known.members().size() > 1
+        && known.members().stream()
+            .flatMap(member -> member.getPeerURLsList().stream())
+            .map(address)
+            .noneMatch(flags::contains);
+  }
+
+  /** Returns the place of a directory that has recorded none. etcd ignores the flag, so that of a converted member may be outdated. */
   private Place firstPlace() {
-    Member listed = known.member(self.member()).orElseThrow();
+    Member listed = listedSelf();
     Place place = placeAt(listed.getPeerURLsList());
-    return MemberList.isStarted(listed) || isDeclared(config, place.advertised())
+    return MemberList.isStarted(listed)
+            || isAmongStrangers()
+            || isDeclared(config, place.advertised())
         ? place
         : configured().orElse(place);
   }
@@ -118,7 +158,8 @@ final class MemberLocation {
   }
 
   private Place placeAt(List<String> advertised) {
-    return new Place(advertised, String.join(",", MemberUrls.texts(config.urls().listenPeer())));
+    return new Place(
+        advertised, String.join(",", MemberUrls.texts(config.urls().listenPeer())), "");
   }
 
   /** The only member of a cluster has no peer to disturb. If the flags name others, the wrong volume may be mounted. */
@@ -184,6 +225,7 @@ final class MemberLocation {
             .orElse("with other --listen-peer-urls. Set --initial-advertise-peer-urls");
     return new StartupException(
         ("%1$s last ran at %2$s, but is now started %3$s. It holds member %4$s of cluster %5$x; if you expect another, mount the right volume."
+                + " If it is still at its old URLs, correct the flag."
                 + " If the member has moved, and its original never runs again, add --balsa-moved-from=%2$s and list the present URLs of all members in --initial-cluster."
                 + " If this is a copy for a separate cluster, add --force-new-cluster, or run 'balsactl snapshot restore %1$s --data-dir NEW_DIR'."
                 + " No member outside --initial-cluster was contacted")

@@ -36,6 +36,9 @@ final class PeerAddresses {
 
   private volatile boolean isConfined;
 
+  /** Whether the log may lack the update of this member's URLs. A confined peer learns them only from this member's calls. */
+  private volatile boolean hasMissedUpdate;
+
   PeerAddresses(
       ServerConfig config,
       DataDirectory directory,
@@ -46,11 +49,17 @@ final class PeerAddresses {
     this.place = place;
     this.hasMoved = isConfined;
     this.isConfined = isConfined;
+    this.hasMissedUpdate = !place.outdated().isEmpty();
   }
 
   /** Returns whether the member has started confined, so that the member list may have its former URLs. */
   boolean hasMoved() {
     return hasMoved;
+  }
+
+  /** Returns whether the log may have wrong URLs, because this member has a new address. */
+  boolean overridesLog() {
+    return isConfined || hasMissedUpdate;
   }
 
   List<String> ownUrls() {
@@ -60,11 +69,12 @@ final class PeerAddresses {
   /** Returns the URLs at which a member may be contacted; possibly none. */
   List<URI> urlsOf(Member member) {
     List<URI> listed = member.getPeerURLsList().stream().map(URI::create).toList();
+
+    if (overridesLog() && member.getID() == directory.identity().member().value()) {
+      return ownUrls().stream().map(URI::create).toList();
+    }
     if (!isConfined) {
       return listed;
-    }
-    if (member.getID() == directory.identity().member().value()) {
-      return ownUrls().stream().map(URI::create).toList();
     }
     InitialCluster flags = config.initialCluster();
     List<URI> named =
@@ -87,17 +97,20 @@ final class PeerAddresses {
 
   /** Returns the transport for Raft. After a move, {@link #follow} sets its endpoints instead of Raft. */
   Transport forRaft(Transport transport) {
-    return hasMoved ? new ConfinedTransport(transport) : transport;
+    return overridesLog() ? new ConfinedTransport(transport) : transport;
   }
 
   /** After a move, keeps the transport's endpoints up to date, and ends the confinement. */
   void follow(Engine engine, Transport transport, MembersFile known, ResourceStack resources) {
-    if (!isConfined) {
+    if (!overridesLog()) {
       return;
     }
-    log.info(
-        "the directory has new peer URLs; contacting only {} until the cluster has recorded them",
-        config.initialCluster().peerUrls());
+    if (isConfined) {
+      log.info(
+          "the directory has new peer URLs; contacting only {} until the cluster has recorded them",
+          config.initialCluster().peerUrls());
+    }
+    var unusedUpdate = engine.ready().thenRun(() -> hasMissedUpdate = false);
     RaftNode<?> node = engine.context().node();
     RaftRuntime.Lane lane = engine.context().runtime().lane("kv-addresses");
     resources.add("the addresses of the peers", lane::close);
@@ -133,7 +146,7 @@ final class PeerAddresses {
   }
 
   private void warnOfDifferences(MemberList list) {
-    if (!differences(list).isEmpty()) {
+    if (isConfined && !differences(list).isEmpty()) {
       log.warn(
           "this member has moved, and still contacts only the URLs in --initial-cluster, because the member list differs in {}."
               + " Start or remove these members, or correct the flag",

@@ -142,7 +142,7 @@ final class SelfRepair {
       RepairDiagnosis diagnosis = new RepairDiagnosis(self, cluster);
       try (Transport transport = listenOnly()) {
         QuorumProbe probe = new QuorumProbe(transport, runtime, cluster, List.of(GroupId.DEFAULT));
-        if (addresses.hasMoved()) {
+        if (addresses.overridesLog()) {
           // The leader learns the new URLs only from this member's call.
           addresses.connect(transport, directory.membersFile().list());
         }

@@ -15,12 +15,11 @@ import io.balsa.kv.server.directory.MemberIdentity;
 import io.balsa.kv.server.peer.PeerPort;
 import io.balsa.kv.server.peer.PeerPortClient;
 import io.balsa.raft.lifecycle.DirectoryRepair;
-import io.balsa.raft.model.GroupId;
-import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.RaftRuntime;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -72,13 +71,19 @@ final class TentativeIdentity {
       }
       CompletableFuture<MemberIdentity> found = new CompletableFuture<>();
       runtime.awaitQuietly(CompletableFuture.anyOf(found, ask(found)), TIMEOUT);
-      if (!found.isDone() || (self.origin().isFounder() && hasEntries(directory, environment))) {
+      if (!found.isDone() || (self.origin().isFounder() && hasBeenReady(directory))) {
         return;
       }
       MemberIdentity right = found.join();
       log.warn("{}; taking these ids", describe(right));
       if (self.origin().isFounder()) {
-        directory.clear(); // The log names the node.
+        // The log names the node. After a crash, the next start repeats this without reading it.
+        directory.clear();
+        List<String> listed = right.origin().peerUrls().getOrDefault(right.member(), List.of());
+        if (MemberLocation.isDeclared(config, listed)) {
+          // The move is still to be made under the new id.
+          directory.location().settle(new MemberLocation.Place(listed, "", "").endpoint());
+        }
       }
       directory.changeIdentity(right);
     } catch (IOException e) {
@@ -89,12 +94,13 @@ final class TentativeIdentity {
   }
 
   /** The record of the cluster's id can be lost, so its absence doesn't prove that there is no data. */
-  private static boolean hasEntries(DataDirectory directory, MemberEnvironment environment) {
-    try (LogStore raftLog = environment.log(directory.log())) {
-      return raftLog.open(GroupId.DEFAULT).lastIndex() > 0
-          || MemberList.isStarted(
-              directory.membersFile().list().member(directory.identity().member()).orElseThrow());
-    }
+  private boolean hasBeenReady(DataDirectory directory) {
+    return directory
+        .membersFile()
+        .list()
+        .member(self.member())
+        .filter(MemberList::isStarted)
+        .isPresent();
   }
 
   /** Keeps asking while the member runs without a cluster. The result fails if a peer knows better, because only a start can change ids. */

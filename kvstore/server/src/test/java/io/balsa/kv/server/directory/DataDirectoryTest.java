@@ -190,7 +190,9 @@ final class DataDirectoryTest {
     assertWalDirRefused(copy, wal.get(), "is the Raft log of " + filesIn(original));
     assertThatThrownBy(() -> DataDirectory.requireLog(Disk.ofSystem(), copy, Optional.empty()))
         .hasMessageContaining("is the Raft log of");
-    assertThat(DataDirectory.requireLog(Disk.ofSystem(), copy, wal)).as("reading on request").startsWith(wal.get());
+    assertThat(DataDirectory.requireLog(Disk.ofSystem(), copy, wal))
+        .as("reading on request")
+        .startsWith(wal.get());
 
     // Another name of the original is no copy.
     DataDirectory.open(

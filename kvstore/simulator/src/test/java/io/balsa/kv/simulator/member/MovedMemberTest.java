@@ -2,9 +2,11 @@ package io.balsa.kv.simulator.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.testkit.world.World;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
@@ -71,6 +73,37 @@ final class MovedMemberTest {
 
     assertListedAtItsMachine(a);
     assertListedAtItsMachine(b);
+  }
+
+  @Test
+  void emptiedMemberMovesWhileItsPeersAreDown() {
+    bootstrap(a, b, c);
+    List.of(a, b, c).forEach(SimMember::crash);
+    target.start(
+        List.of(
+            "--name=a",
+            cluster(target, b),
+            "--balsa-moved-from=" + a.peerUrl(),
+            "--balsa-refill-empty-directory"));
+    assertThat(world.await(() -> target.engine().isPresent(), MINUTE)).isTrue();
+    List.of(b, c).forEach(SimMember::restart);
+    assertThat(world.await(() -> !target.isUp(), MINUTE)).isTrue();
+    target.restart();
+
+    assertListedAtItsMachine(target);
+  }
+
+  /** A directory that was just converted or restored has only its identity. */
+  @Test
+  void copyWithoutALocationIsRecognizedByItsMembers() {
+    bootstrap(a, b, c);
+    DataDirectory.open(
+            target.disk().files(), SimMember.DATA_DIR, a.identity().orElseThrow(), Optional.empty())
+        .close();
+    MemberProcess copy = target.start(List.of("--name=a"));
+
+    assertThat(world.await(copy.exited()::isDone, MINUTE)).isTrue();
+    assertThat(copy.exited().join().message()).contains("last ran at http://a:2380");
   }
 
   private static String cluster(SimMember ofA, SimMember ofB) {
