@@ -196,7 +196,14 @@ final class MemberBootstrap {
     return self.orElseThrow(() -> mismatch(existing, "this member isn't one of them"));
   }
 
-  private static StartupException mismatch(List<Member> existing, String reason) {
+  private StartupException mismatch(List<Member> existing, String reason) {
+    List<String> own = MemberUrls.texts(config.urls().advertisePeer());
+    boolean isListed =
+        existing.stream().anyMatch(member -> member.getPeerURLsList().containsAll(own));
+    String advice =
+        isListed
+            ? "Correct --initial-cluster"
+            : "Correct --initial-cluster, or add this member first with 'etcdctl member add'";
     String members =
         existing.stream()
             .map(
@@ -207,7 +214,7 @@ final class MemberBootstrap {
                         + member.getPeerURLsList())
             .collect(Collectors.joining(", "));
     return new StartupException(
-        "error validating peerURLs {" + members + "}: " + reason + ". Correct --initial-cluster");
+        "error validating peerURLs {" + members + "}: " + reason + ". " + advice);
   }
 
   private void rejectIfStarted(Member self) {

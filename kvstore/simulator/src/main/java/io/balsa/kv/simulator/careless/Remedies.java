@@ -79,7 +79,9 @@ final class Remedies {
         members.stream()
             .filter(
                 member ->
-                    !history.serves(member) && advises(member, "empty director", "another disk"))
+                    !history.serves(member)
+                        && advises(
+                            member, "empty director", "member add", "disk is probably failing"))
             .findFirst();
     if (serving.isPresent() && outsider.isPresent()) {
       joinEmpty(outsider.get(), serving.get());

@@ -3,6 +3,7 @@ package io.balsa.kv.simulator.careless;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.balsa.kv.call.Rpc;
 import io.balsa.kv.engine.Engine;
+import io.balsa.kv.model.StartupException;
 import io.balsa.kv.proto.MemberAddRequest;
 import io.balsa.kv.simulator.client.Clients;
 import io.balsa.kv.simulator.client.Reply;
@@ -125,6 +126,7 @@ final class Supervisor implements MemberListener {
     }
     run.check(
         exit.reason() == Exit.Reason.REFUSED
+            || (exit.reason() == Exit.Reason.FAILED && exit.cause() instanceof StartupException)
             || DataCorruptionException.findIn(exit.cause()).isPresent(),
         "NoPeerEndsAMember",
         "%s exits: %s",
