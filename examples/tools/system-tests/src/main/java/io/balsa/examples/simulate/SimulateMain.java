@@ -209,7 +209,8 @@ public final class SimulateMain implements Callable<Integer> {
   private RunScope scope(List<Workload> workloads, long firstSeed) {
     rejectIf(
         majorityStart
-            && (workloads.contains(Workload.STORE) || workloads.contains(Workload.CLUSTER)),
+            && !List.of(Workload.REGISTER, Workload.SESSION, Workload.GROUPS)
+                .containsAll(workloads),
         "--majority-start doesn't apply to the store or to servers");
     RunScope scope =
         new RunScope(

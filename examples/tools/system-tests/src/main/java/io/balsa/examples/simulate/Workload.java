@@ -2,6 +2,7 @@ package io.balsa.examples.simulate;
 
 import io.balsa.kv.simulator.StoreSeeds;
 import io.balsa.kv.simulator.careless.CarelessStoreSeeds;
+import io.balsa.raft.testkit.careless.CarelessSeeds;
 import io.balsa.raft.testkit.cluster.ClusterSeeds;
 import io.balsa.raft.testkit.simulator.RegisterMap;
 import io.balsa.raft.testkit.simulator.SeedRunner;
@@ -23,6 +24,8 @@ enum Workload implements Supplier<SeedRunner> {
   GROUPS,
   /** Two clusters of servers, with clients, locks and a careless operator. */
   CLUSTER,
+  /** One cluster of servers, any subset of which is emptied, damaged, rolled back, moved or copied. */
+  CARELESS,
   /** Whole members of the store. */
   STORE,
   /** Members of the store, any subset of which is emptied, damaged, rolled back, moved or copied. */
@@ -39,6 +42,7 @@ enum Workload implements Supplier<SeedRunner> {
       case SESSION -> library(SimOptions.of(SessionWorkload.SUBJECT));
       case GROUPS -> library(SimOptions.of(RegisterMap.always(toString())));
       case CLUSTER -> new ClusterSeeds();
+      case CARELESS -> new CarelessSeeds();
       case STORE -> new StoreSeeds();
       case STORE_CARELESS -> new CarelessStoreSeeds();
     };

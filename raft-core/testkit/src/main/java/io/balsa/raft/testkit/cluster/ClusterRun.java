@@ -54,8 +54,7 @@ final class ClusterRun {
             center, main, clients.stream().filter(client -> client.site == main).toList());
     boolean usesLocks = world.isEnabled("locks", 0.3);
     center.repeat(usesLocks ? end : 0, World.SECOND, locks::act);
-    OldImage image = new OldImage(center, main);
-    center.repeat(world.isEnabled("old-images", 0.5) ? end : 0, World.SECOND, image::take);
+
     world.sleep(faultNanos);
 
     center.note("world", "all faults end");
@@ -71,9 +70,6 @@ final class ClusterRun {
       if (settle(site).contains("balsa.locks") && usesLocks && site == main) {
         locks.useOnceMore();
       }
-    }
-    if (image.restore()) {
-      var unused = settle(main);
     }
   }
 

@@ -22,8 +22,6 @@ public final class ClusterSeeds extends WorldRunner {
   public Set<String> reachable() {
     return Set.of(
         "COMMAND_ACKNOWLEDGED",
-        "COPY_REFUSED",
-        "COPY_SERVES",
         "DIRECTORY_OF_OTHER_HOST_REFUSED",
         "DIRECTORY_REPAIRED",
         "EARLIER_DIRECTORY_RETURNED",
@@ -31,7 +29,6 @@ public final class ClusterSeeds extends WorldRunner {
         "GROUP_RECOVERED",
         "GROUP_REPLACED",
         "GROUP_RESTORED",
-        "IMAGE_RESTORED",
         "LOCK_ACQUIRED",
         "LOCK_ACQUIRED_AFTER_RECOVERY",
         "LOCK_LOST",

@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** What a careless operator does with directories and addresses. A copy runs beside its original only in {@link Staging}. */
+/** What a careless operator does with directories and addresses. Rollbacks, and copies beside their originals, belong to the workload "careless". */
 final class Mistakes {
   private final Datacenter center;
   private final List<Runnable> kinds = new ArrayList<>();
@@ -33,7 +33,6 @@ final class Mistakes {
     offer("swapped-directories", 0.4, this::swapDirectories);
     offer("copied-directories", 0.2, this::copyDirectory);
     offer("reused-addresses", 0.4, this::swapAddresses);
-    offer("staging-copies", 0.15, () -> new Staging(center, center.anySite()).start());
   }
 
   private void offer(String name, double share, Runnable kind) {

@@ -40,7 +40,7 @@ public class SimTransport implements Transport {
   }
 
   /** Like the Netty transport, also tries the address from which a peer has called, and asks the others about an unknown peer. */
-  final @Nullable String locate(NodeId peer) {
+  protected final @Nullable String locate(NodeId peer) {
     String known = endpoint(peer).or(() -> askPeersFor(peer)).orElse(null);
     return known == null || listener(known, peer) != null
         ? known

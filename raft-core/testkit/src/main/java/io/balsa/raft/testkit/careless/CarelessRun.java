@@ -1,0 +1,111 @@
+package io.balsa.raft.testkit.careless;
+
+import io.balsa.raft.testkit.world.LinkSets;
+import io.balsa.raft.testkit.world.World;
+import java.util.List;
+
+/**
+ * One run. Commands, reads and new images accompany all steps.
+ *
+ * <pre>
+ * install ─► change the hosts ─► mistakes and faults ─► heal ─► follow the advice until all hosts serve ─┐
+ *                    ▲───────────────────────────────────────────────────────────────────────────────────┘
+ * </pre>
+ */
+final class CarelessRun {
+  private final World world;
+  private final Lab lab;
+  private final Site site;
+  private final Operator operator;
+  private final Mistakes mistakes;
+  private final boolean resizes;
+  private boolean isQuiet;
+
+  /** The load fades while the operator waits, because it costs most of the time. */
+  private long roundBeganAt;
+
+  CarelessRun(World world) {
+    this.world = world;
+    lab = new Lab(world);
+    resizes = world.isEnabled("resizes", 0.3);
+    site =
+        new Site(lab, "A", lab.pick(resizes ? List.of(1, 1, 3, 3, 5) : List.of(1, 3, 3, 3, 3, 5)));
+    operator = new Operator(site);
+    mistakes = new Mistakes(site);
+  }
+
+  /** @param nanos no round begins after this time */
+  void run(long nanos) {
+    if (mistakes.needsForeignDirectories()) {
+      operator.install();
+      operator.settle();
+      mistakes.keepForeignDirectories();
+    }
+    operator.install();
+    operator.settle();
+    mistakes.takeImages(site.running());
+    keepBusy();
+    int rounds = world.isEnabled("several-rounds", 0.15) ? lab.random.nextInt(2, 4) : 1;
+    for (int round = 0; round < rounds && world.now() < nanos; round++) {
+      if (resizes && (round == 0 || lab.oneIn(3))) {
+        operator.resize(site.running().size() == 3 ? lab.pick(List.of(1, 2, 4, 5)) : 3);
+      }
+      roundBeganAt = world.now();
+      world.sleep(lab.random.nextLong(2 * Lab.ELECTION));
+      if (lab.oneIn(4)) {
+        makeOneMistake();
+      } else {
+        makeMistakesDuringFaults();
+      }
+      operator.settle();
+    }
+  }
+
+  private void keepBusy() {
+    if (!isQuiet) {
+      var unused = site.write(lab.pick(site.running()), lab.pick(lab.groups));
+      var unusedReads = site.read(lab.pick(lab.groups));
+      if (lab.oneIn(4)) {
+        mistakes.takeImages(lab.subset(site.running()));
+      }
+    }
+    world.after(
+        lab.random.nextLong(
+            Lab.ELECTION + Math.min((world.now() - roundBeganAt) / 4, 2 * Lab.ELECTION)),
+        this::keepBusy);
+  }
+
+  /** All hosts have all commands at this mistake, so it explains the least. */
+  private void makeOneMistake() {
+    isQuiet = true;
+    world.sleep(Lab.ELECTION / 2);
+    mistakes.make(true);
+    isQuiet = false;
+  }
+
+  private void makeMistakesDuringFaults() {
+    for (int left = lab.pick(List.of(1, 1, 2, 2, 3)); left > 0; left--) {
+      injectFault();
+      mistakes.make(false);
+      world.sleep(lab.someNanos());
+    }
+    lab.note("world", "all faults end");
+    lab.network.healAll();
+    site.machines.forEach(machine -> machine.mounted.heal());
+  }
+
+  private void injectFault() {
+    List<Machine> some = lab.subset(site.running());
+    if (world.isEnabled("partitions", 0.6) && lab.oneIn(2)) {
+      lab.note("net", "cuts off " + some);
+      List<Machine> others =
+          site.machines.stream().filter(machine -> !some.contains(machine)).toList();
+      lab.network.healAll();
+      lab.network.cut(
+          LinkSets.between(Site.endpoints(some), Site.endpoints(others)), World.FOREVER);
+      world.sleep(lab.someNanos() / 2);
+    } else if (world.isEnabled("power-failures", 0.6) && lab.oneIn(2)) {
+      some.forEach(Machine::losePowerSoon);
+    }
+  }
+}
