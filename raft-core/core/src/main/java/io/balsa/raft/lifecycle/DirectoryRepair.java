@@ -27,7 +27,7 @@ public final class DirectoryRepair {
   /*
    *   repair          three lines: the state, the damage, and the times of the latest repairs
    *   cluster         a copy of the log's cluster id, which is needed when the log is unreadable
-   *   log.damaged-N   beside the log
+   *   log.damaged-N   see setAside
    */
   private static final String REPAIR = "repair";
   private static final String CLUSTER = "cluster";
@@ -58,7 +58,7 @@ public final class DirectoryRepair {
      */
     void confirmQuorum(long cluster) throws IOException;
 
-    /** Calls {@link #setLogAside}, and durably deletes the snapshots and states, whose room the refill needs. */
+    /** Calls {@link #setAside} for the log, and {@link #deleteFilesIn} for the snapshots and states, whose room the refill needs. */
     void clear() throws IOException;
   }
 
@@ -133,9 +133,17 @@ public final class DirectoryRepair {
     write(new Content(State.USABLE, damage, repairs));
   }
 
-  /** Durably renames the directory of a log to {@code log.damaged-N}, if it has files. Keeps the latest two of these. */
-  public void setLogAside(Path log) throws IOException {
-    DamagedLogs.moveAside(disk, log);
+  /**
+   * Durably moves the files of a directory such as {@code log} to {@code log.damaged-N}, and keeps the latest two of these. They
+   * are beside the directory, or within it if it is a volume of its own.
+   */
+  public void setAside(Path part) throws IOException {
+    new DamagedFiles(disk, part).setAside();
+  }
+
+  /** Durably empties a directory, which may be a mount point. Keeps what was {@linkplain #setAside set aside}. */
+  public void deleteFilesIn(Path part) throws IOException {
+    new DamagedFiles(disk, part).delete();
   }
 
   /** Returns the {@linkplain #recordCluster recorded} id; 0 if there is none. */

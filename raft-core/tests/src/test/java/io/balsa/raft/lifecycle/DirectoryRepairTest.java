@@ -41,7 +41,7 @@ final class DirectoryRepairTest {
 
     @Override
     public void clear() throws IOException {
-      repair().setLogAside(LOG);
+      repair().setAside(LOG);
     }
   }
 
@@ -69,7 +69,8 @@ final class DirectoryRepairTest {
         .hasMessageContaining("probably failing");
     owner.repairAt(Duration.ofMinutes(11));
 
-    assertThat(owner.disk().list(DATA)).containsExactly("log.damaged-2", "log.damaged-3", "repair");
+    assertThat(owner.disk().list(DATA))
+        .containsExactly("log", "log.damaged-2", "log.damaged-3", "repair");
   }
 
   /** Recovers to the number of logs that are set aside. Counting an interrupted repair twice would refuse the second one. */

@@ -428,10 +428,9 @@ public final class DataDirectory implements AutoCloseable {
   /** Sets the Raft log aside, and deletes the state and the snapshots. Keeps the identity. Durable and idempotent. */
   public void clear() throws IOException {
     logLocation.forget(); // First, because a recorded log that is missing prevents the next start.
-    repair().setLogAside(log());
-    disk.deleteAll(state());
-    disk.deleteAll(snapshots());
-    disk.force(filesIn(dir));
+    repair().setAside(log());
+    repair().deleteFilesIn(state());
+    repair().deleteFilesIn(snapshots());
   }
 
   public Path state() {

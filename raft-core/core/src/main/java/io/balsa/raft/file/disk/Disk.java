@@ -74,7 +74,11 @@ public interface Disk {
   /** Creates the directory and its parents. Their names are durable on return, even if they already existed. */
   void createDirectories(Path directory) throws IOException;
 
-  /** Renames a file atomically, replacing any file with the new name. */
+  /**
+   * Renames a file atomically, replacing any file with the new name.
+   *
+   * @throws java.nio.file.AtomicMoveNotSupportedException if the names are on different volumes
+   */
   void rename(Path from, Path to) throws IOException;
 
   /** Creates a hard link to a file. Returns false if that is impossible, as between file systems. By default, it always is. */

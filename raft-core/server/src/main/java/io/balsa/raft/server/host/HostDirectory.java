@@ -137,19 +137,18 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
     }
   }
 
-  /** No leader can confirm anything for a deleted group, or one whose mark has vanished. If there is one, the snapshots and states are therefore kept with the log. */
+  /** No leader can confirm anything for a deleted group, or one whose mark has vanished. If there is one, the snapshots and states are therefore set aside too. */
   @Override
   public void clear() throws IOException {
     boolean keepsAll = ReplicaFiles.hasUnlisted(disk, root);
     for (Path part : List.of(snapshots(), root.resolve(ReplicaFiles.STATE))) {
-      if (keepsAll && disk.exists(part)) {
-        disk.createDirectories(log());
-        disk.rename(part, log().resolve(part.getFileName()));
-        disk.force(log());
+      if (keepsAll) {
+        repair.setAside(part);
+      } else {
+        repair.deleteFilesIn(part);
       }
-      disk.deleteAll(part);
     }
-    repair.setLogAside(log());
+    repair.setAside(log());
     ReplicaFiles.deleteMarks(disk, root);
   }
 

@@ -32,6 +32,7 @@ final class ReplicaFiles {
   private static final String RUNNING = "groups";
   private static final String DELETED = "deleted";
   private static final String KIND = "kind";
+  private static final String ID = "\\d{1,18}";
 
   private final Disk disk;
   private final Path root;
@@ -82,7 +83,11 @@ final class ReplicaFiles {
     List<String> running = listRunning(disk, root).keySet().stream().map(String::valueOf).toList();
     return !list(disk, root.resolve(DELETED)).isEmpty()
         || (disk.exists(root.resolve(STATE))
-            && !running.containsAll(disk.list(root.resolve(STATE))));
+            && disk.list(root.resolve(STATE)).stream()
+                .anyMatch(
+                    name ->
+                        (name.matches(ID) || name.startsWith(SupersededReplicas.STATE_PREFIX))
+                            && !running.contains(name)));
   }
 
   /** Forgets all replicas of a directory that no host uses. */
@@ -96,7 +101,7 @@ final class ReplicaFiles {
     disk.createDirectories(directory);
     SortedMap<Long, String> names = new TreeMap<>();
     for (String file : disk.list(directory)) {
-      if (file.matches("\\d{1,18}")) {
+      if (file.matches(ID)) {
         names.put(Long.parseLong(file), Bytes.wrap(disk.read(directory.resolve(file))).toUtf8());
       }
     }

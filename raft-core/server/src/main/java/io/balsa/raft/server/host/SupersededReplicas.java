@@ -17,10 +17,12 @@ import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.SnapshotStore;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,10 +34,14 @@ final class SupersededReplicas {
   private static final Logger log = LoggerFactory.getLogger(SupersededReplicas.class);
   private static final int CHUNK_BYTES = 1 << 20;
 
+  /** If the states have a volume of their own, that of a copy stays there, under this prefix and the name of the copy. */
+  static final String STATE_PREFIX = "superseded-";
+
   private final ServerContext server;
   private final RaftRuntime.Lane lane;
   private final Disk disk;
   private final Path root;
+  private final Path states;
   private final Predicate<GroupRecord> isHealthy;
 
   private SupersededReplicas(
@@ -45,6 +51,7 @@ final class SupersededReplicas {
     this.isHealthy = isHealthy;
     this.disk = server.settings().disk();
     this.root = server.settings().directory().resolve("superseded");
+    this.states = server.settings().directory().resolve(ReplicaFiles.STATE);
   }
 
   /** Starts the retention of the existing copies again. A wrong wall clock therefore can't shorten it. */
@@ -53,7 +60,15 @@ final class SupersededReplicas {
       throws IOException {
     SupersededReplicas copies = new SupersededReplicas(server, lane, isHealthy);
     copies.disk.createDirectories(copies.root);
-    copies.disk.list(copies.root).forEach(name -> copies.deleteLater(copies.root.resolve(name)));
+    copies.disk.createDirectories(copies.states);
+    Stream<String> ofStates =
+        copies.disk.list(copies.states).stream()
+            .filter(name -> name.startsWith(STATE_PREFIX))
+            .map(name -> name.substring(STATE_PREFIX.length()));
+    Stream.concat(copies.disk.list(copies.root).stream(), ofStates)
+        .distinct()
+        .map(copies.root::resolve)
+        .forEach(copies::deleteLater);
     return copies;
   }
 
@@ -87,11 +102,16 @@ final class SupersededReplicas {
     if (!disk.exists(copy)) {
       return;
     }
-    if (!disk.exists(copy.resolve("state"))) {
-      disk.rename(state, copy.resolve("state"));
-      disk.force(copy);
-    }
     Path finished = root.resolve(group + "-" + server.runtime().currentTimeMillis());
+    if (!disk.exists(copy.resolve("state"))) {
+      try {
+        disk.rename(state, copy.resolve("state"));
+        disk.force(copy);
+      } catch (AtomicMoveNotSupportedException e) {
+        disk.rename(state, separateState(finished));
+        disk.force(states);
+      }
+    }
     disk.rename(copy, finished);
     disk.force(root);
     log.warn(
@@ -113,6 +133,15 @@ final class SupersededReplicas {
     } catch (IOException e) {
       throw new StorageException("can't list " + root + ": " + e, e);
     }
+  }
+
+  private Path separateState(Path copy) {
+    return states.resolve(STATE_PREFIX + copy.getFileName());
+  }
+
+  private void delete(Path copy) throws IOException {
+    disk.deleteAll(separateState(copy));
+    disk.deleteAll(copy);
   }
 
   private Path unfinished(GroupId group) {
@@ -166,7 +195,7 @@ final class SupersededReplicas {
           try {
             if (server.metadata().state().groups().values().stream()
                 .anyMatch(group -> isCopyOf(group, copy) && isHealthy.test(group))) {
-              disk.deleteAll(copy);
+              delete(copy);
             } else {
               deleteLater(copy);
             }

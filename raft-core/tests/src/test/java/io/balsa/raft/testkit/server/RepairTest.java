@@ -9,6 +9,7 @@ import io.balsa.raft.testkit.world.SimDisk;
 import io.balsa.raft.testkit.world.World;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -147,7 +148,7 @@ final class RepairTest {
 
     servers.start("n3");
     assertVotesAgain();
-    assertThat(files("log.damaged-1/snapshots")).contains(String.valueOf(snapshot.getFileName()));
+    assertThat(files("snapshots.damaged-1")).contains(String.valueOf(snapshot.getFileName()));
   }
 
   @Test
@@ -172,7 +173,32 @@ final class RepairTest {
 
     servers.start("n3");
 
-    assertThat(files("log.damaged-1/snapshots")).contains(String.valueOf(snapshot.getFileName()));
+    assertThat(files("snapshots.damaged-1")).contains(String.valueOf(snapshot.getFileName()));
+  }
+
+  @Test
+  void logAtAMountPointIsSetAsideOnItsVolume() throws IOException {
+    servers.mounts = SeparateVolumes::new;
+    damage("log/identity");
+    servers.disk("n3").files().createDirectories(Servers.DATA.resolve("state/lost+found"));
+    servers.start("n3");
+
+    assertVotesAgain();
+    assertThat(files("log/log.damaged-1")).contains("identity");
+    assertThat(files("state")).contains("lost+found").noneMatch(name -> name.contains("damaged"));
+  }
+
+  @Test
+  void replicaBelowAMountPointIsKeptOnItsVolumeForTheRetention() throws IOException {
+    servers.mounts = SeparateVolumes::new;
+    damage(takeSnapshot("a"));
+    servers.settings = (host, builder) -> builder.retention(Duration.ofSeconds(20));
+    servers.start("n3");
+
+    servers.awaitReady();
+    assertThat(files("state")).contains("superseded-" + files("superseded").get(0));
+    world.sleep(20 * World.SECOND);
+    assertThat(files("state")).noneMatch(name -> name.startsWith("superseded"));
   }
 
   @Test

@@ -41,6 +41,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Simulated servers with counters. The first three are each other's seeds. */
@@ -53,6 +54,7 @@ final class Servers {
   final World world;
   final SimNetwork network;
   BiConsumer<String, RaftServer.Builder> settings = (host, builder) -> {};
+  UnaryOperator<Disk> mounts = disk -> disk;
   boolean refillsEmptyDirectories = true;
   String seeds = "n1=n1,n2=n2,n3=n3";
 
@@ -123,7 +125,7 @@ final class Servers {
   CompletableFuture<RaftServer> launch(String self, String host) {
     SimProcess process = world.newProcess(host);
     processes.put(host, process);
-    Disk files = disk(host).mount(process);
+    Disk files = mounts.apply(disk(host).mount(process));
     RaftServer.Builder builder =
         RaftServer.builder(self, DATA, seeds + "," + self + "=" + host)
             .network(new SimEndpoints(network, process))

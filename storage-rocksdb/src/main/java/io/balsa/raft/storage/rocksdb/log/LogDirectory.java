@@ -6,7 +6,7 @@ import io.balsa.raft.file.format.StoreFormatFile;
 import io.balsa.raft.model.StorageException;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Set;
+import java.util.regex.Pattern;
 
 /**
  * The directory of the database. If the files of a database are missing, RocksDB can create an empty database, but the
@@ -18,8 +18,9 @@ final class LogDirectory {
   private static final StoreFormatFile.Kind KIND =
       new StoreFormatFile.Kind("balsa rocksdb log", VERSION);
 
-  /** Files that may exist in a new directory: those in the root of a file system, and an incomplete format file. */
-  private static final Set<String> HARMLESS = Set.of("lost+found", "store.new");
+  /** Files that may exist in a new directory: those in the root of a file system, an incomplete format file, and former logs that a repair has set aside. */
+  private static final Pattern HARMLESS =
+      Pattern.compile("lost\\+found|store\\.new|.*\\.damaged-\\d+");
 
   private final Path directory;
   private final StoreFormatFile formatFile;
@@ -29,7 +30,7 @@ final class LogDirectory {
     this.directory = directory;
     try {
       disk.createDirectories(directory);
-      boolean hasContent = !HARMLESS.containsAll(disk.list(directory));
+      boolean hasContent = !disk.list(directory).stream().allMatch(HARMLESS.asMatchPredicate());
       this.formatFile = StoreFormatFile.open(disk, directory, KIND, hasContent);
       disk.force(directory); // a crash may have followed the creation before it was durable
     } catch (IOException e) {
