@@ -60,6 +60,9 @@ final class Replicas {
   private static final int CLOSING_AT_ONCE_MAX = 64;
   private static final Duration RESTORE_RETRY_PAUSE = Duration.ofSeconds(10);
 
+  /** A copy that doesn't fit fills the disk for a moment, which delays all groups. */
+  private static final Duration COPY_RETRY_PAUSE = Duration.ofMinutes(1);
+
   final ReplicaFiles files;
 
   /** Any thread may read the open replicas, and the reasons why others can't be opened. */
@@ -309,10 +312,12 @@ final class Replicas {
     archives.startArchiver(name, node);
   }
 
-  /** A crash may have interrupted the deletion of a replica. */
+  /** A crash may have interrupted the deletion of a replica, or the copy before it. */
   private void finishDeletion(GroupId id) {
     if (host.deletedGroups().contains(id)) {
       files.deleteState(id.value());
+    } else {
+      files.superseded.abandon(id);
     }
   }
 
@@ -447,9 +452,26 @@ final class Replicas {
     closeThen(
         group,
         () -> {
-          host.useStores(id, (store, snapshots) -> files.superseded.begin(id, store, snapshots));
-          delete(group);
+          if (tryCopy(id)) {
+            delete(group);
+          }
         });
+  }
+
+  private boolean tryCopy(GroupId id) {
+    try {
+      host.useStores(id, (store, snapshots) -> files.superseded.begin(id, store, snapshots));
+      return true;
+    } catch (StorageException e) {
+      String failure =
+          "it must be replaced, but the host "
+              + e.getMessage()
+              + ". Make room for its log and snapshot; the host tries again every minute";
+      log.error("{}: its replica of {} has stopped: {}", server.name(), id, failure);
+      failures.put(id.value(), failure);
+      timers.schedule(COPY_RETRY_PAUSE, () -> failures.remove(id.value(), failure));
+      return false;
+    }
   }
 
   /**

@@ -91,8 +91,20 @@ final class SupersededReplicas {
         }
         log.warn("{}: keeps no snapshot of {}: {}", server.name(), group, e.getMessage());
       }
-    } catch (IOException e) {
+    } catch (IOException | StorageException e) {
+      abandon(group);
       throw new StorageException("can't write " + copy + ": " + e, e);
+    }
+  }
+
+  /** Deletes what {@link #begin} has written for a replica that is still in the stores. */
+  void abandon(GroupId group) {
+    try {
+      if (disk.exists(unfinished(group))) {
+        disk.deleteAll(unfinished(group));
+      }
+    } catch (IOException e) {
+      log.warn("{}: can't delete {}", server.name(), unfinished(group), e);
     }
   }
 

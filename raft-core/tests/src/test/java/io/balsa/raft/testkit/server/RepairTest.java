@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.lifecycle.DirectoryRepair;
+import io.balsa.raft.testkit.disk.InterceptedDisk;
 import io.balsa.raft.testkit.world.SimDisk;
 import io.balsa.raft.testkit.world.World;
 import java.io.IOException;
@@ -14,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -223,6 +225,31 @@ final class RepairTest {
     servers.start("n2");
     assertVotesAgain();
     assertThat(files("superseded")).hasSize(1);
+  }
+
+  @Test
+  void copyThatDoesNotFitIsDeletedAndRepeatedLater() throws IOException {
+    damage(takeSnapshot("a"));
+    AtomicBoolean hasRoom = new AtomicBoolean();
+    servers.mounts =
+        disk ->
+            new InterceptedDisk(disk) {
+              @Override
+              protected boolean intercept(Call call) throws IOException {
+                if (call == Call.EXTEND && !hasRoom.get() && !files("superseded").isEmpty()) {
+                  throw new IOException("No space left on device");
+                }
+                return false;
+              }
+            };
+    servers.start("n3");
+    world.sleep(10 * World.SECOND);
+
+    assertThat(files("superseded")).isEmpty();
+    assertThat(servers.admin().status().pending()).anyMatch(line -> line.contains("Make room"));
+    hasRoom.set(true);
+    world.sleep(50 * World.SECOND);
+    assertVotesAgain();
   }
 
   @Test
