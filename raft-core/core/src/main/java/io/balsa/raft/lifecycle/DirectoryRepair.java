@@ -22,6 +22,9 @@ import java.util.stream.Stream;
  *            recordDamage             a quorum has confirmed              the data is set aside
  *   USABLE ───────────────► DAMAGED ─────────────────────────► CLEARING ───────────────────────► USABLE
  * </pre>
+ *
+ * <p>A host may use only a usable directory. If a repair fails, it must not start: its files may open, and still lack votes and
+ * acknowledged entries. Only an operator can {@linkplain #forgetDamage accept} that.
  */
 public final class DirectoryRepair {
   /*
@@ -119,10 +122,10 @@ public final class DirectoryRepair {
     Content before = read();
     List<Long> repairs = new ArrayList<>(before.repairs());
     if (before.state() != State.CLEARING) {
-      repairs.removeIf(at -> Math.abs(nowMillis - at) > PERIOD.toMillis());
-      if (repairs.size() >= REPAIRS_MAX) {
-        throw new IOException(
-            "it was repaired twice within ten minutes, so the disk is probably failing. Move to another disk, or start again later");
+      repairs.removeIf(at -> !isRecent(at, nowMillis));
+      Optional<String> refusal = refusal(repairs, nowMillis);
+      if (refusal.isPresent()) {
+        throw new IOException(refusal.get());
       }
       repairs.add(nowMillis);
     }
@@ -131,6 +134,23 @@ public final class DirectoryRepair {
     write(new Content(State.CLEARING, damage, repairs));
     steps.clear();
     write(new Content(State.USABLE, damage, repairs));
+  }
+
+  /**
+   * Returns why no further repair may begin now, if so. {@link #run} applies this limit by itself; it is public for the repair of
+   * a single replica.
+   *
+   * @param repairs the times of earlier repairs, in milliseconds since 1970
+   */
+  public static Optional<String> refusal(List<Long> repairs, long nowMillis) {
+    return repairs.stream().filter(at -> isRecent(at, nowMillis)).count() < REPAIRS_MAX
+        ? Optional.empty()
+        : Optional.of(
+            "it was repaired twice within ten minutes, so the disk is probably failing. Replace the disk, or wait");
+  }
+
+  private static boolean isRecent(long millis, long nowMillis) {
+    return Math.abs(nowMillis - millis) <= PERIOD.toMillis();
   }
 
   /**

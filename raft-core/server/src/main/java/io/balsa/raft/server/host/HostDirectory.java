@@ -3,6 +3,7 @@ package io.balsa.raft.server.host;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.lifecycle.DirectoryLocation;
 import io.balsa.raft.lifecycle.DirectoryRepair;
+import io.balsa.raft.lifecycle.DirectoryRepair.State;
 import io.balsa.raft.lifecycle.QuorumProbe;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.GroupId;
@@ -17,7 +18,6 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -63,40 +63,37 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
 
   /** Returns the result of the opener, after a repair if one is necessary. The opener must close everything if it fails. */
   <T> T openRepaired(Supplier<T> opener) {
-    Optional<IOException> refusal = repairRecordedDamage();
+    repairRecordedDamage();
     try {
       return opener.get();
     } catch (RaftException e) {
       if (DataCorruptionException.findIn(e).isEmpty()) {
         throw e;
       }
-      String description = String.valueOf(e.getMessage());
-      refusal = refusal.or(() -> tryRepair(description));
-      if (refusal.isPresent()) {
-        throw unrepaired(description, refusal.get());
-      }
+      repair(String.valueOf(e.getMessage()));
       return opener.get();
     }
   }
 
-  /** Returns why a repair has failed, if it has changed nothing. The host then tries to run: it may have a group's only copy. */
-  private Optional<IOException> repairRecordedDamage() {
-    try {
-      Optional<IOException> refusal =
-          repair.state() == DirectoryRepair.State.USABLE
-              ? Optional.empty()
-              : tryRepair(repair.damage());
-      if (refusal.isPresent() && repair.state() == DirectoryRepair.State.CLEARING) {
-        throw unrepaired(repair.damage(), refusal.get());
+  private void repairRecordedDamage() {
+    if (state() != State.USABLE) {
+      try {
+        repair(repair.damage());
+      } catch (IOException e) {
+        throw unusable(e);
       }
-      repair.forgetDamage();
-      return refusal;
+    }
+  }
+
+  private State state() {
+    try {
+      return repair.state();
     } catch (IOException e) {
       throw unusable(e);
     }
   }
 
-  private Optional<IOException> tryRepair(String damage) {
+  private void repair(String damage) {
     log.warn(
         "{}: {} is damaged: {}. Waiting until all its groups confirm a quorum without it",
         settings.self(),
@@ -108,10 +105,8 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
           "{}: has set its log aside in {}; the cluster refills the replicas",
           settings.self(),
           root);
-      return Optional.empty();
     } catch (IOException e) {
-      log.warn("{}: can't repair {}: {}", settings.self(), root, e.getMessage());
-      return Optional.of(e);
+      throw unrepaired(damage, e);
     }
   }
 
@@ -190,10 +185,16 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
   }
 
   private DataCorruptionException unrepaired(String damage, IOException reason) {
+    String withdrawal =
+        state() == State.DAMAGED
+            ? " If its files are back, or you accept their state, delete "
+                + root.resolve("repair")
+                + "."
+            : "";
     return new DataCorruptionException(
-        ("%s is damaged (%s), and can't be repaired: %s. Start this host again when the others run. To give up its data,"
+        ("%s is damaged (%s), and can't be repaired: %s. Start this host again when the others run.%s To give up its data,"
                 + " start it with an empty directory and refill-empty-directory; RaftAdmin.status then tells whether a group needs a recovery")
-            .formatted(root, damage, reason.getMessage()),
+            .formatted(root, damage, reason.getMessage(), withdrawal),
         reason);
   }
 

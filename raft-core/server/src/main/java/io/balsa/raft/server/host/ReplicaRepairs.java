@@ -1,11 +1,12 @@
 package io.balsa.raft.server.host;
 
+import io.balsa.raft.lifecycle.DirectoryRepair;
 import io.balsa.raft.lifecycle.QuorumProbe;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
@@ -18,9 +19,6 @@ import org.slf4j.LoggerFactory;
  */
 final class ReplicaRepairs {
   private static final Logger log = LoggerFactory.getLogger(ReplicaRepairs.class);
-
-  /** More former replicas of a group indicate a failing disk, and would fill it. */
-  private static final int KEPT_MAX = 2;
 
   private final ServerContext server;
   private final Replicas replicas;
@@ -53,6 +51,7 @@ final class ReplicaRepairs {
                 List.of(GroupId.of(group))));
       } else if (probe != null && probe.confirmed().isDone()) {
         probes.remove(group);
+        replicas.files.superseded.keepOnlyLatest(GroupId.of(group));
         replicas.setAside(group);
       }
     }
@@ -70,14 +69,15 @@ final class ReplicaRepairs {
   }
 
   private boolean mayRepair(long group) {
-    List<Path> kept = replicas.files.superseded.copiesOf(GroupId.of(group));
-    if (kept.size() < KEPT_MAX) {
+    Optional<String> refusal =
+        DirectoryRepair.refusal(
+            replicas.files.superseded.timesOf(GroupId.of(group)),
+            server.runtime().currentTimeMillis());
+    if (refusal.isEmpty()) {
       refusals.remove(group);
       return true;
     }
-    String advice =
-        "It isn't repaired again, because the disk may be failing. Replace the disk, or delete "
-            + kept;
+    String advice = "It stays stopped: " + refusal.get();
     if (refusals.put(group, advice) == null) {
       log.error("{}: its replica of g{} is damaged. {}", server.name(), group, advice);
     }

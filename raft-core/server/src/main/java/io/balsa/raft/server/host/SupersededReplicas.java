@@ -135,12 +135,25 @@ final class SupersededReplicas {
     deleteLater(finished);
   }
 
-  /** Returns the finished copies of a group. */
-  List<Path> copiesOf(GroupId group) {
+  /** Makes room for the next copy, so that a failing disk keeps two of a group, as it does of its log. */
+  void keepOnlyLatest(GroupId group) {
+    List<Long> times = timesOf(group);
+    try {
+      for (int i = 0; i < times.size() - 1; i++) {
+        delete(root.resolve(group + "-" + times.get(i)));
+      }
+    } catch (IOException e) {
+      throw new StorageException("can't use " + root + ": " + e, e);
+    }
+  }
+
+  /** Returns when the copies of a group were finished, in milliseconds since 1970 and in rising order. */
+  List<Long> timesOf(GroupId group) {
     try {
       return disk.list(root).stream()
-          .filter(name -> name.startsWith(group + "-"))
-          .map(root::resolve)
+          .filter(name -> name.matches(group + "-\\d{1,18}"))
+          .map(name -> Long.valueOf(name.substring(name.indexOf('-') + 1)))
+          .sorted()
           .toList();
     } catch (IOException e) {
       throw new StorageException("can't list " + root + ": " + e, e);

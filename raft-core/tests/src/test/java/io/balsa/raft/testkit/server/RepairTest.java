@@ -21,8 +21,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Directories and replicas that are damaged, rolled back or empty. */
 @Tag("slow")
@@ -81,21 +79,17 @@ final class RepairTest {
     assertThat(files("log.damaged-1")).contains("identity");
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void damageThatStopsTheHostIsRepairedAtTheNextStartUnlessAGroupNeedsTheHost(boolean hasQuorum)
-      throws IOException {
-
-    servers.crash("n3");
+  @Test
+  void recordedDamageKeepsTheHostDownUntilAQuorumOrTheOperatorDecides() throws IOException {
+    servers.crash("n2", "n3");
     new DirectoryRepair(servers.disk("n3").files(), Servers.DATA).recordDamage("a test");
-    if (!hasQuorum) {
-      servers.crash("n2");
-    }
 
+    assertThatThrownBy(() -> servers.start("n3")).hasMessageContaining("delete /data/repair");
+    servers.crash("n3");
+    servers.disk("n3").files().remove(Servers.DATA.resolve("repair"));
     servers.start("n3");
 
     assertThat(servers.sums()).containsOnly(1000L);
-    assertThat(files("").contains("log.damaged-1")).isEqualTo(hasQuorum);
   }
 
   @Test
@@ -264,7 +258,7 @@ final class RepairTest {
   }
 
   @Test
-  void thirdRepairOfAReplicaWaitsForTheOperator() throws IOException {
+  void thirdRepairOfAReplicaWaitsForTenMinutesAndTwoCopiesAreKept() throws IOException {
     for (int round = 1; round <= 3; round++) {
       servers.awaitReady();
       damage(takeSnapshot("a"));
@@ -274,13 +268,9 @@ final class RepairTest {
     assertThat(files("superseded")).hasSize(2);
     assertThat(servers.admin().status().pending())
         .anyMatch(line -> line.contains("Replace the disk"));
-
-    servers
-        .disk("n3")
-        .files()
-        .deleteAll(Servers.DATA.resolve("superseded").resolve(files("superseded").get(0)));
-
-    assertVotesAgain();
+    servers.jumpWallClock("n3", Duration.ofMinutes(10));
+    servers.awaitReady();
+    assertThat(files("superseded")).hasSize(2);
   }
 
   @Test

@@ -159,6 +159,10 @@ final class Servers {
     Objects.requireNonNull(processes.get(host)).stall("balsa-agent", nanos);
   }
 
+  void jumpWallClock(String host, Duration ahead) {
+    Objects.requireNonNull(processes.get(host)).jumpWallClock(ahead.toMillis());
+  }
+
   SimDisk disk(String host) {
     return disks.computeIfAbsent(host, name -> new SimDisk(world, name));
   }
