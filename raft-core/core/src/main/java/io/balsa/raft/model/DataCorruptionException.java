@@ -4,7 +4,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Reports that stored data is corrupt or missing. Reading the data again can't succeed. */
-public final class DataCorruptionException extends StorageException {
+public sealed class DataCorruptionException extends StorageException {
   private static final long serialVersionUID = 1L;
 
   public DataCorruptionException(String message) {
@@ -24,5 +24,14 @@ public final class DataCorruptionException extends StorageException {
       }
     }
     return Optional.empty();
+  }
+
+  /** Reports that a node's own disk has returned to an earlier state. Its other groups may have lost entries too. */
+  public static final class RolledBack extends DataCorruptionException {
+    private static final long serialVersionUID = 1L;
+
+    public RolledBack(String message) {
+      super(message);
+    }
   }
 }

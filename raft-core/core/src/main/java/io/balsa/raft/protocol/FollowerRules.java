@@ -118,7 +118,7 @@ final class FollowerRules {
     if (holdsCommitted(request.leaderCommit())) {
       state.positions.commitThrough(request.leaderCommit().index());
     } else if (request.learnerSince().isEmpty() && state.hasRecoveredLog()) {
-      throw new DataCorruptionException(
+      throw new DataCorruptionException.RolledBack(
           String.format(
               "this node (%s) acknowledged to %s all entries through %s, but this node's log now"
                   + " ends with %s: its disk was lost or restored from an older copy",

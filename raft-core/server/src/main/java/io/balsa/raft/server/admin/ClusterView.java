@@ -389,6 +389,8 @@ public record ClusterView(
         pending.add(replica + " has stopped: " + copy.report().getFailure());
       } else if (!copy.report().getStall().isEmpty()) {
         pending.add(replica + " is stalled: " + copy.report().getStall());
+      } else if (!isDeleted && !copy.report().getProblem().isEmpty()) {
+        pending.add(replica + " takes no part: " + copy.report().getProblem());
       }
     }
     copies.stream()

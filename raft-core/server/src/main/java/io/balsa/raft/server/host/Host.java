@@ -99,7 +99,10 @@ public final class Host implements AutoCloseable {
         startup.add(FileSnapshotStore.on(settings.disk(), directory.snapshots()));
     HostTransport peers =
         new HostTransport(
-            transport, new AddressBook(settings, transport, log), new ConcurrentHashMap<>());
+            transport,
+            new AddressBook(settings, transport, log),
+            new ConcurrentHashMap<>(),
+            new Abstentions(settings.self()));
     RaftHost.Builder host =
         RaftHost.builder(settings.self())
             .runtime(runtime)

@@ -14,7 +14,11 @@ import java.util.OptionalInt;
  *
  * @param probes by group; {@link ReplicaRepairs} adds and removes them
  */
-record HostTransport(Transport transport, AddressBook addresses, Map<Long, QuorumProbe> probes)
+record HostTransport(
+    Transport transport,
+    AddressBook addresses,
+    Map<Long, QuorumProbe> probes,
+    Abstentions abstentions)
     implements Transport {
   @Override
   public void setEndpoint(NodeId peer, String endpoint) {
@@ -23,7 +27,7 @@ record HostTransport(Transport transport, AddressBook addresses, Map<Long, Quoru
 
   @Override
   public void start(Inbound inbound) {
-    transport.start(new ProbedInbound(inbound, probes));
+    transport.start(new ProbedInbound(inbound, probes, abstentions));
   }
 
   @Override

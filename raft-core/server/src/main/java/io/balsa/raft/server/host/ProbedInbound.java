@@ -9,22 +9,23 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Passes the messages of damaged replicas to their probes, and all others to the host. Thread-safe. */
-record ProbedInbound(Transport.Inbound host, Map<Long, QuorumProbe> probes)
+/** Passes the messages of damaged replicas to their probes, and all others to the host, except in elections from which it abstains. Thread-safe. */
+record ProbedInbound(Transport.Inbound host, Map<Long, QuorumProbe> probes, Abstentions abstentions)
     implements Transport.Inbound {
   @Override
   public void onMessages(NodeId from, List<GroupMessage> messages) {
-    host.onMessages(from, probes.isEmpty() ? messages : divert(from, messages));
+    host.onMessages(
+        from, probes.isEmpty() && abstentions.isEmpty() ? messages : divert(from, messages));
   }
 
   private List<GroupMessage> divert(NodeId from, List<GroupMessage> messages) {
     List<GroupMessage> others = new ArrayList<>();
     for (GroupMessage message : messages) {
       QuorumProbe probe = probes.get(message.group().value());
-      if (probe == null) {
-        others.add(message);
-      } else {
+      if (probe != null) {
         probe.onMessages(from, List.of(message));
+      } else if (!abstentions.blocks(message)) {
+        others.add(message);
       }
     }
     return others;

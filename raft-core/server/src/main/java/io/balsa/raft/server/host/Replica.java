@@ -45,11 +45,12 @@ record Replica(
     return !stopped.isDone();
   }
 
-  boolean isDamaged() {
+  Optional<DataCorruptionException> damage() {
     return stopped.isCompletedExceptionally()
-        && stopped
-            .handle((done, failure) -> DataCorruptionException.findIn(failure).isPresent())
-            .getNow(false);
+        ? stopped
+            .handle((done, failure) -> DataCorruptionException.findIn(failure))
+            .getNow(Optional.empty())
+        : Optional.empty();
   }
 
   boolean isBlank() {

@@ -31,6 +31,7 @@ final class ReplicaRepairs {
 
   /** Takes the next step for each damaged replica. */
   void advance() {
+    server.transport().abstentions().update(replicas.open.values());
     Map<Long, QuorumProbe> probes = server.transport().probes();
     Set<Long> damaged = replicas.damaged();
     probes.keySet().retainAll(damaged);
@@ -57,7 +58,7 @@ final class ReplicaRepairs {
     }
   }
 
-  /** Adds to the report of a damaged replica what its repair waits for. Thread-safe. */
+  /** Adds to the report of a damaged or abstaining replica what it waits for. Thread-safe. */
   void explain(ReplicaReport.Builder report) {
     String advice =
         server.transport().probes().containsKey(report.getGroup())
@@ -65,6 +66,11 @@ final class ReplicaRepairs {
             : refusals.get(report.getGroup());
     if (advice != null && !report.getFailure().isEmpty()) {
       report.setFailure(report.getFailure() + ". " + advice);
+    } else if (server.transport().abstentions().contains(report.getGroup())
+        && report.getProblem().isEmpty()) {
+      report.setProblem(
+          server.name()
+              + " was rolled back, and doesn't vote until it has caught up. Start the other voters. If they can't elect a leader, restart it; acknowledged commands may then be lost");
     }
   }
 

@@ -262,7 +262,7 @@ final class Replicas {
   SortedSet<Long> damaged() {
     SortedSet<Long> groups = new TreeSet<>(unreadable);
     open.values().stream()
-        .filter(Replica::isDamaged)
+        .filter(replica -> replica.damage().isPresent())
         .forEach(replica -> groups.add(replica.id().value()));
     groups.removeIf(this::isClosing);
     return groups;
@@ -333,6 +333,7 @@ final class Replicas {
     open.put(
         id.value(),
         new Replica(id, statuses, node, stopped, closer, leaderSeenAt, new AtomicReference<>()));
+    var unused = stopped.whenComplete((done, failure) -> listener.onStatusChange());
     addListener.accept(
         status -> {
           if (hadLeader.getAndSet(status.leader().isPresent())) {

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.lifecycle.DirectoryRepair;
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.testkit.disk.InterceptedDisk;
+import io.balsa.raft.testkit.world.LinkSets;
 import io.balsa.raft.testkit.world.SimDisk;
 import io.balsa.raft.testkit.world.World;
 import java.io.IOException;
@@ -15,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -285,6 +288,41 @@ final class RepairTest {
 
     assertVotesAgain();
     assertThat(files("superseded")).isNotEmpty();
+  }
+
+  /** Only n1 keeps a command. It stops, and n2 proves the rollback of n3 in another group, before it can be elected. */
+  @Test
+  void rolledBackHostElectsNoLeaderInItsOtherGroups() {
+    world.sleep(10 * World.SECOND); // The preferred leaders take over.
+    String ofN1 = groupLedBy("n1");
+    String ofN2 = groupLedBy("n2");
+    var image = servers.disk("n3").copy();
+    servers.add(ofN2, 1);
+    servers.add(ofN1, 0);
+    servers.network.cut(LinkSets.between(List.of("n1"), List.of("n2")), World.FOREVER);
+    world.join(servers.server("n1").group(ofN1).propose(Bytes.ofLong(1)));
+    servers.crash("n1");
+    servers.disk("n3").restore(image);
+    servers.start("n3");
+    world.sleep(10 * World.SECOND);
+    List<String> pending = servers.admin().status().pending();
+
+    servers.network.healAll();
+    servers.start("n1");
+    servers.awaitReady();
+
+    assertThat(servers.add(ofN1, 0)).isEqualTo(1001);
+    assertThat(pending).anyMatch(line -> line.contains("n3 was rolled back"));
+  }
+
+  private String groupLedBy(String host) {
+    return servers.admin().status().groups().stream()
+        .filter(
+            group ->
+                Servers.GROUPS.contains(group.name()) && group.leader().equals(Optional.of(host)))
+        .findFirst()
+        .orElseThrow()
+        .name();
   }
 
   @Test
