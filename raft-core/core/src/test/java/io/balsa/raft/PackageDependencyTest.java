@@ -50,7 +50,8 @@ final class PackageDependencyTest {
       new TreeMap<>(
           Map.ofEntries(
               Map.entry(
-                  "lifecycle", List.of("driver", "file", "protocol", "spi", "message", "model")),
+                  "lifecycle", List.of("identity", "file", "protocol", "spi", "message", "model")),
+              Map.entry("identity", List.of("protocol", "model")),
               Map.entry("model", List.of("invariant")),
               Map.entry("message", List.of("model")),
               Map.entry("spi", List.of("fileset", "message", "model")),
@@ -58,7 +59,14 @@ final class PackageDependencyTest {
               Map.entry(
                   "driver",
                   List.of(
-                      "fileset", "protocol", "spi", "message", "model", "failpoint", "invariant")),
+                      "identity",
+                      "fileset",
+                      "protocol",
+                      "spi",
+                      "message",
+                      "model",
+                      "failpoint",
+                      "invariant")),
               Map.entry("memory", List.of("runtime", "spi", "message", "model", "invariant")),
               Map.entry(
                   "file", List.of("fileset", "spi", "message", "model", "failpoint", "invariant")),
@@ -90,6 +98,7 @@ final class PackageDependencyTest {
                 "session",
                 "lifecycle",
                 "driver",
+                "identity",
                 "memory",
                 "file",
                 "fileset",

@@ -1,5 +1,6 @@
 package io.balsa.raft.driver;
 
+import io.balsa.raft.identity.DirectoryStateCodec;
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.message.Message.Introduction;
 import io.balsa.raft.model.Bytes;

@@ -1,7 +1,7 @@
 package io.balsa.raft.lifecycle;
 
-import io.balsa.raft.driver.DirectoryStateCodec;
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.identity.DirectoryStateCodec;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.InvalidConfigException;

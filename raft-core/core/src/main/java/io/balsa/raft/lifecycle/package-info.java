@@ -1,6 +1,6 @@
 /**
  * The repair and the relocation of a data directory, for programs that assemble a {@code RaftHost} themselves (decision 85). Depends on
- * {@code driver}, {@code file}, {@code protocol} and {@code spi}.
+ * {@code file}, {@code identity}, {@code protocol} and {@code spi}.
  */
 @NullMarked
 package io.balsa.raft.lifecycle;

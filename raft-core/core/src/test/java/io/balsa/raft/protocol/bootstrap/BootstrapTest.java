@@ -2,7 +2,7 @@ package io.balsa.raft.protocol.bootstrap;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.balsa.raft.driver.DirectoryStateCodec;
+import io.balsa.raft.identity.DirectoryStateCodec;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.RaftConfig.BootstrapQuorum;

@@ -1,4 +1,4 @@
-package io.balsa.raft.driver;
+package io.balsa.raft.identity;
 
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
