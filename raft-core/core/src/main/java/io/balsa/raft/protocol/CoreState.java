@@ -301,6 +301,11 @@ final class CoreState {
     return log.last().compareTo(lostThrough) >= 0;
   }
 
+  /** Returns whether a committed entry precedes this node's admission with a blank disk, and has yet to be copied again. */
+  boolean mayHaveLost(EntryId committed) {
+    return !hasRecoveredLog() && committed.index() <= lostThrough.index();
+  }
+
   /** Returns whether any work that a leader needs makes no progress. */
   boolean isStalled() {
     return health.stall(now).isPresent();

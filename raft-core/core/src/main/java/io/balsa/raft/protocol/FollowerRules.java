@@ -69,11 +69,7 @@ final class FollowerRules {
       prev = state.log.idAt(commitIndex);
     }
     if (!state.log.matches(prev)) {
-      EntryId hint = state.log.lastAtMost(prev);
-      state.outbox.sendAfterPersist(
-          from,
-          new AppendRejected(
-              state.term(), request.prev().index(), hint, state.incomingSnapshotIndex));
+      reject(from, request.prev().index(), state.log.lastAtMost(prev));
       return;
     }
     appendNew(entries);
@@ -84,6 +80,11 @@ final class FollowerRules {
       follower.acknowledgedIndex = verifiedIndex;
       state.outbox.sendAfterPersist(from, new AppendAccepted(state.term(), verifiedIndex));
     }
+  }
+
+  private void reject(NodeId leader, long prevIndex, EntryId hint) {
+    state.outbox.sendAfterPersist(
+        leader, new AppendRejected(state.term(), prevIndex, hint, state.incomingSnapshotIndex));
   }
 
   private static boolean isCommand(Entry entry) {
@@ -111,18 +112,21 @@ final class FollowerRules {
    * @throws DataCorruptionException if this node is a voter and its log no longer contains that entry. A quorum may
    *     have counted this node's acknowledgement of the entry. Without the entry, this node could help to elect a
    *     leader that lacks it. The heartbeat tells this node whether it is a voter, because the membership in its own
-   *     log may be outdated. A node that was admitted with a blank disk isn't checked until it has recovered its log
+   *     log may be outdated. A node that was admitted with a blank disk may lack what its former disk has acknowledged
    */
   void onHeartbeatRequest(NodeId from, HeartbeatRequest request) {
     FollowerState follower = onLeaderContact(from);
     if (holdsCommitted(request.leaderCommit())) {
       state.positions.commitThrough(request.leaderCommit().index());
-    } else if (request.learnerSince().isEmpty() && state.hasRecoveredLog()) {
+    } else if (request.learnerSince().isEmpty() && !state.mayHaveLost(request.leaderCommit())) {
       throw new DataCorruptionException.RolledBack(
           String.format(
               "this node (%s) acknowledged to %s all entries through %s, but this node's log now"
                   + " ends with %s: its disk was lost or restored from an older copy",
               state.self(), from, request.leaderCommit(), state.log.last()));
+    } else if (request.learnerSince().isPresent()) {
+      // A rolled-back learner must ask: in an idle group, the leader sees nothing left to send.
+      reject(from, request.leaderCommit().index(), state.log.lastAtMost(request.leaderCommit()));
     }
     state.mustRetainLog = request.retainLog();
     quiescence.onHeartbeat(follower, request);
