@@ -41,13 +41,22 @@ record AddressProblems(ClusterView view) {
     } else if (report.getConfined()) {
       return Optional.of(" has moved, and waits until the metadata has the endpoints of its seeds");
     }
-    String recorded = Metadata.of(report.getMetadata()).host(report.getName()).getEndpoint();
+    // A host that the cluster doesn't find may have no metadata, so the others' copies count.
     return endpointOf(report.getName())
-        .filter(own -> isCurrent && !own.equals(recorded))
-        .map(
+        .flatMap(
             own ->
-                " runs at %s, but the cluster looks for it at %s. Correct its seeds, or call addHost"
-                    .formatted(own, recorded));
+                view.ready(Metadata.GROUP).stream()
+                    .map(Copy::source)
+                    .filter(source -> !source.getConfined())
+                    .map(
+                        source ->
+                            Metadata.of(source.getMetadata()).host(report.getName()).getEndpoint())
+                    .findFirst()
+                    .filter(recorded -> !own.equals(recorded))
+                    .map(
+                        recorded ->
+                            " runs at %s, but the cluster looks for it at %s. Correct its seeds, or call addHost"
+                                .formatted(own, recorded)));
   }
 
   private boolean lacksSeed(HostReport report, String other) {

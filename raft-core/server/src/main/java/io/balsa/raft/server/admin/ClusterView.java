@@ -44,6 +44,9 @@ public record ClusterView(
   /** Terms that are further apart come from different recoveries (decision 75). */
   private static final long ELECTIONS_MAX = 100_000_000;
 
+  private static final String ADVICE_WITHOUT_LEADER =
+      ". If this lasts while all hosts with data run, call recover";
+
   /** A host's report about one replica. */
   public record Copy(HostReport source, ReplicaReport report) {
     public String host() {
@@ -169,7 +172,8 @@ public record ClusterView(
           reports.isEmpty()
               ? "no host of a cluster answers. If this is a new installation, call bootstrap: "
                   + problems
-              : "the cluster is starting");
+              : "the cluster is starting, or has lost its metadata" + ADVICE_WITHOUT_LEADER);
+      copies(Metadata.GROUP).forEach(copy -> addProblem(Metadata.NAME, copy, pending));
       copies(Metadata.GROUP).stream()
           .filter(copy -> copy.report().getLastIndex() == 0)
           .map(Copy::host)
@@ -352,7 +356,7 @@ public record ClusterView(
       }
     }
     return lost.isEmpty()
-        ? ""
+        ? ADVICE_WITHOUT_LEADER
         : ". " + lost + " have lost their data. If no majority with data can return, call recover";
   }
 
@@ -383,16 +387,9 @@ public record ClusterView(
     List<Copy> copies = copies(group.getId());
     Optional<Copy> leader = leader(group.getId());
     boolean isDeleted = group.getState() == State.DELETED;
-    for (Copy copy : copies) {
-      String replica = "the replica of " + group.getName() + " on " + copy.host();
-      if (!isDeleted && !copy.report().getFailure().isEmpty()) {
-        pending.add(replica + " has stopped: " + copy.report().getFailure());
-      } else if (!copy.report().getStall().isEmpty()) {
-        pending.add(replica + " is stalled: " + copy.report().getStall());
-      } else if (!isDeleted && !copy.report().getProblem().isEmpty()) {
-        pending.add(replica + " takes no part: " + copy.report().getProblem());
-      }
-    }
+    copies.stream()
+        .filter(copy -> !isDeleted || !copy.report().getStall().isEmpty())
+        .forEach(copy -> addProblem(group.getName(), copy, pending));
     copies.stream()
         .map(copy -> copy.report().getLeader())
         .distinct()
@@ -426,6 +423,17 @@ public record ClusterView(
       if (!behind.isEmpty()) {
         pending.add(behind + " haven't caught up with " + group.getName());
       }
+    }
+  }
+
+  private static void addProblem(String group, Copy copy, List<String> pending) {
+    String replica = "the replica of " + group + " on " + copy.host();
+    if (!copy.report().getFailure().isEmpty()) {
+      pending.add(replica + " has stopped: " + copy.report().getFailure());
+    } else if (!copy.report().getStall().isEmpty()) {
+      pending.add(replica + " is stalled: " + copy.report().getStall());
+    } else if (!copy.report().getProblem().isEmpty()) {
+      pending.add(replica + " takes no part: " + copy.report().getProblem());
     }
   }
 

@@ -125,6 +125,16 @@ record Replica(
               .setReady(isReady)
               .setLeader(status.leader().map(NodeId::value).orElse(""))
               .setStall(status.stall().map(Object::toString).orElse(""))
+              .setProblem(
+                  node.flatMap(RaftNode::problem)
+                      .filter(problem -> !isBlank())
+                      .map(
+                          problem ->
+                              problem
+                                  + ". To give up the history of "
+                                  + status.self()
+                                  + ", start it with an empty directory")
+                      .orElse(""))
               .setEpoch(epoch())
               .setTerm(status.term())
               .setVotingTerm(status.lastForVoting().term())

@@ -223,7 +223,8 @@ final class RaftServerTest {
         .filter(host -> !down.contains(host))
         .forEach(servers::start);
     assertThat(servers.add(group, 1)).isEqualTo(1001);
-    assertThat(servers.admin().status().pending()).contains("balsa.metadata has no leader");
+    assertThat(servers.admin().status().pending())
+        .anyMatch(line -> line.startsWith("balsa.metadata has no leader"));
   }
 
   @Test
