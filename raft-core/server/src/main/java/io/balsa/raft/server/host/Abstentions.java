@@ -66,6 +66,7 @@ final class Abstentions {
         && (message instanceof Message.PreVoteRequest
             || message instanceof Message.PreVoteResponse
             || message instanceof Message.VoteRequest
-            || message instanceof Message.VoteResponse);
+            || message instanceof Message.VoteResponse
+            || message instanceof Message.TimeoutNow);
   }
 }

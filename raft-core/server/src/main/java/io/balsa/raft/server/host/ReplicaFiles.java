@@ -2,6 +2,7 @@ package io.balsa.raft.server.host;
 
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.StorageException;
@@ -23,6 +24,7 @@ final class ReplicaFiles {
    *   state/ID/          the directory of a state machine
    *   groups/ID          contains the name of a group, whose replica runs even while the metadata is unavailable
    *   deleted/ID         the same for a deleted group, whose data is kept for a while, and during a restore
+   *   damaged/ID         describes the damage of a replica, which must not run again
    *   kind               whether the replicas are those of a data host or of a witness
    *   superseded/        see SupersededReplicas
    *
@@ -31,17 +33,19 @@ final class ReplicaFiles {
   static final String STATE = "state";
   private static final String RUNNING = "groups";
   private static final String DELETED = "deleted";
+  private static final String DAMAGED = "damaged";
   private static final String KIND = "kind";
   private static final String ID = "\\d{1,18}";
 
   private final Disk disk;
   private final Path root;
 
-  /** A copy of the two directories. */
+  /** A copy of the directories of marks. */
   final SortedMap<Long, String> running;
 
   final SortedMap<Long, String> deleted;
 
+  private final SortedMap<Long, String> damaged;
   final SupersededReplicas superseded;
 
   private interface Step<T> {
@@ -54,6 +58,7 @@ final class ReplicaFiles {
     this.superseded = onDisk(() -> SupersededReplicas.open(server, lane, isHealthy));
     this.running = onDisk(() -> listRunning(disk, root));
     this.deleted = onDisk(() -> list(disk, root.resolve(DELETED)));
+    this.damaged = onDisk(() -> list(disk, root.resolve(DAMAGED)));
     running.keySet().forEach(group -> unmark(DELETED, deleted, group)); // A crash can leave both.
     String kind = server.settings().isWitness() ? "witness" : "data host";
     String stored = onDisk(() -> storedKind(kind));
@@ -94,6 +99,7 @@ final class ReplicaFiles {
   static void deleteMarks(Disk disk, Path root) throws IOException {
     disk.deleteAll(root.resolve(RUNNING));
     disk.deleteAll(root.resolve(DELETED));
+    disk.deleteAll(root.resolve(DAMAGED));
     disk.force(root);
   }
 
@@ -118,6 +124,21 @@ final class ReplicaFiles {
     unmark(RUNNING, running, group);
   }
 
+  /** A restart may not find the damage again: a rolled-back replica looks intact. */
+  void markDamaged(long group, String damage) {
+    mark(DAMAGED, damaged, group, damage);
+  }
+
+  void requireUndamaged(long group) {
+    if (damaged.containsKey(group)) {
+      throw new DataCorruptionException(
+          damaged.get(group)
+              + ". To accept its state, delete "
+              + root.resolve(DAMAGED).resolve(Long.toString(group))
+              + " and restart the host");
+    }
+  }
+
   /** Deletes the state first, so that a crash leaves no files without a mark. */
   void forget(long group) {
     deleteState(group);
@@ -140,9 +161,10 @@ final class ReplicaFiles {
     delete(
         onDisk(
             () -> {
-              superseded.finish(GroupId.of(group), state);
+              superseded.finish(GroupId.of(group), state, damaged.containsKey(group));
               return state;
             }));
+    unmark(DAMAGED, damaged, group);
   }
 
   private void mark(String directory, Map<Long, String> copy, long group, String name) {

@@ -14,8 +14,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Repairs damaged replicas while the other groups of the host keep serving (decision 85). A replica is set aside only after its
- * group has confirmed a quorum without it. The {@link HostAgent} then opens a blank one. A restart finds the damage again, so no
- * state is durable. Runs on the lane of the agent.
+ * group has confirmed a quorum without it. The {@link HostAgent} then opens a blank one. Damage that has stopped a
+ * running replica is recorded, like that of a directory. Runs on the lane of the agent.
  */
 final class ReplicaRepairs {
   private static final Logger log = LoggerFactory.getLogger(ReplicaRepairs.class);
@@ -37,6 +37,10 @@ final class ReplicaRepairs {
     probes.keySet().retainAll(damaged);
     refusals.keySet().retainAll(damaged);
     for (long group : damaged) {
+      Optional.ofNullable(replicas.open.get(group))
+          .flatMap(Replica::damage)
+          .ifPresent(
+              damage -> replicas.files.markDamaged(group, String.valueOf(damage.getMessage())));
       QuorumProbe probe = probes.get(group);
       if (probe == null && mayRepair(group)) {
         log.warn(
@@ -51,6 +55,7 @@ final class ReplicaRepairs {
                 server.host().identity().cluster(),
                 List.of(GroupId.of(group))));
       } else if (probe != null && probe.confirmed().isDone()) {
+        replicas.files.markDamaged(group, replicas.failures.getOrDefault(group, ""));
         probes.remove(group);
         replicas.files.superseded.keepOnlyLatest(GroupId.of(group));
         replicas.setAside(group);

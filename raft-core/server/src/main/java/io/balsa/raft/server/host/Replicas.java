@@ -131,6 +131,7 @@ final class Replicas {
     finishDeletion(id);
     RaftNode<Boolean> node;
     try {
+      files.requireUndamaged(Metadata.GROUP);
       node = host.createGroup(id, server.metadata(), ifFirstVoter(id, founders));
     } catch (StorageException e) {
       if (DataCorruptionException.findIn(e).isEmpty()) {
@@ -269,6 +270,8 @@ final class Replicas {
   }
 
   private void open(GroupId id, String name, Membership initial) {
+    finishDeletion(id);
+    files.requireUndamaged(id.value());
     if (server.settings().isWitness()) {
       RaftWitness witness = host.openWitness(id, initial);
       register(
@@ -280,7 +283,6 @@ final class Replicas {
           witness::close);
       return;
     }
-    finishDeletion(id);
     StateMachine<Bytes> machine = newMachine(id.value(), name);
     LongPolls polls = new LongPolls(machine, timers);
     RaftNode<SessionResult<Bytes>> node;

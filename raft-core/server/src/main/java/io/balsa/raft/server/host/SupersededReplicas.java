@@ -34,6 +34,9 @@ final class SupersededReplicas {
   private static final Logger log = LoggerFactory.getLogger(SupersededReplicas.class);
   private static final int CHUNK_BYTES = 1 << 20;
 
+  /** Tells the copies of repairs from those of recoveries, which always stay for the retention. */
+  private static final String REPAIRED = "-damaged-";
+
   /** If the states have a volume of their own, that of a copy stays there, under this prefix and the name of the copy. */
   static final String STATE_PREFIX = "superseded-";
 
@@ -109,12 +112,13 @@ final class SupersededReplicas {
   }
 
   /** Moves the directory of the state machine to the copy, if {@link #begin} has made one, also before a crash. */
-  void finish(GroupId group, Path state) throws IOException {
+  void finish(GroupId group, Path state, boolean isRepair) throws IOException {
     Path copy = unfinished(group);
     if (!disk.exists(copy)) {
       return;
     }
-    Path finished = root.resolve(group + "-" + server.runtime().currentTimeMillis());
+    Path finished =
+        root.resolve(group + (isRepair ? REPAIRED : "-") + server.runtime().currentTimeMillis());
     if (!disk.exists(copy.resolve("state"))) {
       try {
         disk.rename(state, copy.resolve("state"));
@@ -135,24 +139,24 @@ final class SupersededReplicas {
     deleteLater(finished);
   }
 
-  /** Makes room for the next copy, so that a failing disk keeps two of a group, as it does of its log. */
+  /** Makes room for the copy of the next repair, so that a failing disk keeps two of a group, as it does of its log. */
   void keepOnlyLatest(GroupId group) {
     List<Long> times = timesOf(group);
     try {
       for (int i = 0; i < times.size() - 1; i++) {
-        delete(root.resolve(group + "-" + times.get(i)));
+        delete(root.resolve(group + REPAIRED + times.get(i)));
       }
     } catch (IOException e) {
       throw new StorageException("can't use " + root + ": " + e, e);
     }
   }
 
-  /** Returns when the copies of a group were finished, in milliseconds since 1970 and in rising order. */
+  /** Returns when the repairs of a group were finished, in milliseconds since 1970 and in rising order. */
   List<Long> timesOf(GroupId group) {
     try {
       return disk.list(root).stream()
-          .filter(name -> name.matches(group + "-\\d{1,18}"))
-          .map(name -> Long.valueOf(name.substring(name.indexOf('-') + 1)))
+          .filter(name -> name.matches(group + REPAIRED + "\\d{1,18}"))
+          .map(name -> Long.valueOf(name.substring(name.lastIndexOf('-') + 1)))
           .sorted()
           .toList();
     } catch (IOException e) {

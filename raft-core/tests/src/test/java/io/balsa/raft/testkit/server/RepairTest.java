@@ -3,12 +3,14 @@ package io.balsa.raft.testkit.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.balsa.kv.call.Call;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.lifecycle.DirectoryRepair;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.testkit.disk.InterceptedDisk;
 import io.balsa.raft.testkit.world.LinkSets;
 import io.balsa.raft.testkit.world.SimDisk;
+import io.balsa.raft.testkit.world.SimProcess;
 import io.balsa.raft.testkit.world.World;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -262,18 +264,26 @@ final class RepairTest {
 
   @Test
   void thirdRepairOfAReplicaWaitsForTenMinutesAndTwoCopiesAreKept() throws IOException {
+    String ofRecovery =
+        Objects.requireNonNull(replicasOfN3.get("a")).status().group()
+            + "-"
+            + SimProcess.EPOCH_MILLIS;
+    servers
+        .disk("n3")
+        .files()
+        .createDirectories(Servers.DATA.resolve("superseded").resolve(ofRecovery));
     for (int round = 1; round <= 3; round++) {
       servers.awaitReady();
       damage(takeSnapshot("a"));
       servers.start("n3");
     }
     world.sleep(10 * World.SECOND);
-    assertThat(files("superseded")).hasSize(2);
+    assertThat(files("superseded")).hasSize(3);
     assertThat(servers.admin().status().pending())
         .anyMatch(line -> line.contains("Replace the disk"));
     servers.jumpWallClock("n3", Duration.ofMinutes(10));
     servers.awaitReady();
-    assertThat(files("superseded")).hasSize(2);
+    assertThat(files("superseded")).hasSize(3).contains(ofRecovery);
   }
 
   @Test
@@ -313,6 +323,28 @@ final class RepairTest {
 
     assertThat(servers.add(ofN1, 0)).isEqualTo(1001);
     assertThat(pending).anyMatch(line -> line.contains("n3 was rolled back"));
+  }
+
+  @Test
+  void provenRollbackOutlastsARestart() {
+    world.sleep(10 * World.SECOND);
+    String group = groupLedBy("n1");
+    var image = servers.disk("n3").copy();
+    servers.crash("n2");
+    servers.add(group, 1);
+    servers.disk("n3").restore(image);
+    servers.start("n3");
+    world.sleep(World.SECOND);
+
+    servers.crash("n1", "n3");
+    List.of("n2", "n3").forEach(servers::start);
+    world.sleep(10 * World.SECOND);
+    List<String> pending = servers.admin().status().pending();
+    servers.start("n1");
+    servers.awaitReady();
+
+    assertThat(servers.add(group, 0)).isEqualTo(1001);
+    assertThat(pending).anyMatch(line -> line.contains("delete /data/damaged/"));
   }
 
   private String groupLedBy(String host) {
