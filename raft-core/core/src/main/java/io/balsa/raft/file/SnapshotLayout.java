@@ -85,7 +85,13 @@ final class SnapshotLayout {
       throw damaged("isn't a snapshot, or is damaged at offset 0: it doesn't start with BALSASNP");
     }
     int version = fixed.getInt();
-    if (version != VERSION) {
+    if (version == VERSION) {
+      return readAfterVersion(in, fixed, magic);
+    }
+    try {
+      // If the checksum fits this version's number, only the stored number is wrong.
+      var unused = readAfterVersion(in, fixed.putInt(Long.BYTES, VERSION), magic);
+    } catch (IOException e) {
       throw new IOException(
           "has format "
               + version
@@ -94,6 +100,11 @@ final class SnapshotLayout {
               + " version of Balsa, or is damaged at offset 8; this version reads only format "
               + VERSION);
     }
+    throw damaged("is damaged at offset 8: its format is " + version + " instead of " + VERSION);
+  }
+
+  private static Header readAfterVersion(DataInputStream in, ByteBuffer fixed, long magic)
+      throws IOException {
     long storeId = fixed.getLong();
     long group = fixed.getLong();
     int metaBytes = fixed.getInt();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
@@ -138,10 +139,22 @@ final class FileSnapshotStoreTest extends SnapshotStoreContract {
     try (RandomAccessFile out = new RandomAccessFile(file().toFile(), "rw")) {
       out.seek(8);
       out.writeInt(SnapshotLayout.VERSION + 1);
+      out.writeLong(0); // The old checksum would show that only the number has changed.
     }
     assertThatThrownBy(() -> store.latest(GROUP))
         .isInstanceOf(StorageException.class)
         .hasMessageContaining("format 4, written by a newer");
+  }
+
+  @Test
+  void flippedBitInTheFormatIsDamage() throws Exception {
+    save(META, content(5, 40));
+    try (RandomAccessFile out = new RandomAccessFile(file().toFile(), "rw")) {
+      out.seek(8);
+      out.writeInt(SnapshotLayout.VERSION ^ 1024);
+    }
+    assertThatThrownBy(() -> store.latest(GROUP))
+        .satisfies(failure -> assertThat(DataCorruptionException.findIn(failure)).isPresent());
   }
 
   /** A valid snapshot of another store may belong to another cluster, even if it ends at the same entry. */
