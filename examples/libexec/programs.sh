@@ -7,7 +7,7 @@
 # (~/.cache by default), from Go's modules, conda-forge or Debian's packages. Nothing else changes, and root isn't needed.
 set -eu
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/balsa/programs
-names='etcd kubernetes prometheus go spin chromium xfsprogs strace faketime'
+names='etcd kubernetes helm prometheus go spin chromium xfsprogs strace faketime'
 
 # For each name: what it stands for, how to recognize it, and how to install it. Debian's packages have the system's version.
 describe() {
@@ -25,6 +25,10 @@ describe() {
       install() {
         from_conda kubernetes-server kubernetes-client && expose kube-apiserver kube-controller-manager kube-scheduler kubeadm kubectl
       } ;;
+    helm)
+      version=4.2.0 what='Helm 4'
+      works() { prints '^v?4\.' helm version --short; }
+      install() { from_conda kubernetes-helm && expose helm; } ;;
     prometheus)
       version=debian what='prometheus and promtool'
       works() { prints 'version [2-9]\.' prometheus --version && has promtool; }

@@ -6,10 +6,8 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# The number of members: 1, 3 or 5. You can change it at any time.
+# The number of members: usually 3 or 5, and at most 9. You can change it at any time; 0 pauses the cluster.
 replicas: 3
-# The number of members with which the cluster was installed. Never change it.
-initialReplicas: 3
 
 # Additional settings of all members, by environment variable. See docs/reference/flags.md.
 settings:
@@ -33,7 +31,7 @@ storage:
 tls:
   enabled: false
   # Secrets with the keys tls.crt, tls.key and ca.crt, as cert-manager creates them. Members use "peer" among themselves and "server" for
-  # clients; "client" is for balsactl, at the start of a pod and in jobs, and must be accepted by the CA of "server".
+  # clients; "client" is for running balsactl in a pod, and must be accepted by the CA of "server".
   serverSecret: balsa-server-tls
   peerSecret: balsa-peer-tls
   clientSecret: balsa-client-tls
@@ -41,9 +39,6 @@ tls:
   certManager:
     issuer: ""
     issuerKind: Issuer
-
-# If authentication is enabled: a secret with the keys "username" and "password" of a user with the role root.
-rootSecret: ""
 
 # The continuous archive: see docs/store/backup.md. Without "url" or "existingClaim", the cluster has no backup.
 backup:
@@ -56,11 +51,11 @@ backup:
   credentialsSecret: ""
   # A secret whose key "key" encrypts the archive. Keep a copy outside this cluster.
   keySecret: ""
-  # Restores the initial members that have no data: the options in the last line of "balsactl backup restore --dry-run".
-  # Remove the value when they are ready.
+  # Starts a new cluster from the archive: "latest", or options of "balsactl backup restore", such as --time=2026-03-01T14:30:00Z.
+  # Needs empty volumes, and no ConfigMap RELEASE-bootstrap. Remove the value when the members are ready.
   restore: ""
 
-# An existing service account for the members, for example one with a role that may use the bucket.
+# An existing service account for the members, for example one with a role that may use the bucket. Default: the chart creates one.
 serviceAccountName: ""
 
 # "required" never runs two members on the same node; "preferred" allows it if there are too few nodes.

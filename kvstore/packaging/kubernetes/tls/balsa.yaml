@@ -16,6 +16,55 @@ spec:
       app.kubernetes.io/instance: balsa
 
 ---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: balsa
+  labels:
+    app.kubernetes.io/name: balsa
+    app.kubernetes.io/instance: balsa
+    app.kubernetes.io/version: "0.1.0-SNAPSHOT"
+---
+# The members read how many they should be, and record their bootstrap. They can change or delete nothing.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: balsa
+  labels:
+    app.kubernetes.io/name: balsa
+    app.kubernetes.io/instance: balsa
+    app.kubernetes.io/version: "0.1.0-SNAPSHOT"
+rules:
+  - apiGroups: [apps]
+    resources: [statefulsets/scale]
+    resourceNames: [balsa]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [balsa-bootstrap]
+    verbs: [get]
+  # Kubernetes can't restrict a POST to one name.
+  - apiGroups: [""]
+    resources: [configmaps]
+    verbs: [create]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: balsa
+  labels:
+    app.kubernetes.io/name: balsa
+    app.kubernetes.io/instance: balsa
+    app.kubernetes.io/version: "0.1.0-SNAPSHOT"
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: balsa
+subjects:
+  - kind: ServiceAccount
+    name: balsa
+
+---
 # For clients: only members that are ready.
 apiVersion: v1
 kind: Service
@@ -92,9 +141,11 @@ spec:
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
     spec:
-      automountServiceAccountToken: false
+      serviceAccountName: balsa
+      automountServiceAccountToken: true
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 30
+      # During a scale-down, a pod keeps voting for up to 90 s, until the surplus members have left. Other stops take seconds.
+      terminationGracePeriodSeconds: 120
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -120,17 +171,11 @@ spec:
               app.kubernetes.io/name: balsa
               app.kubernetes.io/instance: balsa
       containers:
-        # First adds a new member to the running cluster. Does nothing if the member has data. This isn't an init container, because
-        # each attempt to start needs the current member list, which changes if several members join at once.
+        # Nothing here depends on the number of replicas, so scaling restarts no pod.
         - name: balsa
           image: localhost/balsa:0.1.0-SNAPSHOT
           imagePullPolicy: IfNotPresent
-          command: [sh, -ec, 'balsactl member join "$@" >/run/balsa/member.env; set -a; . /run/balsa/member.env; exec balsa', balsa]
-          args:
-            - --endpoints=https://balsa.$(POD_NAMESPACE).svc:2379
-            - --cacert=/etc/balsa/client/ca.crt
-            - --cert=/etc/balsa/client/tls.crt
-            - --key=/etc/balsa/client/tls.key
+          command: [balsa]
           env:
             - name: POD_NAME
               valueFrom:
@@ -144,10 +189,13 @@ spec:
               value: $(POD_NAME)
             - name: ETCD_DATA_DIR
               value: /var/lib/balsa/data
-            - name: ETCD_INITIAL_CLUSTER
-              value: balsa-0=https://balsa-0.balsa-peers.$(POD_NAMESPACE).svc:2380,balsa-1=https://balsa-1.balsa-peers.$(POD_NAMESPACE).svc:2380,balsa-2=https://balsa-2.balsa-peers.$(POD_NAMESPACE).svc:2380
+            - name: ETCD_BALSA_STATEFUL_SET
+              value: balsa
             - name: ETCD_INITIAL_ADVERTISE_PEER_URLS
               value: https://$(POD_NAME).balsa-peers.$(POD_NAMESPACE).svc:2380
+            # Lets a member change its URL when TLS is switched on or off. A volume from another namespace or release is still refused.
+            - name: ETCD_BALSA_MOVED_FROM
+              value: http://$(POD_NAME).balsa-peers.$(POD_NAMESPACE).svc:2380,https://$(POD_NAME).balsa-peers.$(POD_NAMESPACE).svc:2380
             - name: ETCD_ADVERTISE_CLIENT_URLS
               value: https://$(POD_NAME).balsa-peers.$(POD_NAMESPACE).svc:2379
             - name: ETCD_LISTEN_PEER_URLS
@@ -194,8 +242,6 @@ spec:
           volumeMounts:
             - name: data
               mountPath: /var/lib/balsa
-            - name: run
-              mountPath: /run/balsa
             - name: server-tls
               mountPath: /etc/balsa/server
             - name: peer-tls
@@ -233,10 +279,6 @@ spec:
             timeoutSeconds: 15
             failureThreshold: 8
       volumes:
-        - name: run
-          emptyDir:
-            medium: Memory
-            sizeLimit: 1Mi
         - name: server-tls
           secret:
             secretName: balsa-server-tls

@@ -1,4 +1,4 @@
-# Needs the secrets balsa-server-tls, balsa-peer-tls and balsa-client-tls: see docs/store/operations.md#kubernetes.
+# Needs the secrets balsa-server-tls, balsa-peer-tls and balsa-client-tls: see docs/store/helm.md#tls.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -1,16 +1,11 @@
-{{- if lt (int .Values.replicas) 1 }}
-{{- fail "replicas must be at least 1" }}
+{{- if gt (int .Values.replicas) 9 }}
+{{- fail "replicas must be at most 9" }}
 {{- end }}
 {{- if and .Values.backup.url .Values.backup.existingClaim }}
 {{- fail "set either backup.url or backup.existingClaim" }}
 {{- end }}
-{{- with .Values.backup.restore }}
-{{- if not (and (contains "--timeline=" .) (contains "--index=" .) (contains "--bump-revision=" .)) }}
-{{- fail "backup.restore needs --timeline, --index and --bump-revision, so that all members get the same state: see balsactl backup restore --dry-run" }}
-{{- end }}
-{{- if not (or $.Values.backup.url $.Values.backup.existingClaim) }}
+{{- if and .Values.backup.restore (not (or .Values.backup.url .Values.backup.existingClaim)) }}
 {{- fail "backup.restore needs backup.url or backup.existingClaim" }}
-{{- end }}
 {{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -41,14 +36,19 @@ spec:
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      {{- with .Values.serviceAccountName }}
-      serviceAccountName: {{ . }}
-      {{- end }}
-      automountServiceAccountToken: false
+      serviceAccountName: {{ .Values.serviceAccountName | default (include "balsa.name" .) }}
+      automountServiceAccountToken: true
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 30
+      # During a scale-down, a pod keeps voting for up to 90 s, until the surplus members have left. Other stops take seconds.
+      terminationGracePeriodSeconds: 120
       securityContext:
-        {{- include "balsa.podSecurity" . | nindent 8 }}
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile:
+          type: RuntimeDefault
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets:
         {{- toYaml . | nindent 8 }}
@@ -89,35 +89,39 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
       containers:
-        # First adds a new member to the running cluster. Does nothing if the member has data. This isn't an init container, because
-        # each attempt to start needs the current member list, which changes if several members join at once.
+        # Nothing here depends on the number of replicas, so scaling restarts no pod.
         - name: balsa
           image: {{ include "balsa.image" . }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
-          {{- $start := `balsactl member join "$@" >/run/balsa/member.env; set -a; . /run/balsa/member.env; exec balsa` }}
           {{- if .Values.backup.restore }}
-          command: [sh, -ec, {{ print (.Files.Get "files/restore.sh") $start | quote }}, balsa]
+          command: [sh, -ec, {{ .Files.Get "files/restore.sh" | quote }}]
           {{- else }}
-          command: [sh, -ec, {{ $start | squote }}, balsa]
+          command: [balsa]
           {{- end }}
-          args:
-            {{- include "balsa.connection" . | nindent 12 }}
           env:
             - name: POD_NAME
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
-            {{- include "balsa.connectionEnv" . | nindent 12 }}
+            - name: POD_NAMESPACE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.namespace
             - name: ETCD_NAME
               value: $(POD_NAME)
             - name: ETCD_DATA_DIR
               value: /var/lib/balsa/data
-            - name: ETCD_INITIAL_CLUSTER
-              value: {{ include "balsa.initialCluster" . }}
+            - name: ETCD_BALSA_STATEFUL_SET
+              value: {{ include "balsa.name" . }}
             - name: ETCD_INITIAL_ADVERTISE_PEER_URLS
-              value: {{ include "balsa.scheme" . }}://$(POD_NAME).{{ include "balsa.name" . }}-peers.$(POD_NAMESPACE).svc:2380
+              value: {{ include "balsa.scheme" . }}://{{ include "balsa.host" . }}:2380
+            {{- if not .Values.settings.ETCD_BALSA_MOVED_FROM }}
+            # Lets a member change its URL when TLS is switched on or off. A volume from another namespace or release is still refused.
+            - name: ETCD_BALSA_MOVED_FROM
+              value: http://{{ include "balsa.host" . }}:2380,https://{{ include "balsa.host" . }}:2380
+            {{- end }}
             - name: ETCD_ADVERTISE_CLIENT_URLS
-              value: {{ include "balsa.scheme" . }}://$(POD_NAME).{{ include "balsa.name" . }}-peers.$(POD_NAMESPACE).svc:2379
+              value: {{ include "balsa.scheme" . }}://{{ include "balsa.host" . }}:2379
             - name: ETCD_LISTEN_PEER_URLS
               value: {{ include "balsa.scheme" . }}://0.0.0.0:2380
             - name: ETCD_LISTEN_CLIENT_URLS
@@ -162,6 +166,12 @@ spec:
             {{- with .Values.backup.restore }}
             - name: RESTORE_OPTIONS
               value: {{ . | quote }}
+            - name: RECORDED_CLUSTER
+              valueFrom:
+                configMapKeyRef:
+                  name: {{ include "balsa.name" $ }}-bootstrap
+                  key: cluster-id
+                  optional: true
             {{- end }}
             {{- if .Values.backup.keySecret }}
             - name: ETCD_BALSA_BACKUP_KEY_FILE
@@ -179,12 +189,13 @@ spec:
           resources:
             {{- toYaml .Values.resources | nindent 12 }}
           securityContext:
-            {{- include "balsa.containerSecurity" . | nindent 12 }}
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
           volumeMounts:
             - name: data
               mountPath: /var/lib/balsa
-            - name: run
-              mountPath: /run/balsa
             {{- if .Values.backup.existingClaim }}
             - name: backup
               mountPath: /backup
@@ -231,11 +242,8 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 15
             failureThreshold: 8
+      {{- if or .Values.backup.existingClaim .Values.backup.keySecret .Values.tls.enabled }}
       volumes:
-        - name: run
-          emptyDir:
-            medium: Memory
-            sizeLimit: 1Mi
         {{- with .Values.backup.existingClaim }}
         - name: backup
           persistentVolumeClaim:
@@ -261,6 +269,7 @@ spec:
             secretName: {{ .Values.tls.clientSecret }}
             defaultMode: 0440
         {{- end }}
+      {{- end }}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -15,6 +15,7 @@ import io.balsa.kv.server.config.FlagHelp;
 import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.RemovedException;
+import io.balsa.kv.server.pod.PodReconciler;
 import io.balsa.raft.failpoint.Failpoints;
 import java.security.Security;
 import java.util.List;
@@ -159,7 +160,10 @@ public final class BalsaMain {
     CompletableFuture<Runnable> close = new CompletableFuture<>();
     Runnable abort =
         () -> LoggerFactory.getLogger(BalsaMain.class).info("stopped during the start");
-    Thread hook = new Thread(() -> stop(close.getNow(abort), exitCode.get()), "balsa-stop");
+    long millisMax =
+        STOP_MILLIS_MAX + (config.pods().isPresent() ? PodReconciler.SCALE_DOWN_MAX.toMillis() : 0);
+    Thread hook =
+        new Thread(() -> stop(close.getNow(abort), millisMax, exitCode.get()), "balsa-stop");
     Runtime.getRuntime().addShutdownHook(hook);
     try {
       KvServer server = KvServer.open(config, MemberEnvironment.SYSTEM);
@@ -175,8 +179,8 @@ public final class BalsaMain {
    * Closes the server within a bounded time and exits with the given code. Without an explicit code, the JVM would exit
    * with a code other than 0 after a signal, and a supervisor would report a failure.
    */
-  private static void stop(Runnable close, int exitCode) {
-    runBounded("balsa-close", close, STOP_MILLIS_MAX);
+  private static void stop(Runnable close, long millisMax, int exitCode) {
+    runBounded("balsa-close", close, millisMax);
     LogSetup.flush();
     Runtime.getRuntime().halt(exitCode);
   }

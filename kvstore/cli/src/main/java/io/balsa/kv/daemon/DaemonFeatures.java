@@ -9,6 +9,7 @@ import io.balsa.kv.server.config.ClusterDiscovery;
 import io.balsa.kv.server.config.Flag;
 import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.config.ProgramFeatures;
+import io.balsa.kv.server.config.StatefulSetApi;
 import io.balsa.raft.archive.ObjectStore;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.s3.S3ObjectStore;
@@ -18,7 +19,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Provides the configuration file, discovery, tracing and S3 to the member. Stateless. */
+/** Provides the configuration file, discovery, Kubernetes, tracing and S3 to the member. Stateless. */
 public final class DaemonFeatures implements ProgramFeatures {
   @Override
   public Map<Flag, Flags.Setting> readConfigFile(Path file, Consumer<String> warnings) {
@@ -28,6 +29,11 @@ public final class DaemonFeatures implements ProgramFeatures {
   @Override
   public ClusterDiscovery discovery(Flags flags) {
     return DiscoveryFlags.parse(flags);
+  }
+
+  @Override
+  public StatefulSetApi statefulSet(String name) {
+    return new KubernetesApi(name);
   }
 
   @Override

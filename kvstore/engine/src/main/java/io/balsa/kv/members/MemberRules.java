@@ -11,6 +11,7 @@ import io.balsa.raft.model.MembershipChange;
 import io.balsa.raft.model.NodeId;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,6 +20,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -112,6 +114,30 @@ final class MemberRules {
     return MemberList.encode(published).equals(MemberList.encode(listed))
         ? Optional.empty()
         : Optional.of(storing(unchanged(), published));
+  }
+
+  /**
+   * Returns the next step towards one member for each pod; empty if the list has reached this goal. Members that don't contribute to the quorum
+   * leave first, because the removal of a working one could leave them as the majority.
+   */
+  Optional<MembershipChange> scale(PodNames pods, int replicas, MemberId newId) {
+    Optional<Member> leaving =
+        pods.surplus(list.members(), replicas).stream()
+            .min(
+                Comparator.comparing((Member member) -> membership.isVoter(MemberList.node(member)))
+                    .thenComparing(this::isStable));
+    if (leaving.isPresent()) {
+      return Optional.of(remove(new MemberId(leaving.get().getID())));
+    }
+    List<Integer> listed =
+        list.members().stream().flatMap(member -> pods.ordinal(member).stream()).toList();
+    return IntStream.range(0, Math.min(replicas, PodNames.REPLICAS_MAX))
+        .filter(ordinal -> !listed.contains(ordinal))
+        .mapToObj(pods::peerUrl)
+        .findFirst()
+        .map(
+            url ->
+                add(Member.newBuilder().setID(newId.value()).addPeerURLs(url.toString()).build()));
   }
 
   /** etcd's strict check. The started and the stable voters must remain a quorum, unless there is only one voter. */

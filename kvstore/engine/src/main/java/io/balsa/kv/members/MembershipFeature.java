@@ -1,6 +1,7 @@
 package io.balsa.kv.members;
 
 import io.balsa.kv.call.Handlers;
+import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.request.Feature;
 import io.balsa.kv.request.MemberContext;
@@ -11,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 public final class MembershipFeature implements Feature {
 
   private final MemberChanger changer;
+  private final MemberChanger strictChanger;
   private final PeerPortService peerPort;
   private final MemberRemovals removals;
   private final ClusterService service;
@@ -21,6 +23,8 @@ public final class MembershipFeature implements Feature {
       PeerNetwork network,
       ClusterService.Rules rules) {
     this.changer = new MemberChanger(context, rules, network);
+    this.strictChanger =
+        new MemberChanger(context, new ClusterService.Rules(true, rules.learnersMax()), network);
     this.removals = new MemberRemovals(context, members, network);
 
     this.peerPort = new PeerPortService(context, members, removals);
@@ -34,6 +38,11 @@ public final class MembershipFeature implements Feature {
   /** Stores this member's name and client URLs, and its peer URLs if it has moved. Completes only after a read barrier. */
   public CompletableFuture<Void> publish(Member self, boolean hasMoved) {
     return changer.change(rules -> rules.publish(self, hasMoved));
+  }
+
+  /** Adds or removes at most one member, so that the list approaches one for each pod. Fails if this would endanger the quorum. */
+  public CompletableFuture<Void> scale(PodNames pods, int replicas, MemberId newId) {
+    return strictChanger.change(rules -> rules.scale(pods, replicas, newId));
   }
 
   public PeerPortService peerPort() {

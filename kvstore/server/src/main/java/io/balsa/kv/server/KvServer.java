@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A running member with its data directory, Raft node, state and client port. Thread-safe. {@link #close} blocks for a
- * few seconds at most.
+ * few seconds at most, unless the member's StatefulSet is being scaled down.
  */
 public final class KvServer implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(KvServer.class);

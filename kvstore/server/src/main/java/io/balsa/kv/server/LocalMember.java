@@ -4,6 +4,7 @@ import io.balsa.kv.engine.Engine;
 import io.balsa.kv.engine.EngineParts;
 import io.balsa.kv.members.MemberList;
 import io.balsa.kv.members.MemberUrls;
+import io.balsa.kv.members.PodNames;
 import io.balsa.kv.model.KvFailpoint;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.ResourceStack;
@@ -21,6 +22,8 @@ import io.balsa.kv.server.directory.RemovedException;
 import io.balsa.kv.server.directory.VersionFile;
 import io.balsa.kv.server.peer.PeerPort;
 import io.balsa.kv.server.peer.UnknownPeers;
+import io.balsa.kv.server.pod.PodReconciler;
+import io.balsa.kv.server.pod.PodStart;
 import io.balsa.kv.state.ApplyHooks;
 import io.balsa.kv.state.KvResult;
 import io.balsa.kv.state.KvStateMachine;
@@ -66,6 +69,7 @@ public final class LocalMember {
   private final RaftRuntime runtime;
   private final PeerAddresses addresses;
   private final Engine engine;
+  private final Optional<PodReconciler> reconciler;
   private final CompletableFuture<Void> stopped = new CompletableFuture<>();
 
   /**
@@ -80,17 +84,28 @@ public final class LocalMember {
       MemberEnvironment environment,
       Function<ResourceStack, Frontend> frontends) {
     try (ResourceStack starting = new ResourceStack()) {
-      SelfRepair repair =
-          new SelfRepair(config, environment, environment.runtime(starting), SelfRepair.TIMEOUT);
+      RaftRuntime runtime = environment.runtime(starting);
+      Optional<PodStart> pod =
+          config
+              .pods()
+              .map(
+                  pods ->
+                      new PodStart(
+                          config,
+                          environment.statefulSet(pods.set()),
+                          runtime,
+                          environment.peerPort(config)));
+      pod.ifPresent(start -> start.reuseIfRemoved(environment.disk()));
+      SelfRepair repair = new SelfRepair(config, environment, runtime, SelfRepair.TIMEOUT);
       repair.resume();
       try {
-        return openOnce(config, environment, frontends);
+        return openOnce(config, environment, pod, frontends);
       } catch (StartupException e) {
         Optional<DataCorruptionException> damage = DataCorruptionException.findIn(e);
         if (damage.isEmpty() || !repair.repair(damage.get())) {
           throw e;
         }
-        return openOnce(config, environment, frontends);
+        return openOnce(config, environment, pod, frontends);
       }
     }
   }
@@ -98,10 +113,11 @@ public final class LocalMember {
   private static LocalMember openOnce(
       ServerConfig config,
       MemberEnvironment environment,
+      Optional<PodStart> pod,
       Function<ResourceStack, Frontend> frontends) {
     ResourceStack resources = new ResourceStack();
     try {
-      return new LocalMember(config, environment, frontends, resources);
+      return new LocalMember(config, environment, pod, frontends, resources);
     } catch (StorageException | InvalidConfigException | NodeStoppedException e) {
       resources.close();
       throw new StartupException(String.valueOf(e.getMessage()), e);
@@ -115,6 +131,7 @@ public final class LocalMember {
   private LocalMember(
       ServerConfig config,
       MemberEnvironment environment,
+      Optional<PodStart> pod,
       Function<ResourceStack, Frontend> frontends,
       ResourceStack resources) {
     this.config = config;
@@ -133,7 +150,11 @@ public final class LocalMember {
     MemberIdentity identity =
         owner
             .or(new EtcdConversion(config, environment, etcd)::run)
-            .orElseGet(() -> MemberBootstrap.identify(config, environment, peerPort));
+            .orElseGet(
+                () ->
+                    pod.isPresent()
+                        ? identify(pod.get())
+                        : MemberBootstrap.identify(config, environment, peerPort));
     Runnable releasePeerPort = peerPort.reserve();
     resources.add("the socket for peers", releasePeerPort);
     this.directory =
@@ -152,6 +173,7 @@ public final class LocalMember {
           .correct(directory, environment, runtime);
     }
     this.addresses = new MemberLocation(config, directory, runtime, peerPort).arrive();
+    pod.ifPresent(start -> start.claim(directory));
     this.engine = createEngine(peerPort, etcd);
     engine.context().node().setMetrics(raftMetrics(frontend.measure(engine)));
     if (config.consistency().atStart()) {
@@ -164,11 +186,21 @@ public final class LocalMember {
     stopIfFails(
         new TentativeIdentity(config, directory.identity(), peerPort).watch(engine.context()));
     completeWhenStopped();
+    this.reconciler = config.pods().map(this::reconcile);
     Runnable stopAccepting = frontend.serve(engine);
     // Closing the client port waits for open calls. Streams never end on their own, so they are
     // ended first.
     engine.addStreams(resources);
     resources.add("the acceptor of client connections", stopAccepting);
+  }
+
+  private MemberIdentity identify(PodStart pod) {
+    ForceNewCluster.rejectFlag(config);
+    return pod.identify();
+  }
+
+  private PodReconciler reconcile(PodNames pods) {
+    return new PodReconciler(pods, environment.statefulSet(pods.set()), engine, resources);
   }
 
   /**
@@ -177,7 +209,7 @@ public final class LocalMember {
    */
   private static void rejectConflict(ServerConfig config, MemberIdentity owner) {
     Optional<String> conflict =
-        config.joinsExisting() || config.discovery().isPresent()
+        config.joinsExisting() || config.discovery().isPresent() || config.pods().isPresent()
             ? Optional.empty()
             : owner.conflictWith(config.initialCluster(), config.name());
     if (conflict.isPresent()) {
@@ -390,6 +422,7 @@ public final class LocalMember {
 
   /** Transfers leadership, stops accepting connections and closes all resources. Blocks. Must be called once. */
   public void close() {
+    reconciler.ifPresent(pods -> pods.awaitScaleDown(stopped));
     transferLeadership();
     resources.close();
   }

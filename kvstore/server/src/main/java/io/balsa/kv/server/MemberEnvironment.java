@@ -4,7 +4,9 @@ import io.balsa.kv.maintenance.Volume;
 import io.balsa.kv.model.DiskPlan;
 import io.balsa.kv.model.ResourceStack;
 import io.balsa.kv.request.Replica;
+import io.balsa.kv.server.config.ProgramFeatures;
 import io.balsa.kv.server.config.ServerConfig;
+import io.balsa.kv.server.config.StatefulSetApi;
 import io.balsa.kv.server.peer.PeerPort;
 import io.balsa.kv.server.peer.TcpPeerPort;
 import io.balsa.kv.state.KvStateConfig;
@@ -54,6 +56,10 @@ public interface MemberEnvironment {
 
   default PeerPort peerPort(ServerConfig config) {
     return new TcpPeerPort(config);
+  }
+
+  default StatefulSetApi statefulSet(String name) {
+    return ProgramFeatures.neededBy("balsa-stateful-set").statefulSet(name);
   }
 
   /** Opens the Raft log, and creates it if necessary. */

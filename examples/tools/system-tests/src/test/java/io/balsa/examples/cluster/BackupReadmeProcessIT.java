@@ -46,12 +46,11 @@ class BackupReadmeProcessIT {
 
   @Test
   @Tag("long")
-  void rehearsalChangeOfKeyAndRestoreByTheChart() throws Exception {
+  void rehearsalAndChangeOfKey() throws Exception {
     assertThat(withArchive("verify", "rehearsal", "restore", "new-key"))
         .contains("This cluster owns the encrypted archive")
         .containsSubsequence("greeting\nhello\n", "greeting\nhello\n")
         .endsWith(" ok\n");
-    chartRestoresOnlyInitialMembersWithoutData();
   }
 
   /** Runs examples of the page after its first write is archived. */
@@ -67,26 +66,6 @@ class BackupReadmeProcessIT {
       script.append(commands(page, example, port));
     }
     return sh(script.toString());
-  }
-
-  private void chartRestoresOnlyInitialMembersWithoutData() throws Exception {
-    String script =
-        ". " + Trees.repository().resolve("kvstore/packaging/helm/balsa/files/restore.sh") + "\n";
-    String out =
-        sh(
-            """
-            PATH=%s:$PATH; set -- --endpoints=127.0.0.1:1
-            export ETCD_BALSA_BACKUP_URL=file://$PWD/.balsa/archive2 ETCD_BALSA_BACKUP_KEY_FILE=.balsa/backup2.key
-            export ETCD_INITIAL_CLUSTER=a=http://a:2380,b=http://b:2380 ETCD_INITIAL_ADVERTISE_PEER_URLS=http://b:2380
-            RESTORE_OPTIONS=$(balsactl backup restore --dry-run --from $ETCD_BALSA_BACKUP_URL --key-file $ETCD_BALSA_BACKUP_KEY_FILE | sed -n 's/.*, use //p')
-            for ETCD_NAME in b b added; do
-              ETCD_DATA_DIR=pod-$ETCD_NAME
-              %s
-            done
-            (ETCD_NAME=b ETCD_DATA_DIR=pod-b RESTORE_OPTIONS=other; %2$s) 2>&1 || true
-            """
-                .formatted(bin, script));
-    assertThat(out).containsOnlyOnce("Created ").contains("for member b", "has data from before");
   }
 
   @Test

@@ -18,6 +18,9 @@ public interface ProgramFeatures {
 
   ClusterDiscovery discovery(Flags flags);
 
+  /** Returns a StatefulSet in the namespace of this pod, without connecting yet. */
+  StatefulSetApi statefulSet(String name);
+
   /** Returns a function that starts the tracer. */
   Supplier<CallTracer> tracing(Flags flags);
 

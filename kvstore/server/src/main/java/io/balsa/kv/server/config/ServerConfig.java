@@ -10,6 +10,7 @@ import io.balsa.kv.maintenance.QuotaConfig;
 import io.balsa.kv.members.ClusterService;
 import io.balsa.kv.members.InitialCluster;
 import io.balsa.kv.members.MemberUrls;
+import io.balsa.kv.members.PodNames;
 import io.balsa.kv.metrics.SlowLimits;
 import io.balsa.kv.model.DiskPlan;
 import io.balsa.kv.model.MemoryPlan;
@@ -45,6 +46,7 @@ import java.util.stream.Stream;
  * @param joinsExisting whether the member joins a running cluster; only relevant at the first start, as in etcd
  * @param selfRepair whether a member with damaged data copies that of the others
  * @param discovery finds the initial members at the first start; {@code initialCluster} then contains only this member
+ * @param pods present if the members follow a StatefulSet of Kubernetes; {@code initialCluster} then lists all possible pods
  * @param reusePort whether other processes may listen on the same ports (SO_REUSEPORT)
  */
 public record ServerConfig(
@@ -71,6 +73,7 @@ public record ServerConfig(
     MetricsSettings metrics,
     AuthConfig auth,
     Optional<ClusterDiscovery> discovery,
+    Optional<PodNames> pods,
     boolean reusePort,
     StorageSettings storage,
     ConsistencySettings consistency,
@@ -175,6 +178,7 @@ public record ServerConfig(
         MetricsSettings.of(flags),
         tuning.auth(auth(flags)),
         discovery(flags),
+        pods(flags, urls),
         flags.isOn("socket-reuse-port"),
         StorageSettings.of(flags, dataDir),
         ConsistencySettings.of(flags),
@@ -192,6 +196,16 @@ public record ServerConfig(
         .filter(name -> !flags.isDefault(name))
         .findFirst()
         .map(name -> ProgramFeatures.neededBy(name).discovery(flags));
+  }
+
+  private static Optional<PodNames> pods(Flags flags, Urls urls) {
+    Optional<String> set = flags.given("balsa-stateful-set");
+    if (set.isPresent()
+        && (flags.given("initial-cluster").isPresent() || discovery(flags).isPresent())) {
+      throw new UsageException(
+          "--balsa-stateful-set finds the members itself: remove --initial-cluster and the flags for discovery");
+    }
+    return set.map(name -> PodNames.of(name, flags.get("name"), urls.advertisePeer()));
   }
 
   private static Optional<Supplier<CallTracer>> tracing(Flags flags) {
@@ -326,7 +340,11 @@ public record ServerConfig(
         String.join(",", urls.advertisePeer().stream().map(url -> name + "=" + url).toList());
     InitialCluster cluster =
         InitialCluster.parse(
-            flags.given("initial-cluster").orElse(alone), flags.get("initial-cluster-token"));
+            flags
+                .given("initial-cluster")
+                .or(() -> pods(flags, urls).map(PodNames::all))
+                .orElse(alone),
+            flags.get("initial-cluster-token"));
     if (hasStarted) {
       return cluster;
     }

@@ -158,13 +158,26 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   public static Optional<MemberIdentity> findIdentity(Disk disk, Path dir) {
+    // First, because the other files have a meaning only in a supported format.
+    Optional<MemberIdentity> owner = findOwner(disk, dir);
+    if (isRemoved(disk, dir)) {
+      throw new RemovedException(dir);
+    }
+    return owner;
+  }
+
+  /** Like {@link #findIdentity}, but also returns a removed member. */
+  public static Optional<MemberIdentity> findOwner(Disk disk, Path dir) {
     try {
-      // First, because the other files have a meaning only in a supported format.
-      Optional<MemberIdentity> owner = readIdentity(disk, dir);
-      if (disk.exists(filesIn(dir).resolve(REMOVED))) {
-        throw new RemovedException(dir);
-      }
-      return owner;
+      return readIdentity(disk, dir);
+    } catch (IOException e) {
+      throw unusable(dir, e);
+    }
+  }
+
+  public static boolean isRemoved(Disk disk, Path dir) {
+    try {
+      return disk.exists(filesIn(dir).resolve(REMOVED));
     } catch (IOException e) {
       throw unusable(dir, e);
     }
@@ -431,6 +444,21 @@ public final class DataDirectory implements AutoCloseable {
     repair().setAside(log());
     repair().deleteFilesIn(state());
     repair().deleteFilesIn(snapshots());
+  }
+
+  /** Makes the directory of a removed member the blank one of another. After a crash, it is either that, or marked as removed. */
+  public void reuseFor(MemberIdentity successor) {
+    try {
+      disk.replace(filesIn(dir), REMOVED, new byte[0]);
+      clear();
+      forgetDamage();
+      forgetMembers();
+      changeIdentity(successor);
+      disk.deleteAll(filesIn(dir).resolve(REMOVED));
+      disk.force(filesIn(dir));
+    } catch (IOException e) {
+      throw unusable(dir, e);
+    }
   }
 
   public Path state() {

@@ -12,6 +12,7 @@ public final class RemovedException extends StartupException {
         "the member has been permanently removed from the cluster. The other members hold the data. To use"
             + " this host again, move the data directory "
             + dataDir
-            + " away, add a new member (etcdctl member add) and start it with --initial-cluster-state=existing");
+            + " away, add a new member (etcdctl member add) and start it with --initial-cluster-state=existing."
+            + " With --balsa-stateful-set, the next start does this by itself");
   }
 }

@@ -4,6 +4,7 @@ import io.balsa.kv.maintenance.Volume;
 import io.balsa.kv.model.ResourceStack;
 import io.balsa.kv.server.MemberEnvironment;
 import io.balsa.kv.server.config.ServerConfig;
+import io.balsa.kv.server.config.StatefulSetApi;
 import io.balsa.kv.server.config.Tuning;
 import io.balsa.kv.server.peer.PeerPort;
 import io.balsa.kv.state.KvStateConfig;
@@ -86,6 +87,11 @@ final class SimEnvironment implements MemberEnvironment, HeapStore.Faults {
   @Override
   public PeerPort peerPort(ServerConfig config) {
     return member.machines.peerPorts.portOf(process, config);
+  }
+
+  @Override
+  public StatefulSetApi statefulSet(String name) {
+    return member.machines.statefulSet.orElseThrow();
   }
 
   @Override

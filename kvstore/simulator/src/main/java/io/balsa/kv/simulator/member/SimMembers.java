@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -21,6 +22,7 @@ public final class SimMembers {
   final World world;
   final PeerPorts peerPorts;
   final SeededLimits limits;
+  Optional<SimStatefulSet> statefulSet = Optional.empty();
   private final Map<String, ObjectStore> buckets = new HashMap<>();
   private final SimNetwork network;
   private final List<SimMember> all = new ArrayList<>();

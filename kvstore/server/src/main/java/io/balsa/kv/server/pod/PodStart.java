@@ -1,0 +1,247 @@
+package io.balsa.kv.server.pod;
+
+import io.balsa.kv.members.BootstrapInfo;
+import io.balsa.kv.members.InitialCluster;
+import io.balsa.kv.members.MemberList;
+import io.balsa.kv.members.PodNames;
+import io.balsa.kv.model.MemberId;
+import io.balsa.kv.model.StartupException;
+import io.balsa.kv.proto.Member;
+import io.balsa.kv.proto.members.MembersResponse;
+import io.balsa.kv.server.config.ServerConfig;
+import io.balsa.kv.server.config.StatefulSetApi;
+import io.balsa.kv.server.directory.DataDirectory;
+import io.balsa.kv.server.directory.MemberIdentity;
+import io.balsa.kv.server.peer.PeerPort;
+import io.balsa.kv.server.peer.PeerPortClient;
+import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.spi.RaftRuntime;
+import java.io.IOException;
+import java.net.URI;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides which member a pod of a StatefulSet becomes (decision 87). Used by the thread that starts the member. The methods block, and
+ * throw a {@link StartupException} if the pod must not start.
+ */
+public final class PodStart {
+  private static final Logger log = LoggerFactory.getLogger(PodStart.class);
+
+  private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
+  private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(10);
+
+  /** Short, because every start with data waits for this query, and doesn't depend on it. */
+  private static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(2);
+
+  /** After this time with a problem, the process exits, so that the pod's status shows it. */
+  private static final Duration PROBLEM_MAX = Duration.ofMinutes(1);
+
+  private final ServerConfig config;
+  private final PodNames pods;
+  private final StatefulSetApi api;
+  private final BootstrapRecord record;
+  private final RaftRuntime runtime;
+  private final PeerPortClient peers;
+
+  private String lastReason = "";
+
+  /** When this pod last had no problem. */
+  private long fineAt;
+
+  public PodStart(ServerConfig config, StatefulSetApi api, RaftRuntime runtime, PeerPort port) {
+    this.config = config;
+    this.pods = config.pods().orElseThrow();
+    this.api = api;
+    this.record = new BootstrapRecord(pods, api);
+    this.runtime = runtime;
+    this.peers = new PeerPortClient(port);
+    this.fineAt = runtime.nanoTime();
+  }
+
+  /** Returns the identity for an empty volume: a member of the recorded cluster, or the first member of a new one. */
+  public MemberIdentity identify() {
+    return awaitIdentity(Optional.empty());
+  }
+
+  /** Gives the volume of a removed member to its successor. Keeps the data until a quorum of the same cluster lists this successor. */
+  public void reuseIfRemoved(Disk disk) {
+    Optional<MemberIdentity> former =
+        DataDirectory.findOwner(disk, config.dataDir())
+            .filter(
+                owner ->
+                    DataDirectory.isRemoved(disk, config.dataDir()) || wasRemovedWhileDown(owner));
+    if (former.isEmpty()) {
+      return;
+    }
+    try (DataDirectory directory =
+        DataDirectory.open(disk, config.dataDir(), former.get(), config.storage().walDir())) {
+      MemberIdentity successor = awaitIdentity(former);
+      log.info(
+          "member {} was removed; discarding its data, and joining as member {}",
+          former.get().member(),
+          successor.member());
+      directory.reuseFor(successor);
+    }
+  }
+
+  /**
+   * Checks that the directory belongs to the recorded cluster, and creates a missing record. This follows the creation of the directory, so
+   * a failed first start leaves no record of a cluster that doesn't exist.
+   */
+  public void claim(DataDirectory directory) {
+    MemberIdentity self = directory.identity();
+    boolean hasServed =
+        directory
+            .membersFile()
+            .list()
+            .member(self.member())
+            .filter(MemberList::isStarted)
+            .isPresent();
+    fineAt = runtime.nanoTime();
+    while (true) {
+      try {
+        record.claim(self.clusterId());
+        return;
+      } catch (IOException e) {
+        if (hasServed) { // An outage of Kubernetes must not become one of the store.
+          log.warn("starting without a check of the bootstrap record: {}", describe(e));
+          return;
+        }
+        pauseOrFail(describe(e));
+      }
+    }
+  }
+
+  private boolean wasRemovedWhileDown(MemberIdentity owner) {
+    return query(false, REMOVAL_TIMEOUT).stream()
+        .anyMatch(
+            answer ->
+                answer.getClusterId() == owner.clusterId()
+                    && answer.getRemovedIdsList().contains(owner.member().value()));
+  }
+
+  private MemberIdentity awaitIdentity(Optional<MemberIdentity> former) {
+    Optional<MemberIdentity> found = Optional.empty();
+    while (found.isEmpty()) {
+      try {
+        Optional<Long> recorded = api.recordedCluster();
+        if (recorded.isPresent()) {
+          former.ifPresent(owner -> record.requireSame(recorded.get(), owner.clusterId()));
+          found = tryToJoin(recorded.get());
+        } else if (pods.self() == 0 && former.isEmpty()) {
+          found = tryToBootstrap();
+        } else {
+          pause("no pod has started the cluster yet; see the log of " + pods.name(0));
+        }
+      } catch (IOException e) {
+        pauseOrFail(describe(e));
+      }
+    }
+    return found.get();
+  }
+
+  private Optional<MemberIdentity> tryToBootstrap() {
+    if (config.joinsExisting()) {
+      pauseOrFail("no cluster is recorded, and --initial-cluster-state=existing forbids a new one");
+      return Optional.empty();
+    }
+    if (!query(false, QUERY_TIMEOUT).isEmpty()) {
+      pause("other pods run a cluster, and will restore its bootstrap record");
+      return Optional.empty();
+    }
+    // The ids must differ from those of any earlier cluster at these addresses.
+    String token = config.initialCluster().token() + runtime.secureRandom().nextLong();
+    InitialCluster alone = InitialCluster.parse(config.name() + "=" + pods.ownUrl(), token);
+    return Optional.of(
+        new MemberIdentity(
+            alone.clusterId(),
+            alone.memberId(config.name()),
+            config.name(),
+            BootstrapInfo.initial(alone)));
+  }
+
+  private Optional<MemberIdentity> tryToJoin(long cluster) {
+    Optional<List<Member>> members =
+        query(true, QUERY_TIMEOUT).stream()
+            .filter(answer -> answer.getClusterId() == cluster)
+            .findFirst()
+            .map(MembersResponse::getMembersList);
+    if (members.isEmpty()) {
+      pauseOrFail(record.describeLoss(cluster));
+      return Optional.empty();
+    }
+    Optional<Member> self =
+        members.get().stream()
+            .filter(member -> pods.ordinal(member).equals(Optional.of(pods.self())))
+            .findFirst();
+    if (self.isEmpty()) {
+      pause("the leader hasn't added this pod yet; it adds one at a time");
+    } else if (!isHereOrHasMoved(self.get())) {
+      pauseOrFail(
+          "the cluster expects it at %s. If it has moved, add this URL to --balsa-moved-from"
+              .formatted(self.get().getPeerURLsList()));
+      return Optional.empty();
+    }
+    return self.map(
+        member ->
+            new MemberIdentity(
+                cluster,
+                new MemberId(member.getID()),
+                config.name(),
+                BootstrapInfo.joined(members.get())));
+  }
+
+  private boolean isHereOrHasMoved(Member self) {
+    return self.getPeerURLsList().stream()
+        .map(URI::create)
+        .anyMatch(url -> url.equals(pods.ownUrl()) || config.urls().movedFrom().contains(url));
+  }
+
+  /** Asks all other possible pods for their member lists, and returns the responses. */
+  private List<MembersResponse> query(boolean linearizable, Duration timeout) {
+    List<CompletableFuture<MembersResponse>> queries =
+        config.initialCluster().peerUrlsExcept(config.name()).stream()
+            .map(url -> peers.requestMembers(url, linearizable, timeout))
+            .toList();
+    List<MembersResponse> answers = new ArrayList<>();
+    for (CompletableFuture<MembersResponse> query : queries) {
+      try {
+        answers.add(runtime.join(query));
+      } catch (CompletionException e) {
+        log.debug("can't query the member list of a pod", e);
+      }
+    }
+    return answers;
+  }
+
+  static String describe(IOException failure) {
+    return "can't use the API of Kubernetes ("
+        + failure
+        + "). Check the pod's service account, its role and the network policies";
+  }
+
+  /** Pauses for a reason that may rightly last for hours, such as another pod's copy of the data. */
+  private void pause(String reason) {
+    fineAt = runtime.nanoTime();
+    pauseOrFail(reason);
+  }
+
+  private void pauseOrFail(String reason) {
+    if (runtime.nanoTime() - fineAt > PROBLEM_MAX.toNanos()
+        || Thread.currentThread().isInterrupted()) {
+      throw new StartupException(config.name() + " can't start: " + reason);
+    }
+    if (!reason.equals(lastReason)) {
+      lastReason = reason;
+      log.info("{} is waiting: {}", config.name(), reason);
+    }
+    runtime.awaitQuietly(new CompletableFuture<>(), RETRY_PAUSE);
+  }
+}
