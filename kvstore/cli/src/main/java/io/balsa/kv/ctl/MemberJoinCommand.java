@@ -7,7 +7,6 @@ import io.balsa.kv.ctl.client.CallFailure;
 import io.balsa.kv.ctl.client.Endpoint;
 import io.balsa.kv.ctl.client.Pause;
 import io.balsa.kv.ctl.output.CtlException;
-import io.balsa.kv.members.InitialCluster;
 import io.balsa.kv.members.MemberUrls;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.UsageException;
@@ -37,7 +36,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "join",
     description = {
-      "Prepares the first start of a member: adds it to the running cluster, or lets it start the cluster.",
+      "Prepares the first start of a member: adds it to the running cluster.",
       "Prints the settings for this start as environment variables."
     },
     footer = {
@@ -65,13 +64,6 @@ final class MemberJoinCommand implements Callable<Integer> {
   private String peerUrls = "";
 
   @Option(
-      names = "--initial-cluster",
-      paramLabel = "NAME=URL,...",
-      defaultValue = "${env:ETCD_INITIAL_CLUSTER:-}",
-      description = "The first members of the cluster. Never change this list later.")
-  private String initialMembers = "";
-
-  @Option(
       names = "--data-dir",
       paramLabel = "DIR",
       defaultValue = "${env:ETCD_DATA_DIR:-}",
@@ -92,12 +84,10 @@ final class MemberJoinCommand implements Callable<Integer> {
       return BalsaCtl.SUCCESS;
     }
     List<String> urls;
-    boolean isInitial;
+
     try {
       urls = MemberUrls.texts(MemberUrls.parse("initial-advertise-peer-urls", peerUrls));
-      isInitial =
-          !initialMembers.isEmpty()
-              && !InitialCluster.parse(initialMembers, "").peerUrlsOf(name).isEmpty();
+
     } catch (UsageException e) {
       throw new CtlException(String.valueOf(e.getMessage()));
     }
@@ -112,17 +102,10 @@ final class MemberJoinCommand implements Callable<Integer> {
         }
       }
     }
-    if (isInitial) {
-      log("no running cluster found; member " + name + " starts it with the other initial members");
-      print("new", initialMembers);
-    } else {
-      throw new CtlException(
-          name
-              + " isn't one of the initial members, and no cluster responds ("
-              + String.join("; ", failures)
-              + "). Repeat this command when the cluster is running");
-    }
-    return BalsaCtl.SUCCESS;
+    throw new CtlException(
+        "no cluster responds ("
+            + String.join("; ", failures)
+            + "). Repeat this command when the cluster is running");
   }
 
   /** Returns nothing if the member can't be reached or has no leader. Throws if it rejects the call. */
@@ -147,12 +130,12 @@ final class MemberJoinCommand implements Callable<Integer> {
     if (listed.isEmpty()) {
       List<Member> members = add(store, urls);
       log("added member " + name + " to the cluster, which now has " + members.size() + " members");
-      print("existing", flag(members, urls));
+      print(flag(members, urls));
       return;
     }
     // The server decides whether a member that has lost its data may be refilled.
     log("member " + name + " is already in the member list");
-    print("existing", flag(current, urls));
+    print(flag(current, urls));
   }
 
   /** Adds a voter and returns all members. Members that have just started, or just been added, refuse this for some seconds. */
@@ -210,9 +193,9 @@ final class MemberJoinCommand implements Callable<Integer> {
     command.commandLine().getErr().println(line);
   }
 
-  private void print(String state, String members) {
+  private void print(String members) {
     PrintWriter out = command.commandLine().getOut();
-    out.println("ETCD_INITIAL_CLUSTER_STATE=" + state);
+    out.println("ETCD_INITIAL_CLUSTER_STATE=existing");
     out.println("ETCD_INITIAL_CLUSTER='" + members.replace("'", "'\\''") + "'");
   }
 }

@@ -25,8 +25,7 @@ final class MemberCommandTest {
   void joinAddsMemberOnceAndPrintsItsSettings() throws Exception {
     try (Cluster cluster = TestClusters.start(dir, 1)) {
       int second = cluster.newMember().number();
-      List<String> join =
-          join(cluster, second, "--initial-cluster=m0=" + cluster.member(0).peerUrl());
+      List<String> join = join(cluster, second, cluster.member(second).dataDir());
       Ctl first = Ctl.expectSuccess(join.toArray(String[]::new));
       assertThat(first.err()).contains("added member m1 to the cluster, which now has 2 members");
       assertThat(first.out())
@@ -85,35 +84,27 @@ final class MemberCommandTest {
   @Test
   void joinNeverLetsAMemberWithoutItsDataStartANewCluster() throws Exception {
     try (Cluster cluster = TestClusters.start(dir, 1)) {
-      List<String> join = join(cluster, 0, "--data-dir=" + dir.resolve("empty"));
+      List<String> join = join(cluster, 0, dir.resolve("empty"));
       assertThat(Ctl.expectSuccess(join.toArray(String[]::new)).out())
           .startsWith("ETCD_INITIAL_CLUSTER_STATE=existing");
     }
   }
 
   @Test
-  void joinStartsClusterIfNoneResponds() {
+  void joinFailsIfNoClusterResponds() {
     try (Cluster cluster = TestClusters.stopped(dir, 3)) {
-      List<String> initial = join(cluster, 1, "--initial-cluster=" + cluster.initialCluster());
-      assertThat(Ctl.expectSuccess(initial.toArray(String[]::new)).out())
-          .isEqualTo(
-              "ETCD_INITIAL_CLUSTER_STATE=new%nETCD_INITIAL_CLUSTER='%s'%n"
-                  .formatted(cluster.initialCluster()));
-      List<String> later = join(cluster, 2, "--initial-cluster=m0=" + cluster.member(0).peerUrl());
-      Ctl.expectFailure("m2 isn't one of the initial members", later.toArray(String[]::new));
+      Ctl.expectFailure(
+          "no cluster responds", join(cluster, 1, dir.resolve("empty")).toArray(String[]::new));
     }
   }
 
-  private static List<String> join(Cluster cluster, int member, String flag) {
+  private static List<String> join(Cluster cluster, int member, Path dataDir) {
     return List.of(
         "member",
         "join",
         "--endpoints=" + cluster.member(0).clientUrl(),
         "--name=m" + member,
         "--initial-advertise-peer-urls=" + cluster.member(member).peerUrl(),
-        flag.startsWith("--data-dir")
-            ? "--initial-cluster="
-            : "--data-dir=" + cluster.member(member).dataDir(),
-        flag);
+        "--data-dir=" + dataDir);
   }
 }
