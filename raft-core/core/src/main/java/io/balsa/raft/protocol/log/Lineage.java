@@ -4,7 +4,6 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.RestoredState;
-import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
@@ -43,14 +42,13 @@ public final class Lineage {
 
   /** Returns the no-op with which a leader begins its term. */
   public static Entry firstEntry(EntryId id, long nonce) {
-    return Entry.noop(id)
-        .withPayload(Bytes.wrap(ByteBuffer.allocate(Long.BYTES).putLong(nonce).array()));
+    return Entry.noop(id).withPayload(Bytes.ofLong(nonce));
   }
 
   /** Returns the nonce of a {@link #firstEntry}; otherwise {@link #UNKNOWN}. */
   public static long nonceIn(Entry entry) {
     return entry.kind() == Entry.Kind.NOOP && entry.payload().size() == Long.BYTES
-        ? ByteBuffer.wrap(entry.payload().toByteArray()).getLong()
+        ? entry.payload().getLong(0)
         : UNKNOWN;
   }
 
@@ -130,9 +128,11 @@ public final class Lineage {
 
   /** Returns the term, index and nonce of each term, with 8 bytes each. */
   public Bytes encode() {
-    ByteBuffer out = ByteBuffer.allocate(starts.length * Long.BYTES);
-    out.asLongBuffer().put(starts);
-    return Bytes.wrap(out.array());
+    byte[] out = new byte[starts.length * Long.BYTES];
+    for (int i = 0; i < starts.length; i++) {
+      Bytes.ofLong(starts[i]).copyTo(out, i * Long.BYTES);
+    }
+    return Bytes.wrap(out);
   }
 
   /** Accepts any bytes, because transports and stores treat them as opaque: invalid ones say nothing about a history. */
@@ -142,7 +142,7 @@ public final class Lineage {
       return EMPTY;
     }
     long[] starts = new long[encoded.size() / Long.BYTES];
-    ByteBuffer.wrap(encoded.toByteArray()).asLongBuffer().get(starts);
+    Arrays.setAll(starts, i -> encoded.getLong(i * Long.BYTES));
     return Arrays.stream(starts).allMatch(field -> field > 0) ? new Lineage(starts) : EMPTY;
   }
 }
