@@ -161,6 +161,7 @@ public final class LocalMember {
         DataDirectory.open(
             environment.disk(), config.dataDir(), identity, config.storage().walDir());
     resources.add("the data directory", directory::close);
+    pod.ifPresent(start -> start.rejectForcingRecordedCluster(directory.identity()));
     if (config.forceNewCluster() || !etcd.areCurrent()) {
       etcd.markOutdated();
     }

@@ -119,6 +119,25 @@ public final class PodStart {
     }
   }
 
+  /** A rollback of the release can bring {@code --force-new-cluster} back. The record would refuse the new id only after the change. */
+  public void rejectForcingRecordedCluster(MemberIdentity self) {
+    BootstrapInfo.Kind origin = self.origin().kind();
+    if (!config.forceNewCluster()
+        || origin == BootstrapInfo.Kind.FORCING
+        || origin == BootstrapInfo.Kind.FORCED) {
+      return;
+    }
+    try {
+      if (api.recordedCluster().isPresent()) {
+        throw new StartupException(
+            "--force-new-cluster: the ConfigMap %s records a cluster. Remove the flag. If that cluster is lost, scale to 0 and delete the ConfigMap first. Nothing was changed"
+                .formatted(StatefulSetApi.recordName(pods.set())));
+      }
+    } catch (IOException e) {
+      throw new StartupException("--force-new-cluster: " + describe(e), e);
+    }
+  }
+
   private boolean wasRemovedWhileDown(MemberIdentity owner) {
     return query(false, REMOVAL_TIMEOUT).stream()
         .anyMatch(

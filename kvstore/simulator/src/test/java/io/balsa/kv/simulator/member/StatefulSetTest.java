@@ -107,6 +107,18 @@ final class StatefulSetTest {
   }
 
   @Test
+  void rollbackToAForcedStartChangesNoVolume() {
+    store.scale(2);
+    store.pause();
+    set.setFlags("--force-new-cluster");
+    set.scale(2);
+    assertThat(store.awaitRefusal(0)).contains("pod-bootstrap");
+
+    set.setFlags();
+    store.scale(2);
+  }
+
+  @Test
   void onlyAFirstStartNeedsKubernetes() {
     set.setFailurePercent(100);
     set.scale(3);
