@@ -38,7 +38,7 @@ record AddressProblems(ClusterView view) {
             .toList();
     if (!lacking.isEmpty() && (report.getConfined() || !isCurrent)) {
       return Optional.of(" doesn't know where all hosts run. Its seeds must name " + lacking);
-    } else if (report.getConfined()) {
+    } else if (report.getConfined() && report.getMetadata().getVersion() > 0) {
       return Optional.of(" has moved, and waits until the metadata has the endpoints of its seeds");
     }
     // A host that the cluster doesn't find may have no metadata, so the others' copies count.
