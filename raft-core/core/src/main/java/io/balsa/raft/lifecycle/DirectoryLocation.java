@@ -68,7 +68,7 @@ public final class DirectoryLocation {
 
   /**
    * Records the endpoint, and gives a fork its cluster id. Call it at each start, before a host uses the log. A directory that belongs
-   * to no cluster yet may run anywhere.
+   * to no cluster yet may run anywhere, but is confined if a relocation is declared.
    *
    * @throws InvalidConfigException if the directory has run at another endpoint, which the relocation doesn't name
    */
@@ -85,7 +85,7 @@ public final class DirectoryLocation {
     Content now =
         identity.isDecided()
             ? next(before, endpoint, declared, identity.identity().cluster())
-            : new Content(State.SETTLED, 0, endpoint);
+            : new Content(stateOfBlank(before, endpoint, declared), 0, endpoint);
     if (!now.equals(before)) {
       write(now);
     }
@@ -94,6 +94,16 @@ public final class DirectoryLocation {
       log.writeIdentity(DirectoryStateCodec.encode(identity.forkedAs(now.fork())));
       write(new Content(State.CONFINED, 0, endpoint));
     }
+  }
+
+  /** A blank directory among copies would learn the endpoints of their originals, and pass them on. */
+  private static State stateOfBlank(
+      @Nullable Content before, String endpoint, Relocation declared) {
+    boolean isAmongCopies =
+        before != null && before.endpoint().equals(endpoint)
+            ? before.state() != State.SETTLED
+            : !declared.formerEndpoints().isEmpty();
+    return isAmongCopies ? State.CONFINED : State.SETTLED;
   }
 
   private Content next(

@@ -119,7 +119,7 @@ final class Machine {
   void empty() {
     stop();
     own.wipe();
-    site.hasEmptiedCopy |= site.inherited > 0;
+
     mounted = own;
     mustWait = false;
     site.excuses.onHarm(name);

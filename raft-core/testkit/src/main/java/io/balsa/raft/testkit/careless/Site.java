@@ -26,9 +26,6 @@ final class Site {
   /** The number of the last command that a copy can have from its original; 0 at the original. */
   int inherited;
 
-  /** An empty directory is never confined (decision 86), so an operator who empties a copy also blocks the way to its original. */
-  boolean hasEmptiedCopy;
-
   Excuses excuses = new Excuses();
   Answers answers;
 

@@ -11,9 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** The network of a process, which must never turn to an endpoint of another site. */
 record WatchedNetwork(Site site, SimProcess process) implements Transport.Network {
   private String checked(String endpoint) {
-    if (site.hasEmptiedCopy && !endpoint.startsWith(site.name)) {
-      return "firewall";
-    }
+
     site.lab.check(
         endpoint.startsWith(site.name), "CopyStaysApart", () -> process + " turns to " + endpoint);
     return endpoint;
