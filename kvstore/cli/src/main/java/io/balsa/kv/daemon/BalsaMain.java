@@ -17,6 +17,7 @@ import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.RemovedException;
 import io.balsa.kv.server.pod.PodReconciler;
 import io.balsa.raft.failpoint.Failpoints;
+import io.balsa.raft.model.DataCorruptionException;
 import java.security.Security;
 import java.util.List;
 import java.util.Locale;
@@ -150,7 +151,12 @@ public final class BalsaMain {
       if (e.getCause() instanceof StartupException refused) {
         return fail(exitCode.get(), refused);
       }
-      log.error("member {} stops after an unrecoverable error", config.name(), e.getCause());
+      boolean isRepaired = config.selfRepair() && DataCorruptionException.findIn(e).isPresent();
+      log.error(
+          "member {} stops {}",
+          config.name(),
+          isRepaired ? "for a repair, which its next start makes" : "after an unrecoverable error",
+          e.getCause());
       return exitCode.get();
     }
   }

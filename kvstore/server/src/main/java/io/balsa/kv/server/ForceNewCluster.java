@@ -93,7 +93,7 @@ final class ForceNewCluster {
           "--force-new-cluster: this member leaves cluster {} and becomes the only member of a new"
               + " cluster. Acknowledged writes that this member hasn't received are lost."
               + " Don't restart the other members, but keep their data directories, which may hold"
-              + " such writes. Add them as new members with new directories",
+              + " such writes. Add them as new members with new directories. If this directory is a copy, its original is unaffected",
           Long.toHexString(old.clusterId()));
       directory.changeIdentity(old.asOnlyMember(runtime.secureRandom().nextLong(), Kind.FORCING));
     }

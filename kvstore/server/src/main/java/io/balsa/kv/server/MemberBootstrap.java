@@ -108,7 +108,9 @@ final class MemberBootstrap {
     long deadline = runtime.nanoTime() + JOIN_ELECTIONS * config.raft().electionTimeoutNanos();
     List<MembersResponse> answers = queryOthers(true, JOIN_TIMEOUT);
     while (answers.isEmpty() && !others().isEmpty() && runtime.nanoTime() < deadline) {
-      log.info("waiting for a majority of the members at {}", others());
+      log.info(
+          "waiting for a majority of the members at {}. If none can return, see 'If members remain' in docs/store/backup.md",
+          others());
       pause(runtime, config.raft().electionTimeout().multipliedBy(2));
       answers = queryOthers(true, JOIN_TIMEOUT);
     }

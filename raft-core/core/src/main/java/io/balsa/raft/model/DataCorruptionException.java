@@ -26,6 +26,15 @@ public sealed class DataCorruptionException extends StorageException {
     return Optional.empty();
   }
 
+  /** Reports that a majority continues another history. This node's files are intact, and may be the only copy of its own. */
+  public static final class Outvoted extends DataCorruptionException {
+    private static final long serialVersionUID = 1L;
+
+    public Outvoted(String message) {
+      super(message);
+    }
+  }
+
   /** Reports that a node's own disk has returned to an earlier state. Its other groups may have lost entries too. */
   public static final class RolledBack extends DataCorruptionException {
     private static final long serialVersionUID = 1L;

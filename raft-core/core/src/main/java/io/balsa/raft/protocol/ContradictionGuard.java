@@ -96,7 +96,7 @@ final class ContradictionGuard {
     if (refusedTerm != state.term() && state.problem().isEmpty()) {
       state.reportProblem(
           finding(from)
-              + ". Start all members: if a majority agrees, the others are repaired. If this lasts, no history has a majority: recover the cluster from the member whose data you want to keep");
+              + ". Start all members: if a majority agrees, the others set their data aside and are refilled. If this lasts, no history has a majority: recover the cluster from the member whose data you want to keep");
     }
     refuseLeader();
     state.outbox.sendAfterPersist(from, new Contradiction(state.term()));
@@ -189,7 +189,7 @@ final class ContradictionGuard {
     Membership own = state.memberships.at(state.positions.commitIndex()).membership();
     List<NodeId> supporters = verdict.supporters();
     if (new JointQuorum(own).isMetBy(supporters::contains)) {
-      throw new DataCorruptionException(
+      throw new DataCorruptionException.Outvoted(
           "%s. The majority %s continues without them, so acknowledged writes may be lost"
               .formatted(finding(leader), supporters));
     }
@@ -204,7 +204,7 @@ final class ContradictionGuard {
   }
 
   private String finding(Object other) {
-    return "the entries of %s, committed through %s, contradict those of %s, because a disk was restored from an older copy"
+    return "the entries of %s, committed through %s, contradict those of %s, because some member's disk was restored from an older copy"
         .formatted(state.self(), state.log.idAt(state.positions.commitIndex()), other);
   }
 

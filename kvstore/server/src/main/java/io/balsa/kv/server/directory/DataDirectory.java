@@ -24,6 +24,7 @@ import org.slf4j.LoggerFactory;
  * identity     cluster and member that own the data
  * version      the finalized store version, if it isn't the first; see VersionFile
  * removed      exists if the member was removed from its cluster
+ * outvoted     exists if the next repair must keep the state
  * members      a recent member list, see MembersFile
  * location     the URLs at which the member has last run, see MemberLocation
  * lock         locked by the running process
@@ -44,6 +45,7 @@ public final class DataDirectory implements AutoCloseable {
   private static final String IDENTITY = "identity";
   private static final String LOCK = "lock";
   private static final String REMOVED = "removed";
+  private static final String OUTVOTED = "outvoted";
 
   private final Disk disk;
   private final Path dir;
@@ -350,6 +352,9 @@ public final class DataDirectory implements AutoCloseable {
   /** Durably records that data is damaged, so that the next start repairs it. */
   public void recordDamage(DataCorruptionException damage) {
     try {
+      if (damage instanceof DataCorruptionException.Outvoted) {
+        disk.replace(filesIn(dir), OUTVOTED, new byte[0]);
+      }
       repair().recordDamage(String.valueOf(damage.getMessage()));
     } catch (IOException e) {
       // Not fatal: the member stops anyway, and finds the damage again.
@@ -438,10 +443,17 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** Sets the Raft log aside, and deletes the state and the snapshots. Keeps the identity. Durable and idempotent. */
+  /** Sets the Raft log and an outvoted state aside, and deletes any other state and the snapshots. Keeps the identity. Durable and idempotent. */
   public void clear() throws IOException {
     logLocation.forget(); // First, because a recorded log that is missing prevents the next start.
     repair().setAside(log());
+    if (disk.exists(filesIn(dir).resolve(OUTVOTED))) {
+      repair().setAside(state());
+      disk.delete(filesIn(dir).resolve(OUTVOTED));
+      log.warn(
+          "kept {}.damaged-N, because it may have writes that the cluster has lost. Restore or delete it; see 'Older copies of disks' in docs/store/operations.md",
+          state());
+    }
     repair().deleteFilesIn(state());
     repair().deleteFilesIn(snapshots());
   }
