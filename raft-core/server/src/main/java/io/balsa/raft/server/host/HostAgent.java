@@ -74,11 +74,10 @@ final class HostAgent {
     try {
       replicas.reopenMetadata();
       replicas.finishClosing();
-      repairs.advance();
-      replicas.open.values().forEach(replica -> replica.catchUp(this::wake));
-      Replica metadata = replicas.open.get(Metadata.GROUP);
-      if (metadata != null && metadata.isRunning() && metadata.hasCaughtUp()) {
-        reconcile(replicas.metadataNode().orElseThrow());
+      try {
+        repairs.advance();
+      } finally {
+        followMetadata(); // If a full disk has failed a repair, a deletion can make room.
       }
       lastProblem = "";
     } catch (NodeStoppedException e) {
@@ -88,6 +87,14 @@ final class HostAgent {
         log.error("{}: can't follow the metadata; retrying", server.name(), e);
       }
       lastProblem = e.toString();
+    }
+  }
+
+  private void followMetadata() {
+    replicas.open.values().forEach(replica -> replica.catchUp(this::wake));
+    Replica metadata = replicas.open.get(Metadata.GROUP);
+    if (metadata != null && metadata.isRunning() && metadata.hasCaughtUp()) {
+      reconcile(replicas.metadataNode().orElseThrow());
     }
   }
 

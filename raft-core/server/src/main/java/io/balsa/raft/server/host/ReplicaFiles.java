@@ -91,7 +91,9 @@ final class ReplicaFiles {
             && disk.list(root.resolve(STATE)).stream()
                 .anyMatch(
                     name ->
-                        (name.matches(ID) || name.startsWith(SupersededReplicas.STATE_PREFIX))
+                        (name.matches(ID)
+                                || name.endsWith(".damaged-tmp") // of an interrupted repair
+                                || name.startsWith(SupersededReplicas.STATE_PREFIX))
                             && !running.contains(name)));
   }
 

@@ -251,6 +251,44 @@ final class RepairTest {
   }
 
   @Test
+  void damageThatCannotBeRecordedDelaysNoOtherGroup() {
+    damage(takeSnapshot("a"));
+    servers.mounts =
+        disk ->
+            new InterceptedDisk(disk) {
+              @Override
+              protected boolean intercept(Call call) {
+                return false;
+              }
+
+              @Override
+              public void rename(Path from, Path to) throws IOException {
+                if (to.startsWith(Servers.DATA.resolve("damaged"))) {
+                  throw new IOException("No space left on device");
+                }
+                super.rename(from, to);
+              }
+            };
+    servers.start("n3");
+    world.sleep(10 * World.SECOND);
+
+    servers.admin().createGroup("later");
+
+    assertThat(world.await(() -> replicasOfN3.containsKey("later"), 30 * World.SECOND)).isTrue();
+  }
+
+  @Test
+  void repairFinishesSettingStatesAside() throws IOException {
+    damage("log/identity");
+    servers.disk("n3").files().createDirectories(Servers.DATA.resolve("state/state.damaged-tmp/5"));
+
+    servers.start("n3");
+
+    assertThat(files("state")).doesNotContain("state.damaged-tmp");
+    assertThat(files("state.damaged-1")).contains("5");
+  }
+
+  @Test
   void damagedMetadataIsRepairedLikeAnyReplica() {
     IntStream.range(0, 25).forEach(change -> servers.admin().setReplicas(3));
     world.sleep(15 * World.SECOND);
