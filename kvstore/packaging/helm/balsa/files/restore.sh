@@ -10,6 +10,8 @@ if [ "$ETCD_NAME" = "$ETCD_BALSA_STATEFUL_SET-0" ]; then
         ${ETCD_BALSA_BACKUP_KEY_FILE:+"--key-file=$ETCD_BALSA_BACKUP_KEY_FILE"} --name="$ETCD_NAME" --data-dir="$ETCD_DATA_DIR" \
         --initial-advertise-peer-urls="$ETCD_INITIAL_ADVERTISE_PEER_URLS" --initial-cluster-token="$(cat /proc/sys/kernel/random/uuid)"
     fi
+  elif [ -n "$RECORDED_CLUSTER" ]; then # A rollback can bring the value back, and must not stop the cluster.
+    echo "not restoring, because $ETCD_NAME has data and cluster $RECORDED_CLUSTER is recorded. Remove backup.restore" >&2
   elif [ "$(cat "$ETCD_DATA_DIR.restore" 2>/dev/null)" != "$RESTORE_OPTIONS" ]; then
     echo "$ETCD_NAME has data from before this backup.restore. To keep the data, remove backup.restore." \
       "To restore, uninstall the chart, and delete the volume claims and the ConfigMap $ETCD_BALSA_STATEFUL_SET-bootstrap" >&2

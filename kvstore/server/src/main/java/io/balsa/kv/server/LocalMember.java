@@ -153,7 +153,7 @@ public final class LocalMember {
             .orElseGet(
                 () ->
                     pod.isPresent()
-                        ? identify(pod.get())
+                        ? pod.get().identify()
                         : MemberBootstrap.identify(config, environment, peerPort));
     Runnable releasePeerPort = peerPort.reserve();
     resources.add("the socket for peers", releasePeerPort);
@@ -193,11 +193,6 @@ public final class LocalMember {
     // ended first.
     engine.addStreams(resources);
     resources.add("the acceptor of client connections", stopAccepting);
-  }
-
-  private MemberIdentity identify(PodStart pod) {
-    ForceNewCluster.rejectFlag(config);
-    return pod.identify();
   }
 
   private PodReconciler reconcile(PodNames pods) {

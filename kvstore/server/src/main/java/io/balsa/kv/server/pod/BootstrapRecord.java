@@ -40,8 +40,8 @@ final class BootstrapRecord {
   void requireSame(long recorded, long ofVolume) {
     if (recorded != ofVolume) {
       throw new StartupException(
-          ("this pod's volume belongs to cluster %s, but the ConfigMap %s records cluster %s. To give up this volume's data, delete its"
-                  + " claim and the pod. To keep it instead, scale to 0, delete the ConfigMap and the claims of the recorded cluster, and scale up")
+          ("this pod's volume belongs to cluster %s, but the ConfigMap %s records cluster %s. To keep this volume's data, scale to 0, delete"
+                  + " the ConfigMap and the claims of the recorded cluster, and scale up. To give it up instead, delete its claim and the pod")
               .formatted(Long.toHexString(ofVolume), name, Long.toHexString(recorded)));
     }
   }

@@ -67,6 +67,10 @@ public final class PodStart {
 
   /** Returns the identity for an empty volume: a member of the recorded cluster, or the first member of a new one. */
   public MemberIdentity identify() {
+    if (config.forceNewCluster()) {
+      throw new StartupException(
+          "--force-new-cluster: this pod has no data. Keep the flag until the pod with the data is ready, and then remove it");
+    }
     return awaitIdentity(Optional.empty());
   }
 
@@ -79,6 +83,10 @@ public final class PodStart {
                     DataDirectory.isRemoved(disk, config.dataDir()) || wasRemovedWhileDown(owner));
     if (former.isEmpty()) {
       return;
+    }
+    if (config.forceNewCluster()) {
+      throw new StartupException(
+          "--force-new-cluster: this volume's member was removed, and has no later writes. If no other data remains, copy the directory, and use 'balsactl snapshot restore DIR'. Nothing was changed");
     }
     try (DataDirectory directory =
         DataDirectory.open(disk, config.dataDir(), former.get(), config.storage().walDir())) {
@@ -107,6 +115,9 @@ public final class PodStart {
     fineAt = runtime.nanoTime();
     while (true) {
       try {
+        if (api.recordedCluster().isEmpty()) {
+          rejectOtherRunningCluster(self);
+        }
         record.claim(self.clusterId());
         return;
       } catch (IOException e) {
@@ -135,6 +146,17 @@ public final class PodStart {
       }
     } catch (IOException e) {
       throw new StartupException("--force-new-cluster: " + describe(e), e);
+    }
+  }
+
+  /** Running members restore a deleted record only after a while. */
+  private void rejectOtherRunningCluster(MemberIdentity self) {
+    for (MembersResponse answer : query(false, QUERY_TIMEOUT)) {
+      if (answer.getClusterId() != self.clusterId()) {
+        throw new StartupException(
+            "this pod's volume belongs to cluster %x, but other pods run cluster %x. To replace that cluster, stop all pods first"
+                .formatted(self.clusterId(), answer.getClusterId()));
+      }
     }
   }
 

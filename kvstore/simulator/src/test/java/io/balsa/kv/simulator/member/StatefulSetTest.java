@@ -8,6 +8,7 @@ import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.server.directory.MemberIdentity;
 import io.balsa.raft.model.Membership;
+import io.balsa.raft.testkit.disk.MemoryDisk;
 import io.balsa.raft.testkit.world.World;
 import java.util.HashMap;
 import java.util.Map;
@@ -116,6 +117,37 @@ final class StatefulSetTest {
 
     set.setFlags();
     store.scale(2);
+  }
+
+  @Test
+  void volumeOfAnotherClusterTakesNoRecordFromRunningMembers() {
+    store.scale(1);
+    store.pause();
+    MemoryDisk other = set.pod(0).disk().copy();
+    store.loseVolume(set.pod(0));
+    set.deleteRecord();
+    store.writes = 0;
+    store.scale(3);
+
+    set.pod(0).crash();
+    set.pod(0).disk().restore(other);
+    set.deleteRecord();
+
+    assertThat(store.awaitRefusal(0)).contains("other pods run cluster");
+  }
+
+  @Test
+  void failedForceAdvisesNoEmptyStore() {
+    store.scale(2);
+    store.scale(1);
+    store.pause();
+    store.loseVolume(set.pod(0));
+    set.deleteRecord();
+    set.setFlags("--force-new-cluster");
+    set.scale(2);
+
+    assertThat(store.awaitRefusal(1)).contains("was removed", "snapshot restore");
+    assertThat(store.awaitRefusal(0)).contains("Keep the flag");
   }
 
   @Test
