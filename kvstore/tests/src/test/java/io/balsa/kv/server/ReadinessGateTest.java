@@ -83,7 +83,7 @@ final class ReadinessGateTest {
                           "{\"key\":\"aw==\",\"serializable\":true}")));
 
       assertThat(json.statusCode()).isEqualTo(503);
-      assertThat(json.body()).contains("waits for a leader", "balsactl snapshot export");
+      assertThat(json.body()).contains("waits for a leader", "balsactl snapshot restore");
       calls.forEach(
           (name, call) -> {
             assertThat(call.join().getCode()).as(name).isEqualTo(Status.Code.UNAVAILABLE);
