@@ -120,8 +120,9 @@ final class MemberLocation {
     return !Collections.disjoint(formerUrls, MemberUrls.texts(config.urls().movedFrom()));
   }
 
+  /** Has no URLs if the directory has lost its member list, and its identity names only others. */
   private Member listedSelf() {
-    return known.member(self.member()).orElseThrow();
+    return known.member(self.member()).orElse(Member.getDefaultInstance());
   }
 
   /** Returns whether no flag has an address of any member, as with a copy of etcd's directory for staging. */
