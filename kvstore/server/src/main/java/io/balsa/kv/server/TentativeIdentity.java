@@ -71,7 +71,9 @@ final class TentativeIdentity {
       }
       CompletableFuture<MemberIdentity> found = new CompletableFuture<>();
       runtime.awaitQuietly(CompletableFuture.anyOf(found, ask(found)), TIMEOUT);
-      if (!found.isDone() || (self.origin().isFounder() && hasBeenReady(directory))) {
+      // The record of the cluster's id can be lost, so its absence doesn't rule out data.
+      if (!found.isDone()
+          || (self.origin().isFounder() && directory.membersFile().hasBeenReady())) {
         return;
       }
       MemberIdentity right = found.join();
@@ -91,16 +93,6 @@ final class TentativeIdentity {
     } catch (CompletionException e) {
       throw new StartupException(String.valueOf(KvException.unwrap(e).getMessage()), e);
     }
-  }
-
-  /** The record of the cluster's id can be lost, so its absence doesn't prove that there is no data. */
-  private boolean hasBeenReady(DataDirectory directory) {
-    return directory
-        .membersFile()
-        .list()
-        .member(self.member())
-        .filter(MemberList::isStarted)
-        .isPresent();
   }
 
   /** Keeps asking while the member runs without a cluster. The result fails if a peer knows better, because only a start can change ids. */

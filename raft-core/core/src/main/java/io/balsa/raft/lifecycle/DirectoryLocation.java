@@ -44,7 +44,7 @@ public final class DirectoryLocation {
   private record Content(State state, long fork, String endpoint) {}
 
   /**
-   * What the operator has declared. It concerns only directories from the former endpoints, so a declaration that stays in a
+   * What the operator has declared. It concerns only blank directories and those from the former endpoints, so a declaration that stays in a
    * configuration doesn't apply to a later copy.
    *
    * @param fork the name of the separate cluster that copies become; empty for a move

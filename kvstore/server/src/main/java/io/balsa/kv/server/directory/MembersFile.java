@@ -46,6 +46,11 @@ public final class MembersFile implements AutoCloseable {
     return new MemberList(known);
   }
 
+  /** Returns whether the member has been ready with this directory. False also if the file was lost. */
+  public boolean hasBeenReady() {
+    return list().member(self.member()).filter(MemberList::isStarted).isPresent();
+  }
+
   /** Stores the newest membership in the log, if it is committed and contains this member. Blocks; logs a failure. */
   public synchronized void update(NodeStatus status) {
     Membership committed = status.committedMembership();

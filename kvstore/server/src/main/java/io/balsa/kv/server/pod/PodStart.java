@@ -2,7 +2,6 @@ package io.balsa.kv.server.pod;
 
 import io.balsa.kv.members.BootstrapInfo;
 import io.balsa.kv.members.InitialCluster;
-import io.balsa.kv.members.MemberList;
 import io.balsa.kv.members.PodNames;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.StartupException;
@@ -105,13 +104,7 @@ public final class PodStart {
    */
   public void claim(DataDirectory directory) {
     MemberIdentity self = directory.identity();
-    boolean hasServed =
-        directory
-            .membersFile()
-            .list()
-            .member(self.member())
-            .filter(MemberList::isStarted)
-            .isPresent();
+    boolean hasServed = directory.membersFile().hasBeenReady();
     fineAt = runtime.nanoTime();
     while (true) {
       try {
