@@ -136,7 +136,7 @@ final class LogUploader {
     if (applied <= uploads.end().index()) {
       return State.IDLE;
     }
-    return isDue && uploads.isEmpty()
+    return isDue && !uploads.hasSegments()
         ? State.CUTTING
         : readThrough(new Goal(applied, Optional.empty()));
   }
@@ -180,7 +180,7 @@ final class LogUploader {
 
   /** A former leader leaves no gap, because its successor's log may still have the entry. */
   private Transition<State> drain() {
-    if (!uploads.isEmpty() || session.archiver.hasSuccessor()) {
+    if (uploads.hasSegments() || session.archiver.hasSuccessor()) {
       return Transition.afterPause(State.DRAINING);
     }
     logger.warn(

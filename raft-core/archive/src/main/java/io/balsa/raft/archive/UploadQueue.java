@@ -62,8 +62,9 @@ final class UploadQueue {
     return end;
   }
 
-  boolean isEmpty() {
-    return queue.isEmpty();
+  /** Returns whether entries await their upload. Heartbeats don't count, because with a slow store one is always queued. */
+  boolean hasSegments() {
+    return queuedBytes > 0;
   }
 
   boolean isFull() {

@@ -83,6 +83,24 @@ final class ArchiverTest {
     assertThat(group.leader().archiver().status().lag()).isZero();
   }
 
+  /** A heartbeat is then always due, so the queue of uploads is never empty. */
+  @Test
+  void logIsUploadedEvenIfEachHeadTakesLongerThanTheProofInterval() {
+    ArchivedGroup group = start(1);
+    List<String> written = new ArrayList<>();
+    store.beforePut =
+        name -> {
+          written.add(name);
+          if (written.size() <= 6 && name.startsWith("timelines/")) {
+            group.write(1);
+            runtime.advance(CONFIG.proofInterval().multipliedBy(2));
+          }
+        };
+    runtime.advance(Duration.ofMinutes(5));
+
+    assertThat(written.subList(0, 3)).anyMatch(name -> name.startsWith("log/"));
+  }
+
   @Test
   void newLeaderContinuesAtOnceWithoutSnapshot() throws IOException {
     ArchivedGroup group = start(3);
