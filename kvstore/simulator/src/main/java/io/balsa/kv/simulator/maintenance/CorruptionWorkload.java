@@ -48,6 +48,9 @@ public final class CorruptionWorkload implements Workload, MemberListener {
   /** The id of the directory that was changed. */
   private long corrupted;
 
+  /** Whether the victim must apply a put to the changed row before it is ready, so that its state hash differs by then. */
+  private boolean hasMissedWrite;
+
   private boolean isRefused;
   private boolean isOver;
 
@@ -85,17 +88,19 @@ public final class CorruptionWorkload implements Workload, MemberListener {
     long revision = corrupt();
     // The check at the start needs a member that has the revision. One of two can't catch up
     // alone.
-    if (!checksAtStart
-        || run.world()
-            .await(
-                () -> members.stream().anyMatch(member -> hasReached(member, revision)),
-                5 * SECOND)) {
+    if (!checksAtStart || awaitRevision(revision)) {
+      hasMissedWrite = members.size() > 2 && random.nextBoolean() && awaitRevision(revision + 1);
       victim.restart();
       await("the detection", this::isDetected);
       run.reach("corruption detected");
     }
     isOver = true;
     members.forEach(SimMember::crash);
+  }
+
+  private boolean awaitRevision(long revision) {
+    return run.world()
+        .await(() -> members.stream().anyMatch(member -> hasReached(member, revision)), 5 * SECOND);
   }
 
   private static boolean hasReached(SimMember member, long revision) {
@@ -150,9 +155,9 @@ public final class CorruptionWorkload implements Workload, MemberListener {
   @Override
   public void onReady(MemberProcess process) {
     run.check(
-        !checksAtStart || process.member().directory() != corrupted,
+        !(checksAtStart || hasMissedWrite) || process.member().directory() != corrupted,
         PROPERTY,
-        "%s has passed the check at its start",
+        "%s has passed the checks at its start",
         process);
   }
 
