@@ -31,6 +31,9 @@ final class Acceptor {
   /** A host with this many peers admits no further node that its peers don't know. */
   private static final int INTRODUCED_PEERS_MAX = 256;
 
+  /** Stands in if the application has set no handler. */
+  record NoHandler() implements UnknownPeerHandler {}
+
   private final ConnectionSettings settings;
   private final Map<NodeId, Peer> peers;
   private final BiConsumer<NodeId, String> addPeer;
@@ -38,6 +41,9 @@ final class Acceptor {
 
   /** All open inbound connections, including those in the handshake. */
   private final Set<Channel> open = ConcurrentHashMap.newKeySet();
+
+  /** The peers that the application has removed. They can't introduce themselves again. */
+  private final Set<NodeId> removed = ConcurrentHashMap.newKeySet();
 
   private volatile boolean closed;
   private final AtomicInteger handshakes = new AtomicInteger();
@@ -66,10 +72,10 @@ final class Acceptor {
   }
 
   /**
-   * Returns whether the node is a peer, or becomes one: because the other peers know it as a member, or because the
-   * application admits it.
+   * Returns whether the node is a peer, or becomes one: because the other peers know it as a member, or because it
+   * may introduce itself.
    */
-  boolean isKnown(NodeId node, String claimedEndpoint) {
+  boolean isKnown(NodeId node, String claimedEndpoint, long claimedCluster) {
     if (peers.containsKey(node)) {
       return true;
     }
@@ -85,15 +91,29 @@ final class Acceptor {
       return true;
     }
     if (Endpoint.find(claimedEndpoint).isEmpty()
-        || clients.handler().isPresent() // a client could use the name in its certificate
         || peers.size() >= INTRODUCED_PEERS_MAX
-        || !settings.unknownPeers().admits(node)) {
+        || !mayIntroduceItself(node, claimedCluster)) {
       return false;
     }
     log.info("{}: accepting {} at {}, which may be a new member", self, node, claimedEndpoint);
     addPeer.accept(node, claimedEndpoint);
     Optional.ofNullable(peers.get(node)).ifPresent(Peer::release); // until a membership lists it
     return true;
+  }
+
+  /**
+   * This host may have been rolled back to before the node was added, and only the node's messages can show this (decision 85).
+   * Without a {@link PeerIdentity}, each caller can already act as any member. With one, an unknown name may be that of a client,
+   * even if this host doesn't serve clients yet.
+   */
+  private boolean mayIntroduceItself(NodeId node, long claimedCluster) {
+    if (!(settings.unknownPeers() instanceof NoHandler)) {
+      return clients.handler().isEmpty() && settings.unknownPeers().admits(node);
+    }
+    return settings.security().identity().isEmpty()
+        && claimedCluster != 0
+        && claimedCluster == settings.handshake().cluster().getAsLong()
+        && !removed.contains(node);
   }
 
   /**
@@ -169,7 +189,8 @@ final class Acceptor {
     open.forEach(ConnectionPipeline::close);
   }
 
-  void closeAllOf(NodeId node) {
+  void onRemoved(NodeId node) {
+    removed.add(node);
     for (ConnectionPurpose purpose : ConnectionPurpose.values()) {
       @Nullable Channel channel = admitted.remove(new Caller(node, purpose));
       if (channel != null) {

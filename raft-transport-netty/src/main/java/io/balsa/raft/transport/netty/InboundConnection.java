@@ -196,7 +196,7 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
             .handshake()
             .checkHello(
                 hello,
-                node -> acceptor.isKnown(node, hello.getEndpoint()),
+                node -> acceptor.isKnown(node, hello.getEndpoint(), hello.getCluster()),
                 settings.unknownPeers()::wasRemoved);
     if (refusal.isPresent()) {
       refuse(context, hello, refusal.get());

@@ -328,7 +328,7 @@ public final class NettyTransport implements Transport {
       @Nullable Peer peer = peers.remove(id);
       if (peer != null) {
         peer.close();
-        acceptor.closeAllOf(id);
+        acceptor.onRemoved(id);
       }
     }
   }

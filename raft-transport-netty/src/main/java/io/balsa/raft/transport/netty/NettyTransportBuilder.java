@@ -30,7 +30,7 @@ public final class NettyTransportBuilder {
   private boolean reusePort;
   private SocketTypes sockets = SocketTypes.best();
   private HostResolver resolver = InetAddress::getByName;
-  private UnknownPeerHandler unknownPeers = new UnknownPeerHandler() {};
+  private UnknownPeerHandler unknownPeers = new Acceptor.NoHandler();
   private @Nullable TlsContexts tls;
   private TlsMode tlsMode = TlsMode.REQUIRE;
   private @Nullable PeerIdentity identity;

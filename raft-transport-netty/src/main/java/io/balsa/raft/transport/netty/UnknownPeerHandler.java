@@ -24,6 +24,8 @@ public interface UnknownPeerHandler {
    * it at the endpoint from the node's own membership. A host that has missed a change of the membership can then
    * follow a leader that was added meanwhile, even if it reaches none of the members that it knows. Not called while the
    * transport serves clients.
+   *
+   * <p>A transport without a handler accepts the nodes whose directories belong to its cluster, unless it has a {@link PeerIdentity}.
    */
   default boolean admits(NodeId node) {
     return false;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.spi.Transport;
 import io.balsa.raft.spi.Transport.ClientHandler;
@@ -37,6 +38,7 @@ final class ClientConnectionTest {
 
   private final NettyTransportBuilder builder =
       NettyTransport.builder(A).bind(new InetSocketAddress("127.0.0.1", 0));
+  private final RecordingInbound inbound = new RecordingInbound();
   private final Transport.Dialer dialer = new NettyNetwork().dialer();
 
   @SuppressWarnings("NullAway.Init") // Each test calls start.
@@ -50,7 +52,7 @@ final class ClientConnectionTest {
 
   private NettyTransport start() {
     host = builder.build();
-    host.start(new RecordingInbound());
+    host.start(inbound);
     return host;
   }
 
@@ -190,12 +192,52 @@ final class ClientConnectionTest {
           }
         });
     start().serveClients(ECHO);
+    assertThat(refusalOf("app", 0)).contains("isn't a member");
+  }
+
+  @Test
+  void withoutPeerIdentityHostsOfTheSameClusterIntroduceThemselves() throws IOException {
+    start().serveClients(ECHO);
+    assertThat(refusalOf("b", 0)).contains("isn't a member");
+    inbound.setIdentity(new HostIdentity(7, 7));
+    assertThat(refusalOf("b", 0)).contains("isn't a member");
+    assertThat(refusalOf("b", 8)).contains("cluster");
+    assertThat(refusalOf("b", 7)).isEmpty();
+    host.removePeer(NodeId.of("b"));
+    assertThat(refusalOf("b", 7)).contains("isn't a member");
+  }
+
+  @Test
+  void certificateOfClientMakesNoPeerEvenBeforeClientsAreServed(@TempDir Path directory)
+      throws Exception {
+    TestAuthority ca = new TestAuthority(directory, "ca");
+    builder
+        .tls(ReloadingTls.load(ca.settings(ca.issue("a")).build()))
+        .peerIdentity(PeerIdentity.commonName());
+    inbound.setIdentity(new HostIdentity(7, 7));
+    InetSocketAddress address = start().localAddress().orElseThrow();
+    NodeId name = NodeId.of("app");
+    try (NettyTransport app =
+        NettyTransport.builder(name)
+            .bind(new InetSocketAddress("127.0.0.1", 0))
+            .tls(ReloadingTls.load(ca.settings(ca.issue("app")).build()))
+            .build()) {
+      app.setEndpoint(name, "127.0.0.1:9");
+      app.setPeer(A, address);
+      app.start(inbound);
+      assertThatThrownBy(app.request(A, HI, Duration.ofSeconds(30))::join)
+          .hasMessageContaining("isn't a member");
+      assertThat(host.stats().peers()).isEmpty();
+    }
+  }
+
+  private String refusalOf(String node, long cluster) throws IOException {
     try (RawClient client = new RawClient(host.localAddress().orElseThrow())) {
       client.send(
           FrameType.HELLO,
-          new Handshake(NodeId.of("app"), 0, () -> 0)
+          new Handshake(NodeId.of(node), 0, () -> cluster)
               .hello(A, ConnectionPurpose.MESSAGES, "127.0.0.1:9"));
-      assertThat(client.readAnswer().getRefusalText()).contains("isn't a member");
+      return client.readAnswer().getRefusalText();
     }
   }
 }
