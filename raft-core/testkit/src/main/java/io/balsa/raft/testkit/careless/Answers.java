@@ -62,7 +62,8 @@ final class Answers {
       lab.note("check", finding);
       lab.world.reached("HISTORY_CHANGED");
       lab.check(excuses.explainsLoss(group, known, history), "AcknowledgedStays", () -> finding);
-      lab.check(excuses.takeChange(group), "OneHistory", () -> finding);
+      lab.check(
+          excuses.takeChange(group, machine.site.haveHostsMet()), "OneHistory", () -> finding);
       latest.put(group, history);
       changes.merge(group, 1, Integer::sum);
     }

@@ -57,6 +57,9 @@ final class CarelessRun {
       } else {
         makeMistakesDuringFaults();
       }
+      if (lab.groups.stream().anyMatch(site.excuses::maySplit)) {
+        world.sleep(2 * Site.CONTACT); // The hosts must end a split without the operator.
+      }
       operator.settle();
     }
   }
@@ -91,6 +94,7 @@ final class CarelessRun {
     }
     lab.note("world", "all faults end");
     lab.network.healAll();
+    lab.partitionedUntil = Math.min(lab.partitionedUntil, world.now());
     site.machines.forEach(machine -> machine.mounted.heal());
   }
 
@@ -101,6 +105,7 @@ final class CarelessRun {
       List<Machine> others =
           site.machines.stream().filter(machine -> !some.contains(machine)).toList();
       lab.network.healAll();
+      lab.partitionedUntil = Long.MAX_VALUE;
       lab.network.cut(
           LinkSets.between(Site.endpoints(some), Site.endpoints(others)), World.FOREVER);
       world.sleep(lab.someNanos() / 2);

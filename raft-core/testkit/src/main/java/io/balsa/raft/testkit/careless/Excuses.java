@@ -93,15 +93,19 @@ final class Excuses {
 
   /**
    * Counts a change of the history, and returns whether it is explained. Each image can begin a history, and the former one can win once
-   * more. Two histories can take turns only if two majorities have no host in common.
+   * more. Two histories can take turns only if two majorities have no host in common, and only until these have met.
    */
-  boolean takeChange(String group) {
+  boolean takeChange(String group, boolean haveHostsMet) {
+    return (maySplit(group) && !haveHostsMet)
+        || changes.merge(group, 1, Integer::sum) <= 2 * images.size() + (isRecovering ? 1 : 0);
+  }
+
+  /** Returns whether images may have given the group two majorities without a common host. */
+  boolean maySplit(String group) {
     Set<Set<String>> sets = voters.getOrDefault(group, Set.of());
-    return changes.merge(group, 1, Integer::sum) <= 2 * images.size() + (isRecovering ? 1 : 0)
-        || (!images.isEmpty()
-            && sets.stream()
-                .anyMatch(
-                    one -> sets.stream().anyMatch(other -> haveDisjointMajorities(one, other))));
+    return !images.isEmpty()
+        && sets.stream()
+            .anyMatch(one -> sets.stream().anyMatch(other -> haveDisjointMajorities(one, other)));
   }
 
   private static boolean haveDisjointMajorities(Set<String> one, Set<String> other) {

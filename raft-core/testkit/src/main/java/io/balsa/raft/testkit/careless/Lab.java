@@ -29,6 +29,9 @@ final class Lab {
   /** The number of commands so far, at all sites. */
   int commands;
 
+  /** When the latest partition has ended; the largest value while it lasts. */
+  long partitionedUntil;
+
   Lab(World world) {
     this.world = world;
     random = world.random("lab");

@@ -44,6 +44,7 @@ final class Machine {
   private final Lab lab;
   private final Map<String, Journal> replicas = new HashMap<>();
   private String seeds = "";
+  private long startedAt;
   private @Nullable SimProcess process;
   private @Nullable RaftServer server;
 
@@ -95,6 +96,11 @@ final class Machine {
     return !seeds.equals(site.seeds());
   }
 
+  /** Returns whether the server has run in its cluster since this time, and knows where the others are. */
+  boolean isReachableSince(long time) {
+    return member().isPresent() && startedAt <= time && !hasFormerSeeds();
+  }
+
   void stop() {
     Optional.ofNullable(process).ifPresent(SimProcess::crash);
     server = null;
@@ -141,6 +147,7 @@ final class Machine {
       RaftServer running = configure(started).start();
       started.checkAlive();
       server = running;
+      startedAt = lab.world.now();
       var unused =
           running
               .stopped()

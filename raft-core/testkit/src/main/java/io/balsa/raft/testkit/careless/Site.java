@@ -15,6 +15,9 @@ import java.util.stream.Stream;
 
 /** The machines of one cluster: the original, or copies of it. All their endpoints begin with the name of the site. */
 final class Site {
+  /** The time within which two quorums of different memberships must have noticed each other. */
+  static final long CONTACT = 15 * Lab.ELECTION;
+
   final Lab lab;
   final String name;
   final List<Machine> machines = new ArrayList<>();
@@ -50,6 +53,13 @@ final class Site {
   /** Returns the machines that are switched on. Their servers may be down. */
   List<Machine> running() {
     return machines.stream().filter(machine -> machine.isOn).toList();
+  }
+
+  /** Returns whether all hosts have been able to reach each other for the time {@link #CONTACT}. */
+  boolean haveHostsMet() {
+    long since = lab.world.now() - CONTACT;
+    return lab.partitionedUntil <= since
+        && running().stream().allMatch(machine -> machine.isReachableSince(since));
   }
 
   String seeds() {
