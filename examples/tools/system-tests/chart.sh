@@ -112,6 +112,8 @@ lose_volumes() {
   kubectl delete --timeout=3m "${@/#/pod/}"
 }
 
+mark_lost() { kubectl patch configmap balsa-bootstrap --patch '{"data": {"cluster-id": "lost"}}'; }
+
 # ctl ORDINAL ARGUMENT...
 ctl() { etcdctl --endpoints="$scheme://balsa-$1.balsa-peers.db.svc:2379" --cacert=ca.crt --cert=tls.crt --key=tls.key "${@:2}"; }
 
@@ -178,6 +180,22 @@ step "lose the first pod's volume"
 lose_volumes balsa-0
 expect 3
 
+step "lose two volumes, and roll back during the recovery: no store starts"
+release replicas=0
+await has_pods 0
+mark_lost
+kubectl delete pvc data-balsa-{0,1}
+helm rollback balsa
+for n in 0 2; do await grep "says that the cluster is lost" balsa-$n.log; done
+
+step "force a new cluster from the last volume"
+release settings.ETCD_FORCE_NEW_CLUSTER=true
+kubectl delete pods --all
+await ctl 2 endpoint health
+helm rollback balsa
+kubectl delete pods --all
+expect 3
+
 step "lose all volumes, and install again: no store starts"
 await is_archived
 helm uninstall balsa
@@ -190,7 +208,7 @@ api pods | jq -e '.items | all(.status.conditions[0].status == "False")'
 step "restore the archive, with TLS and helm template"
 kubectl delete statefulset balsa
 await has_pods 0
-kubectl delete configmap balsa-bootstrap
+mark_lost
 scheme=https
 apply "tls.enabled=true,backup.url=$archive,backup.restore=latest"
 expect 3

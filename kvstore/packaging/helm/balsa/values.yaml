@@ -52,7 +52,7 @@ backup:
   # A secret whose key "key" encrypts the archive. Keep a copy outside this cluster.
   keySecret: ""
   # Starts a new cluster from the archive: "latest", or options of "balsactl backup restore", such as --time=2026-03-01T14:30:00Z.
-  # Needs empty volumes, and no ConfigMap RELEASE-bootstrap. Remove the value when the members are ready.
+  # Needs empty volumes, and "cluster-id: lost" in the ConfigMap RELEASE-bootstrap. Remove the value when the members are ready.
   restore: ""
 
 # An existing service account for the members, for example one with a role that may use the bucket. Default: the chart creates one.

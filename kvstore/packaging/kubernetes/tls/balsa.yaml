@@ -25,7 +25,7 @@ metadata:
     app.kubernetes.io/instance: balsa
     app.kubernetes.io/version: "0.1.0-SNAPSHOT"
 ---
-# The members read how many they should be, and record their bootstrap. They can change or delete nothing.
+# The members read how many they should be, and record their bootstrap. They can change nothing else, and delete nothing.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -42,7 +42,7 @@ rules:
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [balsa-bootstrap]
-    verbs: [get]
+    verbs: [get, update]
   # Kubernetes can't restrict a POST to one name.
   - apiGroups: [""]
     resources: [configmaps]

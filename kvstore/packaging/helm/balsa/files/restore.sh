@@ -1,9 +1,10 @@
-# The first pod restores the archive where it would otherwise start an empty cluster. The other pods join it as usual.
+# The first pod restores the archive if the bootstrap record names no cluster. The other pods join it as usual.
+[ "$RECORDED_CLUSTER" != lost ] || RECORDED_CLUSTER=
 if [ "$ETCD_NAME" = "$ETCD_BALSA_STATEFUL_SET-0" ]; then
   if [ ! -d "$ETCD_DATA_DIR/member/balsa" ]; then
     echo "$RESTORE_OPTIONS" >"$ETCD_DATA_DIR.restore"
     if [ -n "$RECORDED_CLUSTER" ]; then
-      echo "not restoring, because the ConfigMap $ETCD_BALSA_STATEFUL_SET-bootstrap records cluster $RECORDED_CLUSTER" >&2
+      echo "not restoring, because the ConfigMap $ETCD_BALSA_STATEFUL_SET-bootstrap records cluster $RECORDED_CLUSTER instead of 'lost'" >&2
     else
       # With a random token, each restore has a cluster id of its own, so the record accepts only one.
       balsactl backup restore ${RESTORE_OPTIONS#latest} --from="$ETCD_BALSA_BACKUP_URL" \
@@ -14,7 +15,7 @@ if [ "$ETCD_NAME" = "$ETCD_BALSA_STATEFUL_SET-0" ]; then
     echo "not restoring, because $ETCD_NAME has data and cluster $RECORDED_CLUSTER is recorded. Remove backup.restore" >&2
   elif [ "$(cat "$ETCD_DATA_DIR.restore" 2>/dev/null)" != "$RESTORE_OPTIONS" ]; then
     echo "$ETCD_NAME has data from before this backup.restore. To keep the data, remove backup.restore." \
-      "To restore, uninstall the chart, and delete the volume claims and the ConfigMap $ETCD_BALSA_STATEFUL_SET-bootstrap" >&2
+      "To restore, uninstall the chart, and delete the volume claims" >&2
     exit 1
   fi
 fi

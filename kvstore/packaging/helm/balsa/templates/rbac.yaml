@@ -8,7 +8,7 @@ metadata:
     {{- include "balsa.labels" . | nindent 4 }}
 ---
 {{- end }}
-# The members read how many they should be, and record their bootstrap. They can change or delete nothing.
+# The members read how many they should be, and record their bootstrap. They can change nothing else, and delete nothing.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -23,7 +23,7 @@ rules:
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [{{ $name }}-bootstrap]
-    verbs: [get]
+    verbs: [get, update]
   # Kubernetes can't restrict a POST to one name.
   - apiGroups: [""]
     resources: [configmaps]

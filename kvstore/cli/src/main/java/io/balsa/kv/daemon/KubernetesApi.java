@@ -34,6 +34,7 @@ final class KubernetesApi implements StatefulSetApi {
   private static final Path ACCOUNT = Path.of("/var/run/secrets/kubernetes.io/serviceaccount");
   private static final String CONFIG_MAPS = "/api/v1/namespaces/%s/configmaps";
   private static final String KEY = "cluster-id";
+  private static final String LOST = "lost";
   private static final int TIMEOUT_MILLIS = 5_000;
   private static final int RESPONSE_BYTES_MAX = 1 << 20;
 
@@ -71,44 +72,56 @@ final class KubernetesApi implements StatefulSetApi {
 
   @Override
   public int replicas() throws IOException {
-    Response scale = call("/apis/apps/v1/namespaces/%s/statefulsets/" + set + "/scale", null);
+    Response scale =
+        call("GET", "/apis/apps/v1/namespaces/%s/statefulsets/" + set + "/scale", null);
     return scale.field("spec", "replicas").map(Integer::valueOf).orElse(0); // 0 is omitted.
   }
 
   @Override
-  public Optional<Long> recordedCluster() throws IOException {
+  public Optional<Recorded> readRecord() throws IOException {
     String name = StatefulSetApi.recordName(set);
-    Response record = call(CONFIG_MAPS + "/" + name, null);
+    Response record = call("GET", CONFIG_MAPS + "/" + name, null);
     if (record.status() == HttpURLConnection.HTTP_NOT_FOUND) {
       return Optional.empty();
     }
     String id =
         record
             .field("data", KEY)
-            .filter(text -> text.matches("[0-9a-f]{1,16}"))
+            .filter(text -> text.equals(LOST) || text.matches("[0-9a-f]{1,16}"))
             .orElseThrow(() -> new IOException("the ConfigMap " + name + " has no valid " + KEY));
-    return Optional.of(Long.parseUnsignedLong(id, 16));
+    return Optional.of(
+        new Recorded(
+            id.equals(LOST) ? Optional.empty() : Optional.of(Long.parseUnsignedLong(id, 16)),
+            record
+                .field("metadata", "resourceVersion")
+                .orElseThrow(() -> new IOException("the ConfigMap " + name + " has no version"))));
   }
 
   /** The record has neither an owner nor labels, so that no tool deletes it together with the release. */
   @Override
-  public void recordCluster(long id) throws IOException {
+  public void writeRecord(Optional<Recorded> read, long cluster) throws IOException {
+    String name = StatefulSetApi.recordName(set);
     Map<String, Object> record =
         Map.of(
-            "metadata", Map.of("name", StatefulSetApi.recordName(set)),
-            "immutable", true,
-            "data", Map.of(KEY, Long.toHexString(id)));
-    Response created = call(CONFIG_MAPS, new Gson().toJson(record));
-    if (created.status() != HttpURLConnection.HTTP_CONFLICT) {
-      created.requireSuccess();
+            "metadata",
+                Map.of("name", name, "resourceVersion", read.map(Recorded::version).orElse("")),
+            "data", Map.of(KEY, Long.toHexString(cluster)));
+    String body = new Gson().toJson(record);
+    Response written =
+        read.isEmpty()
+            ? call("POST", CONFIG_MAPS, body)
+            : call("PUT", CONFIG_MAPS + "/" + name, body);
+    if (written.status() != HttpURLConnection.HTTP_CONFLICT) {
+      written.requireSuccess();
     }
   }
 
-  /** Sends a GET, or with a body a POST. Reads the account's files each time, because the kubelet renews them. */
-  private Response call(String path, @Nullable String body) throws IOException {
+  /** Sends a request. Reads the account's files each time, because the kubelet renews them. */
+  private Response call(String method, String path, @Nullable String body) throws IOException {
     URI url = URI.create("https://" + server() + path.formatted(read("namespace")));
     HttpsURLConnection connection = (HttpsURLConnection) url.toURL().openConnection(Proxy.NO_PROXY);
     connection.setSSLSocketFactory(sockets(read("ca.crt")));
+    connection.setRequestMethod(method);
     connection.setConnectTimeout(TIMEOUT_MILLIS);
     connection.setReadTimeout(TIMEOUT_MILLIS);
     connection.setRequestProperty("Authorization", "Bearer " + read("token"));

@@ -3,6 +3,7 @@ package io.balsa.kv.server.pod;
 import io.balsa.kv.members.PodNames;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.server.config.StatefulSetApi;
+import io.balsa.kv.server.config.StatefulSetApi.Recorded;
 import java.io.IOException;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -23,27 +24,46 @@ final class BootstrapRecord {
   /**
    * Records this cluster if there is no record.
    *
-   * @throws StartupException if another cluster is recorded
+   * @param replacesLost whether it may also replace a cluster that is marked as lost
+   * @throws StartupException if the record says something else
    */
-  void claim(long cluster) throws IOException {
-    Optional<Long> recorded = api.recordedCluster();
-    if (recorded.isEmpty()) {
+  void claim(long cluster, boolean replacesLost) throws IOException {
+    Optional<Recorded> recorded = api.readRecord();
+    if (recorded.isEmpty() || (replacesLost && recorded.get().cluster().isEmpty())) {
       log.info("recording cluster {} in the ConfigMap {}", Long.toHexString(cluster), name);
-      api.recordCluster(cluster);
-      recorded = api.recordedCluster();
+      api.writeRecord(recorded, cluster);
+      recorded = api.readRecord();
     }
-    requireSame(
-        recorded.orElseThrow(() -> new IOException("the ConfigMap " + name + " was deleted again")),
-        cluster);
+    Optional<Long> owner =
+        recorded
+            .orElseThrow(() -> new IOException("the ConfigMap " + name + " was deleted again"))
+            .cluster();
+    if (owner.isEmpty()) {
+      throw new StartupException(
+          "%s. If this volume's cluster isn't lost after all, set cluster-id to %x in the ConfigMap"
+              .formatted(describeMark(), cluster));
+    }
+    requireSame(owner.get(), cluster);
+  }
+
+  /** Returns whether the record exists, and isn't marked as lost. */
+  boolean namesCluster() throws IOException {
+    return api.readRecord().flatMap(Recorded::cluster).isPresent();
   }
 
   void requireSame(long recorded, long ofVolume) {
     if (recorded != ofVolume) {
       throw new StartupException(
-          ("this pod's volume belongs to cluster %s, but the ConfigMap %s records cluster %s. To keep this volume's data, scale to 0, delete"
-                  + " the ConfigMap and the claims of the recorded cluster, and scale up. To give it up instead, delete its claim and the pod")
-              .formatted(Long.toHexString(ofVolume), name, Long.toHexString(recorded)));
+          ("this pod's volume belongs to cluster %1$x, but the ConfigMap %2$s records cluster %3$x. To keep this volume's data, scale to 0, set"
+                  + " cluster-id to %1$x in the ConfigMap, delete the claims of the other cluster, and scale up. To give it up instead, delete its claim and the pod")
+              .formatted(ofVolume, name, recorded));
     }
+  }
+
+  /** Explains why only a recovery can start. */
+  String describeMark() {
+    return "the ConfigMap %s says that the cluster is lost. Replace the cluster with backup.restore, or with --force-new-cluster on one surviving volume"
+        .formatted(name);
   }
 
   /** Explains why a pod without data doesn't start the recorded cluster again. */

@@ -92,7 +92,7 @@ public final class PodReconciler {
 
   private void keepRecord() {
     try {
-      new BootstrapRecord(pods, api).claim(member.clusterId());
+      new BootstrapRecord(pods, api).claim(member.clusterId(), /* replacesLost= */ false);
     } catch (IOException e) {
       log.warn("can't check the bootstrap record: {}", PodStart.describe(e));
     } catch (StartupException e) {

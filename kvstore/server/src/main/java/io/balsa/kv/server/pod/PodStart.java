@@ -9,6 +9,7 @@ import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.members.MembersResponse;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.config.StatefulSetApi;
+import io.balsa.kv.server.config.StatefulSetApi.Recorded;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.MemberIdentity;
 import io.balsa.kv.server.peer.PeerPort;
@@ -99,7 +100,7 @@ public final class PodStart {
   }
 
   /**
-   * Checks that the directory belongs to the recorded cluster, and creates a missing record. This follows the creation of the directory, so
+   * Checks that the directory belongs to the recorded cluster, or records its cluster. This follows the creation of the directory, so
    * a failed first start leaves no record of a cluster that doesn't exist.
    */
   public void claim(DataDirectory directory) {
@@ -108,10 +109,10 @@ public final class PodStart {
     fineAt = runtime.nanoTime();
     while (true) {
       try {
-        if (api.recordedCluster().isEmpty()) {
+        if (!record.namesCluster()) {
           rejectOtherRunningCluster(self);
         }
-        record.claim(self.clusterId());
+        record.claim(self.clusterId(), isRecovered(self) && !hasServed);
         return;
       } catch (IOException e) {
         if (hasServed) { // An outage of Kubernetes must not become one of the store.
@@ -123,6 +124,13 @@ public final class PodStart {
     }
   }
 
+  private static boolean isRecovered(MemberIdentity self) {
+    return switch (self.origin().kind()) {
+      case RESTORED, FORCED, SETTLED -> true;
+      case FOUNDER, JOINED, FORCING -> false;
+    };
+  }
+
   /** A rollback of the release can bring {@code --force-new-cluster} back. The record would refuse the new id only after the change. */
   public void rejectForcingRecordedCluster(MemberIdentity self) {
     BootstrapInfo.Kind origin = self.origin().kind();
@@ -132,9 +140,9 @@ public final class PodStart {
       return;
     }
     try {
-      if (api.recordedCluster().isPresent()) {
+      if (record.namesCluster()) {
         throw new StartupException(
-            "--force-new-cluster: the ConfigMap %s records a cluster. Remove the flag. If that cluster is lost, scale to 0 and delete the ConfigMap first. Nothing was changed"
+            "--force-new-cluster: the ConfigMap %s records a cluster. Remove the flag. If that cluster is lost, scale to 0 and set cluster-id to 'lost' in the ConfigMap first. Nothing was changed"
                 .formatted(StatefulSetApi.recordName(pods.set())));
       }
     } catch (IOException e) {
@@ -165,14 +173,17 @@ public final class PodStart {
     Optional<MemberIdentity> found = Optional.empty();
     while (found.isEmpty()) {
       try {
-        Optional<Long> recorded = api.recordedCluster();
-        if (recorded.isPresent()) {
-          former.ifPresent(owner -> record.requireSame(recorded.get(), owner.clusterId()));
-          found = tryToJoin(recorded.get());
-        } else if (pods.self() == 0 && former.isEmpty()) {
-          found = tryToBootstrap();
-        } else {
+        Optional<Recorded> recorded = api.readRecord();
+        Optional<Long> cluster = recorded.flatMap(Recorded::cluster);
+        if (cluster.isPresent()) {
+          former.ifPresent(owner -> record.requireSame(cluster.get(), owner.clusterId()));
+          found = tryToJoin(cluster.get());
+        } else if (pods.self() != 0 || former.isPresent()) {
           pause("no pod has started the cluster yet; see the log of " + pods.name(0));
+        } else if (recorded.isPresent()) {
+          pauseOrFail(record.describeMark());
+        } else {
+          found = tryToBootstrap();
         }
       } catch (IOException e) {
         pauseOrFail(describe(e));

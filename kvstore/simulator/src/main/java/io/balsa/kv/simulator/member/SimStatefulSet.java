@@ -22,7 +22,8 @@ public final class SimStatefulSet implements StatefulSetApi {
   private final World world;
   private final List<SimMember> pods;
   private int replicas;
-  private Optional<Long> record = Optional.empty();
+  private Optional<Recorded> record = Optional.empty();
+  private int version;
   private int failurePercent;
   private List<String> flags = List.of();
   private final Set<SimMember> held = new HashSet<>();
@@ -77,6 +78,10 @@ public final class SimStatefulSet implements StatefulSetApi {
     record = Optional.empty();
   }
 
+  public void markLost() {
+    setRecord(Optional.empty());
+  }
+
   /** Lets calls of the API fail. A failed write may have taken effect. */
   public void setFailurePercent(int percent) {
     failurePercent = percent;
@@ -89,16 +94,22 @@ public final class SimStatefulSet implements StatefulSetApi {
   }
 
   @Override
-  public Optional<Long> recordedCluster() throws IOException {
+  public Optional<Recorded> readRecord() throws IOException {
     maybeFail();
     return record;
   }
 
   @Override
-  public void recordCluster(long id) throws IOException {
+  public void writeRecord(Optional<Recorded> read, long cluster) throws IOException {
     maybeFail();
-    record = record.or(() -> Optional.of(id));
+    if (record.equals(read)) {
+      setRecord(Optional.of(cluster));
+    }
     maybeFail();
+  }
+
+  private void setRecord(Optional<Long> cluster) {
+    record = Optional.of(new Recorded(cluster, Integer.toString(++version)));
   }
 
   private void maybeFail() throws IOException {

@@ -96,7 +96,7 @@ final class StatefulSetTest {
     store.pause();
     store.loseVolume(set.pod(0));
     store.loseVolume(set.pod(1));
-    set.deleteRecord();
+    set.markLost();
 
     set.setFlags("--force-new-cluster");
     set.scale(3);
@@ -105,6 +105,41 @@ final class StatefulSetTest {
     set.pods().forEach(set::delete);
 
     store.scale(3);
+  }
+
+  @Test
+  void rollbackDuringARecoveryStartsNoEmptyStore() {
+    store.scale(2);
+    store.pause();
+    store.loseVolume(set.pod(0));
+    set.markLost();
+    set.hold(set.pod(1));
+    set.scale(2);
+    assertThat(store.awaitRefusal(0)).contains("is lost", "backup.restore");
+
+    set.releaseAll();
+    assertThat(store.awaitRefusal(1)).contains("is lost", "set cluster-id");
+
+    set.setFlags("--force-new-cluster");
+    assertThat(store.world.await(set.pod(1)::isReady, MINUTE)).isTrue();
+    set.setFlags();
+    store.scale(2);
+  }
+
+  @Test
+  void memberOfAnEarlierRecoveryLeavesTheMark() {
+    store.scale(1);
+    store.pause();
+    set.markLost();
+    set.setFlags("--force-new-cluster");
+    store.scale(1);
+
+    set.setFlags();
+    set.markLost();
+    store.world.sleep(2 * MINUTE); // Running members check the record.
+    set.delete(set.pod(0));
+
+    assertThat(store.awaitRefusal(0)).contains("is lost");
   }
 
   @Test
@@ -142,7 +177,7 @@ final class StatefulSetTest {
     store.scale(1);
     store.pause();
     store.loseVolume(set.pod(0));
-    set.deleteRecord();
+    set.markLost();
     set.setFlags("--force-new-cluster");
     set.scale(2);
 
