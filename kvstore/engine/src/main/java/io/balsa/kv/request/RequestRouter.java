@@ -61,6 +61,7 @@ public final class RequestRouter implements AutoCloseable {
   private final MemberId self;
   private final Limits limits;
   private final RetrySchedule retries;
+  private final ProposalWindow window;
   private final LongAdder pending;
   private final LongAdder failed;
   private final LongAdder slowReads;
@@ -73,14 +74,19 @@ public final class RequestRouter implements AutoCloseable {
    * @param timeout the maximum duration of a request, including retries
    * @param proposalsMax the maximum number of proposals without an outcome. During a long command, those of cancelled
    *     calls would accumulate
+   * @param largeBytes the size from which a command may wait, so that smaller ones overtake it on a full link
    */
-  public record Limits(int requestBytesMax, Duration timeout, long proposalsMax) {
+  public record Limits(int requestBytesMax, Duration timeout, long proposalsMax, int largeBytes) {
     public Limits(int requestBytesMax, Duration timeout) {
-      this(requestBytesMax, timeout, Long.MAX_VALUE);
+      this(requestBytesMax, timeout, Long.MAX_VALUE, 4 << 10);
     }
 
     public Limits withProposalsMax(long count) {
-      return new Limits(requestBytesMax, timeout, count);
+      return new Limits(requestBytesMax, timeout, count, largeBytes);
+    }
+
+    public Limits withLargeBytes(int bytes) {
+      return new Limits(requestBytesMax, timeout, proposalsMax, bytes);
     }
 
     /** Returns etcd's request timeout: 5 s for disk and network, plus two election timeouts to elect a new leader. */
@@ -99,6 +105,7 @@ public final class RequestRouter implements AutoCloseable {
     this.self = self;
     this.limits = limits;
     this.retries = new RetrySchedule(runtime);
+    this.window = new ProposalWindow(limits.largeBytes(), runtime::nanoTime, retries::execute);
     this.pending = new LongAdder();
     this.failed = new LongAdder();
     this.slowReads = new LongAdder();
@@ -116,6 +123,7 @@ public final class RequestRouter implements AutoCloseable {
     this.self = other.self;
     this.limits = other.limits;
     this.retries = other.retries;
+    this.window = other.window;
     this.pending = other.pending;
     this.failed = other.failed;
     this.slowReads = other.slowReads;
@@ -295,6 +303,7 @@ public final class RequestRouter implements AutoCloseable {
   /** Makes waiting requests fail. Must be called before the node is closed. */
   @Override
   public void close() {
+    window.open();
     retries.close();
   }
 
@@ -312,6 +321,8 @@ public final class RequestRouter implements AutoCloseable {
     /** The newest term for which a leader was known when the latest attempt started. */
     private long leaderTerm;
 
+    private boolean hasTimer;
+
     abstract CompletableFuture<A> attempt();
 
     /** Starts an attempt. */
@@ -321,12 +332,27 @@ public final class RequestRouter implements AutoCloseable {
         fail(KvError.SERVER_STOPPED.exception());
         return;
       }
-      if (isCancelled()) { // The call has released the memory of its request.
+      if (isDone()) { // The call has released the memory of its request.
         fail(KvError.REQUEST_CANCELED.exception());
         return;
       }
       leaderTerm = retries.leaderTerm();
       var unused = attempt().whenComplete(this);
+    }
+
+    /**
+     * Starts an attempt after a wait. Raft gives each attempt a whole timeout, so the request needs a timer of its own from now on. The timer
+     * leaves the last attempt a moment, because its rejection would prove that nothing has happened.
+     */
+    void resume() {
+      if (!hasTimer) {
+        hasTimer = true;
+        retries.unlessDone(
+            this,
+            remainingNanos() + MAX_BACKOFF.toNanos(),
+            () -> completeExceptionally(KvError.TIMEOUT.exception()));
+      }
+      run();
     }
 
     /** @param errorWithoutLeader the error if this member has no leader at the deadline */
@@ -349,13 +375,17 @@ public final class RequestRouter implements AutoCloseable {
 
     /** @param term a leader of a later term ends the pause */
     void retry(long pauseNanos, long term, KvError errorAtTimeout) {
-      long remainingNanos = startNanos + limits.timeout().toNanos() - runtime.nanoTime();
+      long remainingNanos = remainingNanos();
       if (remainingNanos <= 0) {
         fail(errorAtTimeout.exception());
       } else {
         Duration pause = Duration.ofNanos(Math.min(pauseNanos, remainingNanos));
-        var unused = retries.pause(pause, term).thenRun(this);
+        var unused = retries.pause(pause, term).thenRun(this::resume);
       }
+    }
+
+    long remainingNanos() {
+      return startNanos + limits.timeout().toNanos() - runtime.nanoTime();
     }
 
     void onFailure(Throwable failure) {
@@ -371,6 +401,7 @@ public final class RequestRouter implements AutoCloseable {
   private final class Proposal<T> extends Request<Outcome<KvResult>, T> {
     private final Bytes command;
     private final Function<KvResult, T> response;
+    private ProposalWindow.@Nullable Ticket ticket;
 
     Proposal(Bytes command, Function<KvResult, T> response) {
 
@@ -383,7 +414,37 @@ public final class RequestRouter implements AutoCloseable {
         completeExceptionally(refusal.orElse(KvError.TOO_MANY_REQUESTS).exception());
       } else {
         pending.increment();
-        run();
+        if (command.size() < limits.largeBytes() || enterWindow()) {
+          run();
+        }
+      }
+    }
+
+    /** Returns false if the command waits. It gives up while a quarter of its time is left, since it would only time out in the log. */
+    private boolean enterWindow() {
+      ProposalWindow.Ticket own = new ProposalWindow.Ticket(command.size(), this::resume);
+      ticket = own;
+      if (window.enter(own)) {
+        return true;
+      }
+      Runnable giveUp =
+          () -> {
+            if (window.withdraw(own)) {
+              ticket = null;
+              fail(
+                  (isCancelled() ? KvError.REQUEST_CANCELED : KvError.TOO_MANY_REQUESTS)
+                      .exception());
+            }
+          };
+      retries.unlessDone(this, remainingNanos() - limits.timeout().toNanos() / 4, giveUp);
+      var unused = whenComplete((result, cancelled) -> giveUp.run());
+      return false;
+    }
+
+    private void release(boolean isCommitted) {
+      pending.decrement();
+      if (ticket != null) {
+        window.leave(ticket, isCommitted);
       }
     }
 
@@ -414,7 +475,7 @@ public final class RequestRouter implements AutoCloseable {
 
     private void onCommitted(KvResult result) {
       Failpoints.at(KvFailpoint.ANSWER_BEFORE);
-      pending.decrement();
+      release(true);
       T value;
       try {
         value = response.apply(result);
@@ -427,7 +488,7 @@ public final class RequestRouter implements AutoCloseable {
 
     @Override
     void fail(Throwable cause) {
-      pending.decrement();
+      release(false);
       if (!is(cause, KvError.REQUEST_CANCELED)) {
         failed.increment();
       }

@@ -41,6 +41,19 @@ final class RetrySchedule implements AutoCloseable {
     return pause;
   }
 
+  /** Runs the task soon. After the close, runs it at once. */
+  void execute(Runnable task) {
+    if (!lane.tryExecute(task)) {
+      task.run();
+    }
+  }
+
+  /** Runs the task after the delay, unless the request completes or this schedule is closed earlier. */
+  void unlessDone(CompletableFuture<?> request, long delayNanos, Runnable task) {
+    RaftRuntime.Timer timer = lane.schedule(Duration.ofNanos(Math.max(0, delayNanos)), task);
+    var unused = request.whenComplete((result, failure) -> timer.cancel());
+  }
+
   private void end(CompletableFuture<Void> pause) {
     synchronized (this) {
       pauses.remove(pause);

@@ -13,12 +13,8 @@ import io.balsa.kv.proto.PutResponse;
 import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.state.KvResult;
-import io.balsa.raft.LogBatch;
-import io.balsa.raft.NodeStatus;
 import io.balsa.raft.Outcome;
-import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
-import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.ReadFailedException;
 import io.balsa.raft.model.RejectReason;
@@ -27,13 +23,10 @@ import io.balsa.raft.testkit.runtime.ManualRuntime;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -178,7 +171,7 @@ final class RequestRouterTest {
   @Test
   void cancelledProposalCountsUntilItsOutcomeIsKnown() {
     router.close();
-    var limits = new RequestRouter.Limits(1 << 20, Duration.ofSeconds(30), 1);
+    var limits = new RequestRouter.Limits(1 << 20, Duration.ofSeconds(30)).withProposalsMax(1);
     router = new RequestRouter(runtime, replica, () -> 1, new MemberId(2), limits);
     CompletableFuture<Outcome<KvResult>> backlog = new CompletableFuture<>();
     replica.answers.add(backlog);
@@ -242,6 +235,27 @@ final class RequestRouterTest {
   }
 
   @Test
+  void lateAttemptEndsAtTheDeadlineOfItsRequest() {
+    ManualRuntime time = new ManualRuntime(1);
+    router.close();
+    router =
+        new RequestRouter(
+            time,
+            replica,
+            () -> 1,
+            new MemberId(2),
+            new RequestRouter.Limits(1 << 20, Duration.ofSeconds(7)));
+    CompletableFuture<KvResult> result = propose();
+    time.advance(Duration.ofSeconds(6));
+    replica.answers.add(new CompletableFuture<>());
+    time.advance(Duration.ofMillis(1200));
+
+    assertThat(result).isDone();
+    failsWith(KvError.TIMEOUT, result);
+    assertThat(router.pendingProposals()).isOne();
+  }
+
+  @Test
   void closeFailsWaitingAndNewProposals() {
     CompletableFuture<KvResult> waiting = propose();
     router.close();
@@ -291,53 +305,5 @@ final class RequestRouterTest {
         .isInstanceOf(ExecutionException.class)
         .cause()
         .isInstanceOfSatisfying(KvException.class, e -> assertThat(e.error()).isEqualTo(error));
-  }
-
-  /** Returns scripted responses, and then NO_LEADER. */
-  private static final class ScriptedReplica implements Replica {
-    private final Queue<CompletableFuture<Outcome<KvResult>>> answers =
-        new ConcurrentLinkedQueue<>();
-    private final Queue<CompletableFuture<Long>> barriers = new ConcurrentLinkedQueue<>();
-    private final AtomicInteger proposals = new AtomicInteger();
-
-    @Override
-    public CompletableFuture<Outcome<KvResult>> propose(Bytes command) {
-      proposals.incrementAndGet();
-      CompletableFuture<Outcome<KvResult>> answer = answers.poll();
-      return answer != null ? answer : rejected(RejectReason.NO_LEADER);
-    }
-
-    @Override
-    public CompletableFuture<Long> readBarrier() {
-      CompletableFuture<Long> barrier = barriers.poll();
-      return barrier != null
-          ? barrier
-          : CompletableFuture.failedFuture(new ReadFailedException(RejectReason.NO_LEADER));
-    }
-
-    @Override
-    public CompletableFuture<LogBatch> readCommittedLog(long fromIndex) {
-      throw new UnsupportedOperationException("not used in tests");
-    }
-
-    @Override
-    public CompletableFuture<Void> transferLeadership(NodeId target) {
-      throw new UnsupportedOperationException("not used in this test");
-    }
-
-    @Override
-    public long term() {
-      return 5;
-    }
-
-    @Override
-    public Optional<NodeId> leader() {
-      return Optional.empty();
-    }
-
-    @Override
-    public NodeStatus status() {
-      throw new UnsupportedOperationException("not used in this test");
-    }
   }
 }

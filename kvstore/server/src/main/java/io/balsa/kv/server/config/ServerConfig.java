@@ -294,8 +294,9 @@ public record ServerConfig(
 
   @Override
   public RequestRouter.Limits requestLimits() {
-    return RequestRouter.Limits.of(clientPort.requestBytesMax(), raft.electionTimeout())
-        .withProposalsMax(2L * memory.callsMax());
+    return tuning.requests(
+        RequestRouter.Limits.of(clientPort.requestBytesMax(), raft.electionTimeout())
+            .withProposalsMax(2L * memory.callsMax()));
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.balsa.kv.server.config;
 
 import io.balsa.kv.auth.AuthConfig;
 import io.balsa.kv.lease.LeaseConfig;
+import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.watch.WatchConfig;
@@ -22,6 +23,10 @@ public interface Tuning {
 
   default KvStateConfig state(KvStateConfig config) {
     return config;
+  }
+
+  default RequestRouter.Limits requests(RequestRouter.Limits limits) {
+    return limits;
   }
 
   default WatchConfig watch(WatchConfig config) {

@@ -7,6 +7,7 @@ import com.nimbusds.jose.crypto.MACVerifier;
 import io.balsa.kv.auth.AuthConfig;
 import io.balsa.kv.auth.JwtConfig;
 import io.balsa.kv.lease.LeaseConfig;
+import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.rpc.MemoryBudget;
 import io.balsa.kv.server.config.Tuning;
@@ -39,6 +40,7 @@ final class SeededLimits {
           "kept entries",
           "append entries",
           "appends in flight",
+          "large command",
           "early flushes",
           "archived snapshots",
           "archived log",
@@ -102,6 +104,11 @@ final class SeededLimits {
       @Override
       public KvStateConfig state(KvStateConfig config) {
         return tuneState(config, stores, process);
+      }
+
+      @Override
+      public RequestRouter.Limits requests(RequestRouter.Limits limits) {
+        return limits.withLargeBytes((int) choose("large command", limits.largeBytes(), 1, 16));
       }
 
       @Override

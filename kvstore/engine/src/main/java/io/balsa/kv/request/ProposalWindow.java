@@ -1,0 +1,129 @@
+package io.balsa.kv.request;
+
+import java.time.Duration;
+import java.util.OptionalLong;
+import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
+
+/**
+ * Holds large commands back while they would only queue on their way to the commit (decision 90). The log is first in, first out, so
+ * this is the last place where a small command can overtake them. Thread-safe.
+ *
+ * <p>The window has no limit until commits have been late for a while, as in CoDel. It then admits the bytes that commit within the
+ * target time, by Little's law. That is twice the time of a commit without load, so the link or the disk stays busy.
+ */
+final class ProposalWindow {
+  /** The smallest window holds so many of the smallest commands that use it. */
+  private static final long COMMANDS_MIN = 64;
+
+  /** The delay that is always tolerated, so that short paths aren't limited because of noise. */
+  private static final long TOLERANCE_NANOS = Duration.ofMillis(50).toNanos();
+
+  /** Late commits over this time are a standing queue. Those after a single pause arrive together. */
+  private static final long STANDING_NANOS = Duration.ofMillis(500).toNanos();
+
+  /** A command that waits for the window, or is in flight. */
+  static final class Ticket {
+    private final int bytes;
+    private final Runnable onAdmitted;
+
+    private long admittedAt;
+    private long bytesAhead;
+
+    /** @param onAdmitted runs on the executor if the command had to wait */
+    Ticket(int bytes, Runnable onAdmitted) {
+      this.bytes = bytes;
+      this.onAdmitted = onAdmitted;
+    }
+  }
+
+  /** The smallest window. With fewer bytes in flight, a commit shows the time without load. */
+  private final long bytesMin;
+
+  private final LongSupplier clock;
+  private final Executor executor;
+
+  private final FairQueue<Ticket> waiting = new FairQueue<>(ticket -> ticket.bytes);
+
+  private long windowBytes = Long.MAX_VALUE;
+  private long inFlightBytes;
+  private long unloadedNanos;
+
+  /** The first of the late commits that no timely one has followed. */
+  private OptionalLong lateSince = OptionalLong.empty();
+
+  ProposalWindow(int largeBytes, LongSupplier clock, Executor executor) {
+    this.bytesMin = COMMANDS_MIN * largeBytes;
+    this.clock = clock;
+    this.executor = executor;
+  }
+
+  /** Returns true if the command may be proposed at once. Otherwise, it waits. */
+  synchronized boolean enter(Ticket ticket) {
+
+    if (inFlightBytes < windowBytes) {
+      admit(ticket);
+      return true;
+    }
+    waiting.add(ticket);
+    return false;
+  }
+
+  /** Ends the wait of a command. Returns false if it doesn't wait. */
+  synchronized boolean withdraw(Ticket ticket) {
+    return waiting.remove(ticket);
+  }
+
+  /** Reports the outcome of an admitted command. */
+  synchronized void leave(Ticket ticket, boolean isCommitted) {
+    inFlightBytes -= ticket.bytes;
+    if (isCommitted) {
+      adjust(ticket, clock.getAsLong());
+    }
+    admitWaiting();
+  }
+
+  /** Admits all waiting commands. */
+  synchronized void open() {
+    windowBytes = Long.MAX_VALUE;
+    lateSince = OptionalLong.empty();
+    admitWaiting();
+  }
+
+  private void adjust(Ticket ticket, long now) {
+    long nanos = Math.max(1, now - ticket.admittedAt);
+    long targetNanos = 2 * unloadedNanos + TOLERANCE_NANOS;
+    long fittingBytes = (long) ((double) (ticket.bytesAhead + ticket.bytes) * targetNanos / nanos);
+    boolean wasUnloaded = ticket.bytesAhead < bytesMin;
+    if (nanos <= targetNanos) {
+      lateSince = OptionalLong.empty();
+      windowBytes = Math.max(windowBytes, fittingBytes);
+    } else if (wasUnloaded) {
+      open(); // The path itself has become slower, so holding commands back gains nothing.
+    } else if (lateSince.isEmpty()) {
+      lateSince = OptionalLong.of(now);
+    } else if (now - lateSince.getAsLong() >= STANDING_NANOS) {
+      windowBytes = Math.max(bytesMin, fittingBytes);
+    }
+    // The estimate errs upwards, because the flushes of a disk vary, and a low target would leave
+    // it idle.
+    if (wasUnloaded) {
+      unloadedNanos = Math.max(nanos, unloadedNanos - unloadedNanos / 8);
+    }
+    unloadedNanos = Math.min(unloadedNanos, 2 * nanos);
+  }
+
+  private void admitWaiting() {
+    while (inFlightBytes < windowBytes && !waiting.isEmpty()) {
+      Ticket next = waiting.take();
+      admit(next);
+      executor.execute(next.onAdmitted);
+    }
+  }
+
+  private void admit(Ticket ticket) {
+    ticket.admittedAt = clock.getAsLong();
+    ticket.bytesAhead = inFlightBytes;
+    inFlightBytes += ticket.bytes;
+  }
+}
