@@ -58,6 +58,9 @@ final class PeerMessages {
           new Message.VoteRequest(5, ID, true),
           new Message.VoteResponse(5, true),
           new Message.AppendRequest(5, ID, 9, ENTRIES, 6),
+          new Message.AbridgedAppend(
+              new Message.AppendRequest(5, ID, 9, ENTRIES, 6),
+              List.of(new Message.AbridgedAppend.Reference(1, 7, -8))),
           new Message.AppendAccepted(5, 6),
           new Message.AppendRejected(5, 600, ID, 7),
           new Message.HeartbeatRequest(5, ID, 6, Optional.of(new EntryId(2, 7)), true, false, 0, 0),

@@ -29,9 +29,11 @@ final class AppendSender {
   private final HostContext host;
   private final GroupExecutors executors;
   private final GroupMetrics metrics;
+  private final EchoFilter echoes;
   private final Map<NodeId, SerialQueue> storeReads = new ConcurrentHashMap<>();
 
-  AppendSender(GroupContext<?> context) {
+  AppendSender(GroupContext<?> context, EchoFilter echoes) {
+    this.echoes = echoes;
     this.group = context.group();
     this.log = context.log();
     this.host = context.host();
@@ -95,14 +97,18 @@ final class AppendSender {
     for (int i = 0; i < entries.size(); i++) {
       long entryBytes = entries.get(i).sizeBytes();
       if (i > from && partBytes + entryBytes > host.config().appendBytesMax()) {
-        outbox.add(append.to(), group, append.request(prev, entries.subList(from, i)));
+        addPart(append, prev, entries.subList(from, i), outbox);
         prev = entries.get(i - 1).id();
         from = i;
         partBytes = 0;
       }
       partBytes += entryBytes;
     }
-    outbox.add(append.to(), group, append.request(prev, entries.subList(from, entries.size())));
+    addPart(append, prev, entries.subList(from, entries.size()), outbox);
+  }
+
+  private void addPart(Append append, EntryId prev, List<Entry> entries, OutboundBatch outbox) {
+    outbox.add(append.to(), group, echoes.abridge(append.to(), append.request(prev, entries)));
   }
 
   private void sendFromStore(Append append) {

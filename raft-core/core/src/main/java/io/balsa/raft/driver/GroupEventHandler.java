@@ -53,6 +53,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
   private final RaftCore core;
   private final GroupApplier<R> applier;
   private final AppendSender appends;
+  private final EchoFilter echoes = new EchoFilter();
   private final SnapshotSender snapshotSender;
   private final SnapshotReceiver snapshotReceiver;
   private final SnapshotCleaner snapshotCleaner;
@@ -128,7 +129,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     this.snapshotSender = snapshotSender;
     this.snapshotCleaner = new SnapshotCleaner(context, applier);
     this.snapshotReceiver = new SnapshotReceiver(context, applier, snapshotCleaner);
-    this.appends = new AppendSender(context);
+    this.appends = new AppendSender(context, echoes);
     this.kindCheck = new MemberKindCheck(context);
 
     this.clockSkewLog = new ClockSkewLog(context.host(), context.group());
@@ -201,6 +202,9 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     }
     if (commands.isEmpty()) {
       firstProposalId = id;
+    }
+    if (core.role() != Role.LEADER) {
+      context.proposals().keepCommand(id, command, context.host().config().uncommittedBytesMax());
     }
     commands.add(command);
     commandBytes += command.size();
@@ -318,7 +322,13 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
       }
     } else if (message instanceof InstallSnapshotResponse response) {
       snapshotSender.onResponse(from, response);
+    } else if (message instanceof Message.AbridgedAppend abridged) {
+      EchoFilter.complete(abridged, context.proposals())
+          .ifPresent(append -> receive(from, directory, append, now));
     } else if (!receiveForwardedChange(from, message, now)) {
+      if (message instanceof ProposeRequest request) {
+        echoes.onForwarded(from, request);
+      }
       kindCheck.onMessage(message);
 
       stepUnlessDamaged(new Input.Received(from, directory, message), now);
@@ -552,6 +562,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
       ready.sendsAfterPersist().forEach(send -> send(send, outbox));
     }
     ready.sends().forEach(send -> send(send, outbox));
+    echoes.clear();
     // The entry ids of accepted proposals must be stored before the entries are applied, so that
     // the apply thread finds the proposals.
     ready.proposals().forEach(this::decide);

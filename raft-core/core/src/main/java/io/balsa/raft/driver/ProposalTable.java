@@ -1,6 +1,7 @@
 package io.balsa.raft.driver;
 
 import io.balsa.raft.invariant.Invariant;
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.NodeStoppedException;
@@ -51,6 +52,7 @@ final class ProposalTable<R> {
   private final RecentResults<R> recent = new RecentResults<>();
 
   private long nextId;
+  private long keptCommandBytes;
   private long appliedIndex;
 
   /** The term of the last entry that {@link #onApplied} has processed. */
@@ -86,6 +88,24 @@ final class ProposalTable<R> {
     return -1;
   }
 
+  /** Keeps a new proposal's command for the {@link EchoFilter} until its outcome, unless the kept commands have reached the limit. */
+  synchronized void keepCommand(long id, Bytes command, long bytesMax) {
+    Pending<R> pending = undecided.get(id);
+    if (pending != null && keptCommandBytes < bytesMax) {
+      pending.command = command;
+      keptCommandBytes += command.size();
+    }
+  }
+
+  /** Returns the kept command of a proposal that is undecided, or was accepted at this index. */
+  synchronized @Nullable Bytes command(long id, long index) {
+    Pending<R> pending = undecided.getOrDefault(id, waiting.get(index));
+    while (pending != null && pending.id != id) {
+      pending = pending.next;
+    }
+    return pending == null ? null : pending.command;
+  }
+
   /** Processes the core's decision on consecutive proposals. Called only on the event loop. */
   void onDecision(ProposalDecision decision) {
     Callbacks<R> callbacks = new Callbacks<>();
@@ -107,10 +127,9 @@ final class ProposalTable<R> {
       EntryId first = accepted.first();
       accept(pending, new EntryId(first.term(), first.index() + offset), callbacks);
     } else if (decision instanceof ProposalDecision.Rejected rejected) {
-      callbacks.add(
-          pending.takeListener(), l -> l.onRejected(rejected.reason(), rejected.leader()));
+      callbacks.add(finish(pending), l -> l.onRejected(rejected.reason(), rejected.leader()));
     } else {
-      callbacks.add(pending.takeListener(), ProposalListener::onUnknown);
+      callbacks.add(finish(pending), ProposalListener::onUnknown);
     }
   }
 
@@ -127,7 +146,7 @@ final class ProposalTable<R> {
     }
     RecentResults.Applied<R> applied = recent.get(id.index());
     if (applied == null) {
-      callbacks.add(pending.takeListener(), ProposalListener::onUnknown);
+      callbacks.add(finish(pending), ProposalListener::onUnknown);
     } else {
       complete(pending, applied, callbacks);
     }
@@ -173,8 +192,7 @@ final class ProposalTable<R> {
   }
 
   private void supersede(Pending<R> pending, Callbacks<R> callbacks) {
-    callbacks.add(
-        pending.takeListener(), l -> l.onRejected(RejectReason.SUPERSEDED, Optional.empty()));
+    callbacks.add(finish(pending), l -> l.onRejected(RejectReason.SUPERSEDED, Optional.empty()));
   }
 
   private void onApplied(
@@ -199,9 +217,9 @@ final class ProposalTable<R> {
           applied.id());
       String refusal = applied.refusal();
       if (refusal == null) {
-        callbacks.add(pending.takeListener(), l -> l.onCommitted(applied.id(), resultOf(applied)));
+        callbacks.add(finish(pending), l -> l.onCommitted(applied.id(), resultOf(applied)));
       } else {
-        callbacks.add(pending.takeListener(), l -> l.onRefused(refusal));
+        callbacks.add(finish(pending), l -> l.onRefused(refusal));
       }
     } else {
       supersede(pending, callbacks);
@@ -239,7 +257,7 @@ final class ProposalTable<R> {
     for (Pending<R> pending : byDeadline) {
       if (pending.entry != null && pending.entry.index() <= index) {
         waiting.remove(pending.entry.index());
-        callbacks.add(pending.takeListener(), ProposalListener::onUnknown);
+        callbacks.add(finish(pending), ProposalListener::onUnknown);
       }
     }
   }
@@ -274,7 +292,7 @@ final class ProposalTable<R> {
           byDeadline.add(head);
         } else if (head.listener != null) {
           removePending(head);
-          callbacks.add(head.takeListener(), ProposalListener::onUnknown);
+          callbacks.add(finish(head), ProposalListener::onUnknown);
         }
       }
       clearUnneededResults();
@@ -293,7 +311,7 @@ final class ProposalTable<R> {
     synchronized (this) {
       stopped = reason;
       for (Pending<R> pending : byDeadline) {
-        callbacks.add(pending.takeListener(), l -> l.onStopped(reason));
+        callbacks.add(finish(pending), l -> l.onStopped(reason));
       }
       byDeadline.clear();
       undecided.clear();
@@ -301,6 +319,15 @@ final class ProposalTable<R> {
       recent.clear();
     }
     callbacks.run();
+  }
+
+  /** Releases the command. Removes and returns the listener, so that it is notified only once. */
+  private @Nullable ProposalListener<R> finish(Pending<R> pending) {
+    ProposalListener<R> listener = pending.listener;
+    keptCommandBytes -= pending.command == null ? 0 : pending.command.size();
+    pending.listener = null;
+    pending.command = null;
+    return listener;
   }
 
   private void removePending(Pending<R> pending) {
@@ -342,6 +369,7 @@ final class ProposalTable<R> {
 
     @Nullable ProposalListener<R> listener;
     @Nullable EntryId entry;
+    @Nullable Bytes command;
     @Nullable Pending<R> next;
 
     Pending(long id, long deadlineNanos, long appliedBefore, ProposalListener<R> listener) {
@@ -349,13 +377,6 @@ final class ProposalTable<R> {
       this.deadlineNanos = deadlineNanos;
       this.appliedBefore = appliedBefore;
       this.listener = listener;
-    }
-
-    /** Removes and returns the listener, so that it is notified only once. */
-    @Nullable ProposalListener<R> takeListener() {
-      ProposalListener<R> result = listener;
-      listener = null;
-      return result;
     }
   }
 

@@ -74,6 +74,32 @@ public sealed interface Message {
     }
   }
 
+  /**
+   * An append without the commands that its receiver has just forwarded, and therefore still has. The drivers of the two nodes handle
+   * it; the protocol core receives the complete append, or nothing.
+   *
+   * @param append has empty payloads in place of those commands
+   */
+  record AbridgedAppend(AppendRequest append, List<Reference> references) implements Message {
+    /**
+     * Stands for a command.
+     *
+     * @param position the position of its entry in the append, from 0
+     * @param proposalId its id in the receiver's {@link ProposeRequest}
+     * @param checksum its CRC-32C
+     */
+    public record Reference(int position, long proposalId, int checksum) {}
+
+    public AbridgedAppend {
+      references = List.copyOf(references);
+    }
+
+    @Override
+    public long term() {
+      return append.term();
+    }
+  }
+
   /** Confirms that the follower's log is durable and identical to the leader's through {@code matchIndex}. */
   record AppendAccepted(long term, long matchIndex) implements Message {}
 

@@ -16,6 +16,10 @@ final class MessageSize {
     if (message instanceof Message.AppendRequest request) {
       return ofAppend(request);
     }
+    if (message instanceof Message.AbridgedAppend abridged) {
+      return ofAppend(abridged.append())
+          + (long) COMMAND_OVERHEAD_BYTES * abridged.references().size();
+    }
     if (message instanceof Message.ProposeRequest request) {
       return ofProposal(request);
     }

@@ -155,7 +155,7 @@ final class CoreState {
             restored.hardState().term() > 0,
             nowNanos);
 
-    this.forwardedProposals = new ForwardedProposals(5 * config.electionTimeoutNanos());
+    this.forwardedProposals = new ForwardedProposals(config.proposalTimeoutNanos());
     this.term = restored.hardState().term();
     this.votedFor = restored.hardState().votedFor();
     this.lostThrough = restored.hardState().lostThrough();

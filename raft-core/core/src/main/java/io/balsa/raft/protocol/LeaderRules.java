@@ -27,6 +27,9 @@ final class LeaderRules {
   /** The number of election timeouts after which log compaction no longer waits for a silent follower. */
   private static final int SILENT_TIMEOUTS_MAX = 10;
 
+  /** A probe is repeated without proof of its loss only if so many of its size fit into one append. */
+  private static final int SMALL_PROBES_PER_APPEND = 16;
+
   private final CoreState state;
   private final RoleTransitions roles;
   private final Quiescence quiescence;
@@ -230,16 +233,27 @@ final class LeaderRules {
    * ReadIndex rounds cause many heartbeat responses.
    */
   private void checkAppends(LeaderState leader, NodeId from, Progress progress) {
+    if (progress.pendingProbeBytes() > state.config.appendBytesMax() / SMALL_PROBES_PER_APPEND
+        && state.log.hasTermAt(progress.nextIndex() - 1)) {
+      // Heartbeats overtake a large probe, so a copy for each of them could fill the link.
+      progress.onProbeChecked();
+      sendEmptyAppend(leader, from, progress);
+      return;
+    }
     progress.resumeProbing();
     boolean hasUnacknowledged =
         progress.mode() == Progress.Mode.REPLICATE
             && progress.acknowledged() < progress.nextIndex() - 1;
     if (hasUnacknowledged && state.log.hasTermAt(progress.nextIndex() - 1)) {
-      EntryId prev = state.log.idAt(progress.nextIndex() - 1);
-      sendAppend(leader, from, prev, prev, progress.commitSent());
+      sendEmptyAppend(leader, from, progress);
     } else if (hasUnacknowledged) {
       progress.onCompactedPast();
     }
+  }
+
+  private void sendEmptyAppend(LeaderState leader, NodeId to, Progress progress) {
+    EntryId prev = state.log.idAt(progress.nextIndex() - 1);
+    sendAppend(leader, to, prev, prev, progress.commitSent());
   }
 
   void onSnapshotSent(LeaderState leader, Input.SnapshotSent input) {

@@ -109,7 +109,9 @@ public final class ProtocolPrinter {
   }
 
   private static String replicationMessage(Message message) {
-    if (message instanceof Message.AppendRequest request) {
+    if (message instanceof Message.AbridgedAppend abridged) {
+      return replicationMessage(abridged.append()) + " references=" + abridged.references().size();
+    } else if (message instanceof Message.AppendRequest request) {
       return "Append t"
           + request.term()
           + " prev="

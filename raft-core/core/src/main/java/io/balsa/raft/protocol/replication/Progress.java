@@ -42,6 +42,12 @@ public final class Progress {
   /** In PROBE: whether the leader must wait for a response before it sends another append. */
   private boolean probeSent;
 
+  /** In PROBE: the size of the entries in the newest probe. */
+  private long probeBytes;
+
+  /** In PROBE: whether an append without entries has followed the newest probe, to check whether that was lost. */
+  private boolean isProbeChecked;
+
   /**
    * In PROBE: the lowest index that a response to the newest probe can acknowledge. A response with a lower index
    * belongs to an earlier append.
@@ -241,6 +247,8 @@ public final class Progress {
     if (mode == Mode.PROBE) {
       probeSent = true;
       probeAckMin = Math.min(lastIndex, nextIndex);
+      probeBytes = bytes;
+      isProbeChecked = false;
     } else if (lastIndex >= nextIndex) {
       inflights.add(lastIndex, bytes);
       nextIndex = lastIndex + 1;
@@ -258,6 +266,8 @@ public final class Progress {
       incomingSnapshotIndex = 0;
       nextIndex = acknowledged + 1;
       inflights.clear();
+    } else if (isProbeChecked && index == nextIndex - 1) {
+      resumeProbing(); // The check has arrived without the probe.
     }
   }
 
@@ -284,6 +294,16 @@ public final class Progress {
       appendsCheckedAt = now;
     }
     return isDue;
+  }
+
+  /** Returns the size of the entries in a probe that awaits its response; 0 if there is none. */
+  public long pendingProbeBytes() {
+    return mode == Mode.PROBE && probeSent ? probeBytes : 0;
+  }
+
+  /** Records an append without entries after the pending probe. If only this append is acknowledged, the probe is repeated. */
+  public void onProbeChecked() {
+    isProbeChecked = true;
   }
 
   /** Permits another probe, because the previous one may have been lost. */
@@ -339,6 +359,8 @@ public final class Progress {
     mode = Mode.PROBE;
     nextIndex = index;
     probeAckMin = index;
+    probeBytes = 0;
+    isProbeChecked = false;
     probeSent = false;
     inflights.clear();
   }

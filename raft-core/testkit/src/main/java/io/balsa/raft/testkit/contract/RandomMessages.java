@@ -22,11 +22,12 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 
 /** Generates valid messages of every kind. The same seed generates the same messages. Not thread-safe. */
 public final class RandomMessages {
   /** The number of message kinds. */
-  public static final int KINDS = 21;
+  public static final int KINDS = 22;
 
   private static final int PAYLOAD_BYTES_MAX = 200;
   private static final int LIST_SIZE_MAX = 6;
@@ -89,6 +90,7 @@ public final class RandomMessages {
       case 18 -> new Message.Introduction(bytes());
       case 19 -> new Message.Contradiction(number());
       case 20 -> new Message.Outvoted(number(), random.nextLong(), List.copyOf(nodes("voter-")));
+      case 21 -> abridgedAppend();
       default -> throw new AssertionError("there is no kind " + kind);
     };
   }
@@ -103,7 +105,19 @@ public final class RandomMessages {
         : new Message.PreVoteResponse(term, proposedTerm, granted);
   }
 
-  private Message appendRequest() {
+  private Message abridgedAppend() {
+    Message.AppendRequest append = appendRequest();
+    return new Message.AbridgedAppend(
+        append,
+        IntStream.range(0, append.entries().size())
+            .filter(position -> append.entries().get(position).kind() == Entry.Kind.COMMAND)
+            .mapToObj(
+                position ->
+                    new Message.AbridgedAppend.Reference(position, number(), random.nextInt()))
+            .toList());
+  }
+
+  private Message.AppendRequest appendRequest() {
     EntryId prev = new EntryId(number() / 2, number() / 2);
     List<Entry> entries = new ArrayList<>();
     long term = prev.term();

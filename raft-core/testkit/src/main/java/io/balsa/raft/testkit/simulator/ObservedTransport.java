@@ -42,6 +42,10 @@ final class ObservedTransport extends SimTransport {
   }
 
   private void check(NodeId to, Message message) {
+    if (message instanceof Message.AbridgedAppend abridged) {
+      check(to, abridged.append());
+      return;
+    }
     simulation.invariants().onSent(life.node(), to, message);
     if (message instanceof Message.AppendRequest append) {
       simulation.memberships().onSent(append);

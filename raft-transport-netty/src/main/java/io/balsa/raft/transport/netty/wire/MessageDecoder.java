@@ -12,6 +12,7 @@ import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.transport.netty.wire.proto.WireAbridgedAppend;
 import io.balsa.raft.transport.netty.wire.proto.WireAppendAccepted;
 import io.balsa.raft.transport.netty.wire.proto.WireAppendRejected;
 import io.balsa.raft.transport.netty.wire.proto.WireAppendRequest;
@@ -60,6 +61,7 @@ final class MessageDecoder {
       case VOTE_REQUEST -> voteRequest(wire.getVoteRequest());
       case VOTE_RESPONSE -> voteResponse(wire.getVoteResponse());
       case APPEND_REQUEST -> appendRequest(wire.getAppendRequest());
+      case ABRIDGED_APPEND -> abridgedAppend(wire.getAbridgedAppend());
       case APPEND_ACCEPTED -> appendAccepted(wire.getAppendAccepted());
       case APPEND_REJECTED -> appendRejected(wire.getAppendRejected());
       case HEARTBEAT_REQUEST -> heartbeatRequest(wire.getHeartbeatRequest());
@@ -104,7 +106,25 @@ final class MessageDecoder {
     return new Message.VoteResponse(term(w.getTerm()), w.getGranted());
   }
 
-  private static Message appendRequest(WireAppendRequest w) throws WireFormatException {
+  private static Message abridgedAppend(WireAbridgedAppend w) throws WireFormatException {
+    Message.AppendRequest append = appendRequest(w.getAppend());
+    List<Message.AbridgedAppend.Reference> references = new ArrayList<>(w.getReferencesCount());
+    for (WireAbridgedAppend.Reference reference : w.getReferencesList()) {
+      int position = reference.getPosition();
+      if (position < 0
+          || position >= append.entries().size()
+          || append.entries().get(position).kind() != Entry.Kind.COMMAND) {
+        throw new WireFormatException("an abridged append has no command at position " + position);
+      }
+      references.add(
+          new Message.AbridgedAppend.Reference(
+              position, reference.getProposalId(), reference.getChecksum()));
+    }
+    return new Message.AbridgedAppend(append, references);
+  }
+
+  private static Message.AppendRequest appendRequest(WireAppendRequest w)
+      throws WireFormatException {
     long term = term(w.getTerm());
     EntryId prev = id(w.hasPrev(), w.getPrev(), "prev");
     List<Entry> entries = new ArrayList<>(w.getEntriesCount());

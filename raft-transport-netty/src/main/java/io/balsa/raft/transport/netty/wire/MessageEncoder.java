@@ -7,6 +7,7 @@ import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.transport.netty.wire.proto.WireAbridgedAppend;
 import io.balsa.raft.transport.netty.wire.proto.WireAppendAccepted;
 import io.balsa.raft.transport.netty.wire.proto.WireAppendRejected;
 import io.balsa.raft.transport.netty.wire.proto.WireAppendRequest;
@@ -57,6 +58,8 @@ final class MessageEncoder {
           WireVoteResponse.newBuilder().setTerm(m.term()).setGranted(m.granted()));
     } else if (message instanceof Message.AppendRequest m) {
       return wire.setAppendRequest(append(m));
+    } else if (message instanceof Message.AbridgedAppend m) {
+      return wire.setAbridgedAppend(abridged(m));
     } else if (message instanceof Message.AppendAccepted m) {
       return wire.setAppendAccepted(
           WireAppendAccepted.newBuilder().setTerm(m.term()).setMatchIndex(m.matchIndex()));
@@ -143,6 +146,19 @@ final class MessageEncoder {
       propose.addCommands(PayloadBytes.toWire(command));
     }
     return propose;
+  }
+
+  private static WireAbridgedAppend.Builder abridged(Message.AbridgedAppend m) {
+    WireAbridgedAppend.Builder abridged =
+        WireAbridgedAppend.newBuilder().setAppend(append(m.append()));
+    for (Message.AbridgedAppend.Reference reference : m.references()) {
+      abridged.addReferences(
+          WireAbridgedAppend.Reference.newBuilder()
+              .setPosition(reference.position())
+              .setProposalId(reference.proposalId())
+              .setChecksum(reference.checksum()));
+    }
+    return abridged;
   }
 
   private static WireAppendRequest.Builder append(Message.AppendRequest m) {
