@@ -75,7 +75,10 @@ public interface Transport extends AutoCloseable {
     return OptionalInt.empty();
   }
 
-  /** Sends the messages in order, with one flush. Called on any thread. */
+  /**
+   * Sends the messages with one flush, and those of one type in order. Heartbeats, votes and acknowledgements should overtake entries and
+   * snapshots, or a full link delays reads. Called on any thread.
+   */
   void send(NodeId to, List<GroupMessage> messages);
 
   /**

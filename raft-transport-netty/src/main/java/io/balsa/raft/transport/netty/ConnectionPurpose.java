@@ -1,20 +1,47 @@
 package io.balsa.raft.transport.netty;
 
+import io.balsa.raft.message.Message;
 import io.balsa.raft.transport.netty.wire.WireFormatException;
 
 /** The purpose of a connection. Each purpose has its own connection, so that none waits behind the data of another. */
 enum ConnectionPurpose {
-  /** Carries all messages except snapshot chunks. Opened when the transport starts, and reopened after a loss. */
+  /** Carries the messages that no other connection takes. Opened when the transport starts, and reopened after a loss. */
   MESSAGES(1),
   /** Carries snapshot chunks. Opened when the first snapshot chunk is sent. */
   BULK(2),
   /** Carries the application's requests and their responses. Opened when the first request is sent. */
-  REQUESTS(3);
+  REQUESTS(3),
+  /**
+   * Carries heartbeats, votes and acknowledgements past the entries and proposals in {@link #MESSAGES}. Opened when the first of those is
+   * sent. While it isn't open, {@link #MESSAGES} carries everything, so no message waits for its handshake.
+   */
+  CONTROL(4);
 
   private final int code;
 
   ConnectionPurpose(int code) {
     this.code = code;
+  }
+
+  /** Returns the best connection for a message. Those that must not overtake an append, such as the notice of a removal, stay with it. */
+  static ConnectionPurpose of(Message message) {
+    if (message instanceof Message.InstallSnapshotRequest) {
+      return BULK;
+    }
+    boolean followsLog =
+        carriesLog(message)
+            || message instanceof Message.ProposeAccepted
+            || message instanceof Message.TimeoutNow
+            || (message instanceof Message.PreVoteResponse response
+                && response.excludedBy().isPresent());
+    return followsLog ? MESSAGES : CONTROL;
+  }
+
+  /** Returns whether the message can contain commands. */
+  static boolean carriesLog(Message message) {
+    return message instanceof Message.AppendRequest
+        || message instanceof Message.AbridgedAppend
+        || message instanceof Message.ProposeRequest;
   }
 
   int code() {
@@ -26,6 +53,7 @@ enum ConnectionPurpose {
       case 1 -> MESSAGES;
       case 2 -> BULK;
       case 3 -> REQUESTS;
+      case 4 -> CONTROL;
       default -> throw new WireFormatException("unknown connection purpose code " + code);
     };
   }

@@ -35,8 +35,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A transport over TCP or Unix sockets, encrypted if {@link NettyTransportBuilder#tls} is set. Each host opens up to three connections
- * to every peer: for messages, for snapshots, and for the application's {@linkplain #request requests}.
+ * A transport over TCP or Unix sockets, encrypted if {@link NettyTransportBuilder#tls} is set. Each host opens up to four connections
+ * to every peer: for entries, for the small messages that must not wait behind them, for snapshots, and for the application's {@linkplain #request requests}.
  *
  * <p>Thread-safe. A single I/O thread serves all connections and delivers messages to the host, unless
  * {@link NettyTransportBuilder#ioThreads} is set. {@link #start} throws {@link InvalidConfigException} if the transport

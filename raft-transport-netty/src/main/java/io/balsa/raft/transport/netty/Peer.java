@@ -1,7 +1,6 @@
 package io.balsa.raft.transport.netty;
 
 import io.balsa.raft.message.GroupMessage;
-import io.balsa.raft.message.Message;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
 import io.netty.channel.EventLoopGroup;
@@ -18,6 +17,8 @@ final class Peer {
   private final PeerConnection messages;
   private final PeerConnection bulk;
   private final PeerConnection requests;
+  private final PeerConnection control;
+  private final List<PeerConnection> all;
 
   /** The peer's id, addresses and counters. */
   record Target(NodeId id, AddressRotation addresses, PeerCounters counters) {}
@@ -28,6 +29,8 @@ final class Peer {
     messages = new PeerConnection(target, ConnectionPurpose.MESSAGES, settings, loops.next());
     bulk = new PeerConnection(target, ConnectionPurpose.BULK, settings, loops.next());
     requests = new PeerConnection(target, ConnectionPurpose.REQUESTS, settings, loops.next());
+    control = new PeerConnection(target, ConnectionPurpose.CONTROL, settings, loops.next());
+    all = List.of(messages, bulk, requests, control);
   }
 
   String endpoint() {
@@ -37,9 +40,7 @@ final class Peer {
   /** Uses another endpoint from the next connection attempt on. Open connections stay open. */
   void moveTo(String endpoint, List<Address> parsed) {
     addresses.moveTo(endpoint, parsed);
-    messages.onMoved();
-    bulk.onMoved();
-    requests.onMoved();
+    all.forEach(PeerConnection::onMoved);
   }
 
   void suggest(String claimed) {
@@ -83,43 +84,43 @@ final class Peer {
   }
 
   void retryNow() {
-    messages.retryNow();
-    bulk.retryNow();
-    requests.retryNow();
+    all.forEach(PeerConnection::retryNow);
   }
 
   void send(List<GroupMessage> batch) {
-    if (!hasBulk(batch)) {
-      messages.send(batch);
-      return;
+    int from = 0;
+    PeerConnection current = connectionFor(batch.get(0));
+    for (int to = 1; to < batch.size(); to++) {
+      PeerConnection next = connectionFor(batch.get(to));
+      if (next != current) {
+        current.send(batch.subList(from, to));
+        current = next;
+        from = to;
+      }
     }
-    List<GroupMessage> small = batch.stream().filter(message -> !isBulk(message)).toList();
-    if (!small.isEmpty()) {
-      messages.send(small);
+    current.send(batch.subList(from, batch.size()));
+  }
+
+  /** Heartbeats stop while the connection for entries is down, so that a leader that can't replicate doesn't look healthy. */
+  private PeerConnection connectionFor(GroupMessage message) {
+    ConnectionPurpose purpose = ConnectionPurpose.of(message.message());
+    if (purpose == ConnectionPurpose.BULK) {
+      return bulk;
+    } else if (!messages.isReady()) {
+      return messages;
+    } else if (purpose == ConnectionPurpose.CONTROL) {
+      return control.isReady() ? control : messages;
+    } else if (ConnectionPurpose.carriesLog(message.message())) {
+      control.open();
     }
-    bulk.send(batch.stream().filter(Peer::isBulk).toList());
+    return messages;
   }
 
   CompletableFuture<Bytes> request(Bytes request, Duration timeout) {
     return requests.request(request, timeout);
   }
 
-  private static boolean hasBulk(List<GroupMessage> batch) {
-    for (GroupMessage message : batch) {
-      if (isBulk(message)) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  private static boolean isBulk(GroupMessage message) {
-    return message.message() instanceof Message.InstallSnapshotRequest;
-  }
-
   void close() {
-    messages.close();
-    bulk.close();
-    requests.close();
+    all.forEach(PeerConnection::close);
   }
 }

@@ -150,6 +150,9 @@ final class PeerConnection {
   }
 
   void open() {
+    if (state != State.IDLE) {
+      return;
+    }
     runOnLoop(
         () -> {
           if (state == State.IDLE) {

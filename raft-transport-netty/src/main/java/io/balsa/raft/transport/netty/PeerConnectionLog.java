@@ -75,6 +75,13 @@ final class PeerConnectionLog {
     Level level = problem(at).onFailure(failure.text(), failure.patience(), System.nanoTime());
     if (purpose == ConnectionPurpose.REQUESTS) { // The caller receives the reason.
       log.debug("{}: can't send requests to peer {} at {}: {}", self, peer, at, failure.text());
+    } else if (purpose == ConnectionPurpose.CONTROL) { // The message connection takes its place.
+      log.debug(
+          "{}: can't open the control connection to peer {} at {}: {}",
+          self,
+          peer,
+          at,
+          failure.text());
     } else if (lostBecause != null && !isMember) {
       ended();
     } else if (level == Level.WARN && isMember) {
