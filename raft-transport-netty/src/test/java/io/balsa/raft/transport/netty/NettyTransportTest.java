@@ -56,8 +56,7 @@ final class NettyTransportTest {
     NettyTransport b = start(B, heard);
     NettyTransport a = start(A, new RecordingInbound());
     join(a, b);
-    sendUntilHeard(a, heard);
-    assertThat(a.stats().peer(B).orElseThrow().connectionsOpened()).isEqualTo(1);
+    await(() -> a.stats().peer(B).orElseThrow().connectionsOpened() == 1, a);
 
     Message chunk =
         new Message.InstallSnapshotRequest(
