@@ -6,7 +6,9 @@ import io.balsa.raft.spi.Transport;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +25,7 @@ public class SimTransport implements Transport {
   private final boolean reportsFailures;
   private final Map<NodeId, String> endpoints = new TreeMap<>();
   private final Map<NodeId, String> callers = new TreeMap<>();
+  private final Set<NodeId> released = new TreeSet<>();
   private @Nullable Inbound inbound;
   @Nullable ClientHandler clients;
 
@@ -44,7 +47,19 @@ public class SimTransport implements Transport {
     String known = endpoint(peer).or(() -> askPeersFor(peer)).orElse(null);
     return known == null || listener(known, peer) != null
         ? known
-        : callers.getOrDefault(peer, known);
+        : connectedFrom(peer).orElse(callers.getOrDefault(peer, known));
+  }
+
+  /** The Netty transport connects to each peer that it knows, even if it has no message for it. */
+  private Optional<String> connectedFrom(NodeId peer) {
+    return network.transports.values().stream()
+        .filter(
+            other -> other.self.equals(peer) && other.isOpen() && !other.released.contains(self))
+        .filter(other -> process.host().equals(other.endpoints.get(self)))
+        .map(other -> other.process.host())
+        .filter(host -> !network.isCut(host, process.host()))
+        .sorted()
+        .findFirst();
   }
 
   private Optional<String> askPeersFor(NodeId unknown) {
@@ -84,6 +99,16 @@ public class SimTransport implements Transport {
   @Override
   public void setEndpoint(NodeId peer, String endpoint) {
     endpoints.put(peer, endpoint);
+  }
+
+  @Override
+  public void retainPeer(NodeId peer) {
+    released.remove(peer);
+  }
+
+  @Override
+  public void releasePeer(NodeId peer) {
+    released.add(peer);
   }
 
   private Optional<String> endpoint(NodeId peer) {
