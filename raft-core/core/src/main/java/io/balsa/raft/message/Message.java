@@ -168,10 +168,13 @@ public sealed interface Message {
   /**
    * Tells a member whose history contradicts the leader's which members continue without it.
    *
-   * @param directory the receiver's directory that holds the other history
+   * @param directory the receiver's directory that holds the other history, or {@link #WHOLE_QUORUM}
    * @param supporters the leader, and the voters in contact that store entries of its term
    */
   record Outvoted(long term, long directory, List<NodeId> supporters) implements Message {
+    /** Addresses a leader, which passes it on to its followers. The supporters are then the voters of the other history. */
+    public static final long WHOLE_QUORUM = 0;
+
     public Outvoted {
       supporters = List.copyOf(supporters);
     }

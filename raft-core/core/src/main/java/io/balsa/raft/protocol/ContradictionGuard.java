@@ -40,6 +40,9 @@ final class ContradictionGuard {
    *
    * A leader's word alone isn't enough, because it may have returned to a membership in which it was the only voter. In the
    * opposite case, the supporters are unknown to the follower. It then keeps its data, but no longer campaigns.
+   *
+   * Its other voters may be a quorum without it, and then both histories continue. Only this follower hears both leaders. If its own
+   * history has committed since an earlier verdict, it therefore returns the verdict, and the other quorum yields as a whole.
    */
 
   private final CoreState state;
@@ -47,6 +50,9 @@ final class ContradictionGuard {
 
   /** The latest term whose leader this node refuses; negative if there is none. */
   private long refusedTerm = -1;
+
+  /** The term of the first verdict that hasn't stopped this node. */
+  private long outvotedInTerm = Long.MAX_VALUE;
 
   ContradictionGuard(CoreState state, RoleTransitions roles) {
     this.state = state;
@@ -70,6 +76,10 @@ final class ContradictionGuard {
       // The new term deposes both.
       roles.becomeFollower(state.term() + 1, Optional.empty());
       return true;
+    }
+    if (message instanceof Outvoted verdict && verdict.directory() == Outvoted.WHOLE_QUORUM) {
+      onQuorumOutvoted(from, verdict);
+      return false;
     }
     boolean isSameHistory =
         state.role instanceof LeaderState leader
@@ -194,13 +204,39 @@ final class ContradictionGuard {
               .formatted(finding(leader), supporters));
     }
     refuseLeader();
-    if (2 * supporters.size() > own.voters().size() && state.hasRecoveredLog()) {
-      // Its own quorum would serve a second history, also after a restart.
+    outvotedInTerm = Math.min(outvotedInTerm, state.term());
+    if (state.log.termAt(state.positions.commitIndex()) > outvotedInTerm) {
+      state.outbox.send(
+          leader, new Outvoted(state.term(), Outvoted.WHOLE_QUORUM, List.copyOf(own.voters())));
+    } else if (2 * supporters.size() > own.voters().size()) {
+      stopCampaigning();
+    }
+    reportSplit(leader, supporters, own);
+  }
+
+  /** If a follower misses the verdict and is elected, the member that hears both leaders repeats it. */
+  private void onQuorumOutvoted(NodeId from, Outvoted verdict) {
+    if (state.role instanceof LeaderState leader && leader.dissents.containsKey(from)) {
+      leader.progress.keySet().forEach(member -> state.outbox.send(member, verdict));
+    } else if (!state.role.leader().equals(Optional.of(from))) {
+      return;
+    }
+    roles.clearLeader(roles.becomeFollower(state.term(), Optional.empty()));
+    stopCampaigning();
+    reportSplit("another quorum", verdict.supporters(), state.membership());
+  }
+
+  /** Keeps this node's quorum from serving a second history, also after a restart. */
+  private void stopCampaigning() {
+    if (state.hasRecoveredLog()) {
       state.recordLostThrough(new EntryId(state.term(), state.log.lastIndex() + 1));
     }
+  }
+
+  private void reportSplit(Object other, List<NodeId> supporters, Membership own) {
     state.reportProblem(
         "%s. %s follow that history, but are no majority of this node's voters %s. To keep that history, start this node with an empty directory. To keep this one, stop those members; if no leader appears, recover the cluster from this node"
-            .formatted(finding(leader), supporters, own.voters()));
+            .formatted(finding(other), supporters, own.voters()));
   }
 
   private String finding(Object other) {

@@ -426,10 +426,18 @@ public record ClusterView(
     }
   }
 
-  private static void addProblem(String group, Copy copy, List<String> pending) {
+  private void addProblem(String group, Copy copy, List<String> pending) {
     String replica = "the replica of " + group + " on " + copy.host();
     if (!copy.report().getFailure().isEmpty()) {
       pending.add(replica + " has stopped: " + copy.report().getFailure());
+      if (!ready(Metadata.GROUP).isEmpty() && !metadata().hosts().containsKey(copy.host())) {
+        // No leader contacts this host, so none would confirm a repair.
+        pending.add(
+            copy.host()
+                + " is no host of the cluster. Stop it. To add "
+                + copy.host()
+                + ", start it with an empty directory");
+      }
     } else if (!copy.report().getStall().isEmpty()) {
       pending.add(replica + " is stalled: " + copy.report().getStall());
     } else if (!copy.report().getProblem().isEmpty()) {

@@ -1,26 +1,37 @@
 package io.balsa.raft.server.host;
 
 import io.balsa.raft.NodeStatus;
+import io.balsa.raft.RaftNode;
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.message.Message;
 import io.balsa.raft.model.DataCorruptionException;
+import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.server.metadata.Metadata;
 import java.util.Collection;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the replicas on a rolled-back disk out of elections until they have caught up (decision 85). One group's leader has proved
- * the rollback, and the others may lack acknowledged entries too. A restart ends all abstentions. Any thread may ask.
+ * the rollback, and the others may lack acknowledged entries too. A restart ends these abstentions. Any thread may ask.
+ *
+ * <p>A host whose metadata has lost its leader to another history takes no part in any other group. In that history, the group may have
+ * none of its present voters, so no replica would notice that both serve.
  */
 final class Abstentions {
   private static final Logger log = LoggerFactory.getLogger(Abstentions.class);
 
+  /** The election timeouts without a leader after which a contradiction in the metadata counts as lasting. */
+  private static final int SPLIT_TIMEOUTS = 4;
+
   private final Map<Long, Replica> suspects = new ConcurrentHashMap<>();
   private final NodeId self;
   private boolean isRolledBack;
+  private volatile boolean isSplitOff;
 
   Abstentions(NodeId self) {
     this.self = self;
@@ -38,6 +49,23 @@ final class Abstentions {
     suspects.values().removeIf(replica -> !replica.isRunning() || isCurrent(replica));
   }
 
+  /** Called like {@link #update}, with the replica of the metadata if it is open. */
+  void updateSplit(@Nullable Replica metadata, long now, long electionNanos) {
+    boolean wasSplitOff = isSplitOff;
+    isSplitOff =
+        metadata != null
+            && metadata.isRunning()
+            && !metadata.isBlank()
+            && metadata.node().flatMap(RaftNode::problem).isPresent()
+            && metadata.status().leader().isEmpty()
+            && now - metadata.leaderSeenAt().get() > SPLIT_TIMEOUTS * electionNanos;
+    if (isSplitOff && !wasSplitOff) {
+      log.error(
+          "{}: other hosts have another history of the metadata; its replicas take no part in their groups until the metadata has a leader. See the cluster's status",
+          self);
+    }
+  }
+
   /** A replica that was outvoted proves nothing, because its disk may be the only intact one. */
   private static boolean provesRollback(Replica replica) {
     return replica.damage().orElse(null) instanceof DataCorruptionException.RolledBack;
@@ -51,17 +79,26 @@ final class Abstentions {
         : status.leader().isPresent() && status.lastTerm() == status.term();
   }
 
+  boolean isSplitOff() {
+    return isSplitOff;
+  }
+
   boolean isEmpty() {
-    return suspects.isEmpty();
+    return suspects.isEmpty() && !isSplitOff;
   }
 
   boolean contains(long group) {
     return suspects.containsKey(group);
   }
 
-  /** Returns whether an incoming message would let an abstaining replica vote, or be elected. */
+  /** Returns whether an incoming message would let an abstaining replica vote or be elected, or a split-off one take part. */
   boolean blocks(GroupMessage received) {
     Message message = received.message();
+    if (isSplitOff
+        && received.group().value() != Metadata.GROUP
+        && !received.group().equals(GroupId.HOST)) {
+      return true;
+    }
     return contains(received.group().value())
         && (message instanceof Message.PreVoteRequest
             || message instanceof Message.PreVoteResponse

@@ -3,6 +3,7 @@ package io.balsa.raft.server.host;
 import io.balsa.raft.lifecycle.DirectoryRepair;
 import io.balsa.raft.lifecycle.QuorumProbe;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +32,12 @@ final class ReplicaRepairs {
 
   /** Takes the next step for each damaged replica. */
   void advance() {
-    server.transport().abstentions().update(replicas.open.values());
+    Abstentions abstentions = server.transport().abstentions();
+    abstentions.update(replicas.open.values());
+    abstentions.updateSplit(
+        replicas.open.get(Metadata.GROUP),
+        server.runtime().nanoTime(),
+        server.settings().config().electionTimeoutNanos());
     Map<Long, QuorumProbe> probes = server.transport().probes();
     Set<Long> damaged = replicas.damaged();
     probes.keySet().retainAll(damaged);

@@ -349,6 +349,8 @@ final class Replicas {
   Optional<String> whyNotReady(Metadata metadata) {
     if (failures.containsKey(Metadata.GROUP)) {
       return Optional.of("its replica of " + Metadata.NAME + " is damaged");
+    } else if (server.transport().abstentions().isSplitOff()) {
+      return Optional.of("other hosts have another history; see RaftAdmin.status");
     } else if (metadata.host(server.name()).getDirectory() != host.identity().directory()) {
       return Optional.of(
           "it hasn't joined a cluster; see RaftAdmin.bootstrap and addHost, or, after a loss of data, refillEmptyDirectory");
