@@ -172,7 +172,7 @@ public sealed interface Message {
    * @param supporters the leader, and the voters in contact that store entries of its term
    */
   record Outvoted(long term, long directory, List<NodeId> supporters) implements Message {
-    /** Addresses a leader, which passes it on to its followers. The supporters are then the voters of the other history. */
+    /** Addresses all members of a history; a leader passes it on. The supporters are then the voters of the other history. */
     public static final long WHOLE_QUORUM = 0;
 
     public Outvoted {

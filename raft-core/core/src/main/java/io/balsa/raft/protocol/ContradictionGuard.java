@@ -25,6 +25,8 @@ import io.balsa.raft.protocol.quorum.JointQuorum;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 
 /** Keeps two histories of one group apart, and stops the member that disagrees with the majority (decision 85). */
 final class ContradictionGuard {
@@ -42,8 +44,11 @@ final class ContradictionGuard {
    * opposite case, the supporters are unknown to the follower. It then keeps its data, but no longer campaigns.
    *
    * Its other voters may be a quorum without it, and then both histories continue. Only this follower hears both leaders. If its own
-   * history has committed since an earlier verdict, it therefore returns the verdict, and the other quorum yields as a whole.
+   * history has committed since an earlier verdict, it therefore tells the smaller quorum to yield as a whole.
    */
+
+  /** The election timeouts for which a commit shows that a history has a quorum. */
+  private static final int RECENT_TIMEOUTS = 10;
 
   private final CoreState state;
   private final RoleTransitions roles;
@@ -51,8 +56,13 @@ final class ContradictionGuard {
   /** The latest term whose leader this node refuses; negative if there is none. */
   private long refusedTerm = -1;
 
-  /** The term of the first verdict that hasn't stopped this node. */
+  /** The term and the time of the first recent verdict that hasn't stopped this node. */
   private long outvotedInTerm = Long.MAX_VALUE;
+
+  private long outvotedAt;
+
+  /** The members that have excluded this node in another history, since it last committed an entry. */
+  private final Set<NodeId> excluders = new TreeSet<>();
 
   ContradictionGuard(CoreState state, RoleTransitions roles) {
     this.state = state;
@@ -181,6 +191,13 @@ final class ContradictionGuard {
     if (!contradicts(other.latestStart(), other)) {
       return false;
     }
+    if (state.problem().isEmpty()) {
+      excluders.clear();
+    }
+    excluders.add(from);
+    if (state.quorum().isMetBy(excluders::contains)) {
+      stopCampaigning();
+    }
     state.reportProblem(
         finding(from)
             + ". This node is no member in that history. To keep that history, add this node there with an empty directory. To keep this one, recover the cluster from this node");
@@ -204,22 +221,45 @@ final class ContradictionGuard {
               .formatted(finding(leader), supporters));
     }
     refuseLeader();
-    outvotedInTerm = Math.min(outvotedInTerm, state.term());
-    if (state.log.termAt(state.positions.commitIndex()) > outvotedInTerm) {
-      state.outbox.send(
-          leader, new Outvoted(state.term(), Outvoted.WHOLE_QUORUM, List.copyOf(own.voters())));
+    if (outvotedInTerm > state.term()
+        || state.now - outvotedAt > RECENT_TIMEOUTS * state.config.electionTimeoutNanos()) {
+      outvotedInTerm = state.term();
+      outvotedAt = state.now;
+    }
+    if (state.log.termAt(state.positions.commitIndex()) > outvotedInTerm
+        && state.hasRecoveredLog()) {
+      arbitrate(leader, supporters, own);
     } else if (2 * supporters.size() > own.voters().size()) {
       stopCampaigning();
     }
     reportSplit(leader, supporters, own);
   }
 
+  /** Tells the smaller of two quorums to yield. This node's history wins a tie. */
+  private void arbitrate(NodeId otherLeader, List<NodeId> supporters, Membership own) {
+    if (supporters.size() > own.voters().size()) {
+      tellMembers(new Outvoted(state.term(), Outvoted.WHOLE_QUORUM, supporters));
+      stopCampaigning();
+    } else {
+      state.outbox.send(
+          otherLeader,
+          new Outvoted(state.term(), Outvoted.WHOLE_QUORUM, List.copyOf(own.voters())));
+    }
+  }
+
+  private void tellMembers(Outvoted verdict) {
+    state.membership().members().stream()
+        .filter(member -> !member.equals(state.self()))
+        .forEach(member -> state.outbox.send(member, verdict));
+  }
+
   /** If a follower misses the verdict and is elected, the member that hears both leaders repeats it. */
   private void onQuorumOutvoted(NodeId from, Outvoted verdict) {
-    if (state.role instanceof LeaderState leader && leader.dissents.containsKey(from)) {
-      leader.progress.keySet().forEach(member -> state.outbox.send(member, verdict));
-    } else if (!state.role.leader().equals(Optional.of(from))) {
+    if (!state.membership().contains(from) || refusedTerm == state.term()) {
       return;
+    }
+    if (state.role instanceof LeaderState) {
+      tellMembers(verdict);
     }
     roles.clearLeader(roles.becomeFollower(state.term(), Optional.empty()));
     stopCampaigning();

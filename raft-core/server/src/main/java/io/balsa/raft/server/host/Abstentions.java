@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * Keeps the replicas on a rolled-back disk out of elections until they have caught up (decision 85). One group's leader has proved
  * the rollback, and the others may lack acknowledged entries too. A restart ends these abstentions. Any thread may ask.
  *
- * <p>A host whose metadata has lost its leader to another history takes no part in any other group. In that history, the group may have
+ * <p>A host whose metadata has yielded to another history takes no part in any other group. In that history, the group may have
  * none of its present voters, so no replica would notice that both serve.
  */
 final class Abstentions {
@@ -49,7 +49,7 @@ final class Abstentions {
     suspects.values().removeIf(replica -> !replica.isRunning() || isCurrent(replica));
   }
 
-  /** Called like {@link #update}, with the replica of the metadata if it is open. */
+  /** Called like {@link #update}. A replica that has yielded votes as if its log were longer; the word of one host doesn't cause that. */
   void updateSplit(@Nullable Replica metadata, long now, long electionNanos) {
     boolean wasSplitOff = isSplitOff;
     isSplitOff =
@@ -58,6 +58,7 @@ final class Abstentions {
             && !metadata.isBlank()
             && metadata.node().flatMap(RaftNode::problem).isPresent()
             && metadata.status().leader().isEmpty()
+            && metadata.status().lastForVoting().index() > metadata.status().lastIndex()
             && now - metadata.leaderSeenAt().get() > SPLIT_TIMEOUTS * electionNanos;
     if (isSplitOff && !wasSplitOff) {
       log.error(
