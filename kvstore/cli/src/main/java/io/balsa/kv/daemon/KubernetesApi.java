@@ -6,7 +6,9 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
+import io.balsa.kv.model.StartupException;
 import io.balsa.kv.server.config.StatefulSetApi;
+import io.balsa.kv.server.config.StatefulSetApi.Recorded;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -88,7 +90,11 @@ final class KubernetesApi implements StatefulSetApi {
         record
             .field("data", KEY)
             .filter(text -> text.equals(LOST) || text.matches("[0-9a-f]{1,16}"))
-            .orElseThrow(() -> new IOException("the ConfigMap " + name + " has no valid " + KEY));
+            .orElseThrow(
+                () ->
+                    new StartupException(
+                        "%s in the ConfigMap %s must be a cluster's id or '%s'"
+                            .formatted(KEY, name, LOST)));
     return Optional.of(
         new Recorded(
             id.equals(LOST) ? Optional.empty() : Optional.of(Long.parseUnsignedLong(id, 16)),

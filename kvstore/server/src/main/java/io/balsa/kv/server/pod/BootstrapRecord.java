@@ -40,7 +40,7 @@ final class BootstrapRecord {
             .cluster();
     if (owner.isEmpty()) {
       throw new StartupException(
-          "%s. If this volume's cluster isn't lost after all, set cluster-id to %x in the ConfigMap"
+          "%s. If this volume's cluster isn't lost after all, set cluster-id to %x in the ConfigMap. If it was forced before, do so too, and start it once without that flag"
               .formatted(describeMark(), cluster));
     }
     requireSame(owner.get(), cluster);
