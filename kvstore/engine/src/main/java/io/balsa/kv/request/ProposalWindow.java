@@ -1,6 +1,8 @@
 package io.balsa.kv.request;
 
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
@@ -47,7 +49,11 @@ final class ProposalWindow {
 
   private long windowBytes = Long.MAX_VALUE;
   private long inFlightBytes;
+
+  /** The estimated time of a commit without load, and the bytes in flight when it was last measured. */
   private long unloadedNanos;
+
+  private long unloadedBytes = Long.MAX_VALUE;
 
   /** The first of the late commits that no timely one has followed. */
   private OptionalLong lateSince = OptionalLong.empty();
@@ -93,13 +99,14 @@ final class ProposalWindow {
   private void adjust(Ticket ticket, long now) {
     long nanos = Math.max(1, now - ticket.admittedAt);
     long targetNanos = 2 * unloadedNanos + TOLERANCE_NANOS;
-    long fittingBytes = (long) ((double) (ticket.bytesAhead + ticket.bytes) * targetNanos / nanos);
+    long bytes = ticket.bytesAhead + ticket.bytes;
+    long fittingBytes = (long) ((double) bytes * targetNanos / nanos);
     boolean wasUnloaded = ticket.bytesAhead < bytesMin;
     if (nanos <= targetNanos) {
       lateSince = OptionalLong.empty();
       windowBytes = Math.max(windowBytes, fittingBytes);
-    } else if (wasUnloaded) {
-      open(); // The path itself has become slower, so holding commands back gains nothing.
+    } else if (wasUnloaded && fittingBytes < unloadedBytes) {
+      open(); // Its size doesn't explain the delay, so the path itself has become slower.
     } else if (lateSince.isEmpty()) {
       lateSince = OptionalLong.of(now);
     } else if (now - lateSince.getAsLong() >= STANDING_NANOS) {
@@ -109,16 +116,19 @@ final class ProposalWindow {
     // it idle.
     if (wasUnloaded) {
       unloadedNanos = Math.max(nanos, unloadedNanos - unloadedNanos / 8);
+      unloadedBytes = bytes;
     }
     unloadedNanos = Math.min(unloadedNanos, 2 * nanos);
   }
 
   private void admitWaiting() {
+    List<Runnable> admitted = new ArrayList<>();
     while (inFlightBytes < windowBytes && !waiting.isEmpty()) {
       Ticket next = waiting.take();
       admit(next);
-      executor.execute(next.onAdmitted);
+      admitted.add(next.onAdmitted);
     }
+    admitted.forEach(executor::execute); // Last, because a closed router ends them on this thread.
   }
 
   private void admit(Ticket ticket) {

@@ -303,8 +303,8 @@ public final class RequestRouter implements AutoCloseable {
   /** Makes waiting requests fail. Must be called before the node is closed. */
   @Override
   public void close() {
-    window.open();
     retries.close();
+    window.open();
   }
 
   /**

@@ -37,6 +37,7 @@ final class ProposalWindowTest {
   /** Returns when a command of this size commits if it is proposed now. */
   private IntToLongFunction path = bytes -> now() + 20;
 
+  private long roundTrip = 60;
   private long busyFrom;
   private long busyUntil;
 
@@ -83,6 +84,18 @@ final class ProposalWindowTest {
     assertThat(large.errors).containsOnly(KvError.TOO_MANY_REQUESTS);
     assertThat(large.millis.getCount()).isGreaterThan(480);
     assertThat(small.millis.getMax()).isLessThan(500);
+  }
+
+  @Test
+  void commandThatIsLateByItsOwnSizeLeavesTheWindowClosed() {
+    roundTrip = 5;
+    useLink(10_000);
+    Writers large = new Writers(30, 1_000_000);
+    Writers medium = new Writers(1, 5000);
+    measureAfter(8, 10, large, medium);
+
+    assertThat(medium.millis.getMax()).isLessThan(600);
+    assertThat(large.millis.getCount()).isGreaterThan(90);
   }
 
   @Test
@@ -135,7 +148,7 @@ final class ProposalWindowTest {
     path =
         bytes -> {
           busyUntil = Math.max(now(), busyUntil) + bytes / bytesPerMilli;
-          return busyUntil + 60;
+          return busyUntil + roundTrip;
         };
   }
 

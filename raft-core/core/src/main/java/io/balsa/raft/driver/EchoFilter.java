@@ -71,7 +71,7 @@ final class EchoFilter {
     List<Entry> entries = new ArrayList<>(abridged.append().entries());
     for (Reference reference : abridged.references()) {
       Entry entry = entries.get(reference.position());
-      Bytes command = proposals.command(reference.proposalId(), entry.index());
+      Bytes command = proposals.takeCommand(reference.proposalId(), entry.index());
       if (command == null || checksum(command) != reference.checksum()) {
         return Optional.empty();
       }

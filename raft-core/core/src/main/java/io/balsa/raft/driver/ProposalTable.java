@@ -97,13 +97,20 @@ final class ProposalTable<R> {
     }
   }
 
-  /** Returns the kept command of a proposal that is undecided, or was accepted at this index. */
-  synchronized @Nullable Bytes command(long id, long index) {
+  /** Releases and returns the kept command of a proposal that is undecided, or was accepted at this index. */
+  synchronized @Nullable Bytes takeCommand(long id, long index) {
     Pending<R> pending = undecided.getOrDefault(id, waiting.get(index));
     while (pending != null && pending.id != id) {
       pending = pending.next;
     }
-    return pending == null ? null : pending.command;
+    return pending == null ? null : releaseCommand(pending);
+  }
+
+  private @Nullable Bytes releaseCommand(Pending<R> pending) {
+    Bytes command = pending.command;
+    pending.command = null;
+    keptCommandBytes -= command == null ? 0 : command.size();
+    return command;
   }
 
   /** Processes the core's decision on consecutive proposals. Called only on the event loop. */
@@ -324,9 +331,8 @@ final class ProposalTable<R> {
   /** Releases the command. Removes and returns the listener, so that it is notified only once. */
   private @Nullable ProposalListener<R> finish(Pending<R> pending) {
     ProposalListener<R> listener = pending.listener;
-    keptCommandBytes -= pending.command == null ? 0 : pending.command.size();
     pending.listener = null;
-    pending.command = null;
+    releaseCommand(pending);
     return listener;
   }
 
