@@ -24,6 +24,7 @@ import java.util.zip.CRC32C;
  */
 final class EntryLayout {
   static final int HEADER_BYTES = 25;
+  private static final int KIND_AT = 16;
 
   private EntryLayout() {}
 
@@ -56,6 +57,24 @@ final class EntryLayout {
   /** Like {@link #read}, but returns a payload only for a membership entry. Still verifies the checksum. */
   static Entry readHead(ByteBuffer in, GroupId group, long index) {
     return read(in, group, index, false);
+  }
+
+  /** Returns how much of an entry a {@link SegmentSummary} keeps. */
+  static int summaryBytes(ByteBuffer in, int at) {
+    return HEADER_BYTES
+        + (in.get(at + KIND_AT) == Entry.Kind.MEMBERSHIP.code() ? payloadBytes(in, at) : 0);
+  }
+
+  /** Like {@link #readHead}, for an entry of a summary. */
+  static Entry readSummary(ByteBuffer in, GroupId group, long index) {
+    int at = in.position();
+    Entry.Kind kind = Entry.Kind.ofCode(in.get(at + KIND_AT));
+    if (kind == Entry.Kind.MEMBERSHIP) {
+      return read(in, group, index);
+    }
+    in.position(at + HEADER_BYTES);
+    return new Entry(
+        new EntryId(in.getLong(at), index), kind, Bytes.EMPTY, in.getLong(at + KIND_AT + 1));
   }
 
   private static Entry read(ByteBuffer in, GroupId group, long index, boolean withPayload) {

@@ -5,6 +5,7 @@ import io.balsa.raft.file.format.FileGuard;
 import io.balsa.raft.file.format.IdentityFile;
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HardState;
@@ -42,6 +43,7 @@ public final class FileLogStore implements LogStore {
    *   tail                   the position up to which the log is durable (TailMark)
    *   0000000000000001.wal   segments, in order (Segment, RecordFrame, RecordBody, EntryLayout)
    *   0000000000000002.wal
+   *   0000000000000001.summary  what a start needs of a sealed segment (SegmentSummary)
    *   spare.tmp              the preallocated file of the next segment
    *   0000000000000001.wal.used  a recycled file (SegmentPreallocator)
    *
@@ -60,6 +62,7 @@ public final class FileLogStore implements LogStore {
   private final LogAppender appender;
   private final LogCleaner cleaner;
   private final LogGuard guard;
+  private final SegmentScrubber scrubber;
   private final IdentityFile identityFile;
 
   /** Guards the group indexes, and prevents the deletion of a segment while a reader looks it up. */
@@ -82,15 +85,17 @@ public final class FileLogStore implements LogStore {
       ConcurrentNavigableMap<Long, Segment> segments,
       TailMark tailMark,
       SegmentPreallocator spare,
-      Map<GroupId, GroupIndex> groups,
-      LogRecovery.End end) {
+      LogRecovery recovery,
+      Optional<LogRecovery.End> end) {
     this.directory = directory;
     this.segments = segments;
     this.tailMark = tailMark;
     this.spare = spare;
     this.guard = new LogGuard(segments);
     this.identityFile = new IdentityFile(directory.disk(), directory.path());
-    this.groups = new TreeMap<>(groups);
+    this.groups = new TreeMap<>(recovery.groups());
+    this.scrubber =
+        new SegmentScrubber(directory.disk().background(), segments, recovery.unverified());
     this.appender = new LogAppender(directory, segments, this.groups::values, tailMark, spare);
     this.cleaner =
         new LogCleaner(
@@ -98,7 +103,7 @@ public final class FileLogStore implements LogStore {
     if (directory.isNew()) {
       directory.markCreated();
     }
-    appender.resume(end);
+    end.ifPresent(appender::resume);
   }
 
   /** Opens or creates a log with segments of 64 MiB. */
@@ -125,15 +130,14 @@ public final class FileLogStore implements LogStore {
       opening.with(() -> releaseAll(segments));
       TailMark tailMark = opening.with(TailMark.open(disk, directory, store.storeId()));
       LogRecovery recovery = new LogRecovery(disk, segments, tailMark.read());
-      LogRecovery.End end =
-          store.isNew() ? new LogRecovery.End(Segment.HEADER_BYTES, 0) : recovery.recover();
+      Optional<LogRecovery.End> end =
+          store.isNew() ? Optional.empty() : Optional.of(recovery.recover());
       store.sync();
       // The preallocator starts only after the recovery, because a node that refuses to start must
       // not write anything.
       SegmentPreallocator spare =
           opening.with(new SegmentPreallocator(disk, directory, segmentBytes));
-      FileLogStore opened =
-          new FileLogStore(store, segments, tailMark, spare, recovery.groups(), end);
+      FileLogStore opened = new FileLogStore(store, segments, tailMark, spare, recovery, end);
       opening.detach();
       return opened;
     }
@@ -279,6 +283,9 @@ public final class FileLogStore implements LogStore {
     }
     try {
       return reader.read(bytesMax);
+    } catch (DataCorruptionException e) {
+      distrustSummaries(e);
+      throw e;
     } finally {
       reader.releaseSegments();
     }
@@ -301,6 +308,7 @@ public final class FileLogStore implements LogStore {
           guard.check(appender.durableEnd());
           identityFile.checkExists();
           FileGuard.checkExists(directory.disk(), directory.path().resolve("store"));
+          scrubber.step();
           return true;
         });
   }
@@ -323,6 +331,16 @@ public final class FileLogStore implements LogStore {
       } finally {
         failure = CLOSED;
       }
+    }
+  }
+
+  /** Makes the next start read all segments, so that it refuses the log instead of running into the same damage. */
+  private void distrustSummaries(DataCorruptionException damage) {
+    try {
+      SegmentSummary.retainOnly(directory, List.of());
+      directory.sync();
+    } catch (StorageException e) {
+      damage.addSuppressed(e);
     }
   }
 
@@ -356,6 +374,9 @@ public final class FileLogStore implements LogStore {
       } catch (RuntimeException | Error e) {
         failureCause = e;
         failure = "an earlier operation failed: " + e;
+        if (e instanceof DataCorruptionException damage) {
+          distrustSummaries(damage);
+        }
         throw e;
       }
     }

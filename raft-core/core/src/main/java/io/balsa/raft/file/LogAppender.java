@@ -30,6 +30,7 @@ final class LogAppender {
 
   private Segment segment;
   private long segmentBytes;
+  private SegmentSummary summary;
 
   /** The frames that aren't written to the file yet. They start at offset {@code bufferAt} of the segment. */
   private ByteBuffer buffer = ByteBuffer.allocate(0);
@@ -56,12 +57,14 @@ final class LogAppender {
     this.tailMark = tailMark;
     this.spare = spare;
     this.segment = directory.isNew() ? makeSegment(1, 0) : segments.lastEntry().getValue();
+    this.summary = new SegmentSummary(segment);
   }
 
   /** Continues to write at the end of a recovered log. */
   void resume(LogRecovery.End end) {
     bufferAt = end.offset();
     chain = end.chain();
+    summary = end.summary();
     durableThrough = end.offset();
     segmentBytes = segment.size();
   }
@@ -81,8 +84,12 @@ final class LogAppender {
     }
     ensureBuffer(RecordFrame.sizeOf(bodyBytesMax));
     int frameAt = buffer.position();
-    buffer.position(frameAt + RecordFrame.HEADER_BYTES);
+    int bodyAt = frameAt + RecordFrame.HEADER_BYTES;
+    buffer.position(bodyAt);
     body.accept(buffer, bufferAt);
+    summary.add(
+        new SegmentScan.Body(
+            buffer.slice(bodyAt, buffer.position() - bodyAt), bufferAt + bodyAt, false));
     chain =
         RecordFrame.seal(
             buffer, frameAt, segment.positionOf(bufferAt + frameAt), chain, durableThrough);
@@ -177,6 +184,7 @@ final class LogAppender {
   private void roll(long bodyBytesMax) {
     flush();
     Segment sealed = segment;
+    SegmentSummary summaryOfSealed = summary;
     int chainOfSealed = chain;
     long sealedAt = bufferAt;
     long durableOfSealed = durableThrough;
@@ -186,9 +194,11 @@ final class LogAppender {
     ByteBuffer seal = ByteBuffer.allocate((int) SEALED_BYTES);
     seal.position(RecordFrame.HEADER_BYTES);
     RecordBody.begin(seal, RecordBody.Type.SEALED, GroupId.DEFAULT);
-    RecordFrame.seal(seal, 0, sealed.positionOf(sealedAt), chainOfSealed, durableOfSealed);
+    int checksum =
+        RecordFrame.seal(seal, 0, sealed.positionOf(sealedAt), chainOfSealed, durableOfSealed);
     sealed.write(seal.flip(), sealedAt);
     sealed.force();
+    summaryOfSealed.write(directory.disk(), sealedAt, checksum);
   }
 
   /** Returns the space that a new segment needs for its head and its seal. */
@@ -212,6 +222,7 @@ final class LogAppender {
     chain = 0;
     durableThrough = 0;
     segment = created;
+    summary = new SegmentSummary(created);
     for (GroupIndex group : groups.get()) {
       append(
           RecordBody.sizeOfGroupState(group),

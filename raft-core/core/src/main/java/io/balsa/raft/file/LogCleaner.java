@@ -135,13 +135,17 @@ final class LogCleaner {
     for (GroupIndex group : groups) {
       oldestUsed = Math.min(oldestUsed, group.oldestSegment());
     }
-    for (Segment segment : List.copyOf(segments.headMap(oldestUsed, false).values())) {
+    List<Segment> unused = List.copyOf(segments.headMap(oldestUsed, false).values());
+    for (Segment segment : unused) {
       appender.flushIfPending();
       changeIndex(() -> segments.remove(segment.number()));
       if (!spare.recycle(segment)) {
         segment.delete(directory.disk());
       }
       directory.sync();
+    }
+    if (!unused.isEmpty()) {
+      SegmentSummary.retainOnly(directory, segments.values());
     }
   }
 

@@ -46,6 +46,7 @@ import org.jspecify.annotations.Nullable;
  *   R  spare.tmp, *.used                                          unused files               recreate or delete them
  *   S  valid frames after the part that is known to be durable    possibly only in the page  write them again, flush
  *                                                                 cache
+ *   T  a valid summary of a segment that isn't the last           complete segment           read the summary
  * </pre>
  *
  * <p>Rows K to P are in {@link StoreFormatFile}. docs/internals/recovery.md explains each row and names its test.
@@ -82,6 +83,7 @@ final class LogRecovery {
   private final boolean mayRepair;
 
   private final List<String> notes = new ArrayList<>();
+  private final List<Segment> unverified = new ArrayList<>();
 
   LogRecovery(Disk disk, ConcurrentNavigableMap<Long, Segment> segments, TailMark.Point durable) {
     this(disk, segments, durable, true);
@@ -98,7 +100,7 @@ final class LogRecovery {
     this.mayRepair = mayRepair;
   }
 
-  /** Creates a recovery that changes no file. In row E, it keeps the file of the unused segment. */
+  /** Creates a recovery that changes no file, and uses no summary. In row E, it keeps the file of the unused segment. */
   static LogRecovery readOnly(
       Disk disk, ConcurrentNavigableMap<Long, Segment> segments, TailMark.Point durable) {
     return new LogRecovery(disk, segments, durable, false);
@@ -109,8 +111,13 @@ final class LogRecovery {
     return notes;
   }
 
-  /** The position at which new records must be appended, and the checksum of the last record. */
-  record End(long offset, int chain) {}
+  /** Returns the segments of row T, oldest first. */
+  List<Segment> unverified() {
+    return unverified;
+  }
+
+  /** The position at which new records must be appended, the checksum of the last record, and the last segment's summary so far. */
+  record End(long offset, int chain, SegmentSummary summary) {}
 
   Map<GroupId, GroupIndex> groups() {
     return groups;
@@ -128,7 +135,9 @@ final class LogRecovery {
         break;
       }
       checkHeader(segment);
-      end = scan(segment);
+      if (!replaySummary(segment)) {
+        end = scan(segment);
+      }
     }
     if (end == null || sealed) {
       throw new DataCorruptionException( // row G
@@ -208,7 +217,26 @@ final class LogRecovery {
     }
   }
 
+  private boolean replaySummary(Segment segment) {
+    boolean isReplayed =
+        mayRepair
+            && segment.number() < segments.lastKey()
+            && SegmentSummary.replay(
+                disk,
+                segment,
+                body -> {
+                  sealed = false;
+                  apply(segment, body);
+                });
+    if (isReplayed) {
+      sealed = true;
+      unverified.add(segment);
+    }
+    return isReplayed;
+  }
+
   private End scan(Segment segment) {
+    SegmentSummary summary = new SegmentSummary(segment);
     SegmentScan scan = new SegmentScan(segment);
     scans.add(scan);
     if (scans.size() > 2) {
@@ -218,13 +246,14 @@ final class LogRecovery {
     sealed = false;
     for (SegmentScan.Body body = scan.next(); body != null && !sealed; ) {
       apply(segment, body);
+      summary.add(body);
       body = sealed ? null : scan.next();
     }
     boolean isLast = segment.number() == segments.lastKey();
     if (!sealed && isLast) {
       checkTail(scan);
     }
-    return new End(scan.offset(), scan.chain());
+    return new End(scan.offset(), scan.chain(), summary);
   }
 
   private void checkTail(SegmentScan scan) {
@@ -366,14 +395,7 @@ final class LogRecovery {
   }
 
   private void applyBatch(Segment segment, SegmentScan.Body body, GroupIndex index) {
-    ByteBuffer in = body.bytes();
-    int flags = in.get();
-    if ((flags & 1) != 0) {
-      index.setHardState(RecordBody.readHardState(in));
-    }
-    if ((flags & 2) != 0) {
-      index.reset(RecordBody.readMeta(in));
-    }
+    RecordBody.readBatchHead(body.bytes(), index::setHardState, index::reset);
     readEntries(segment, body, index.group(), index::append);
   }
 
@@ -386,11 +408,16 @@ final class LogRecovery {
     ByteBuffer in = body.bytes();
     int count = in.getInt();
     long firstIndex = in.getLong();
+    long offset = body.offset() + in.position();
     for (int i = 0; i < count; i++) {
       int start = in.position();
-      Entry entry = EntryLayout.readHead(in, group, firstIndex + i);
-      sink.accept(
-          entry, EntryLocation.of(segment.number(), body.offset() + start), in.position() - start);
+      Entry entry =
+          body.isSummary()
+              ? EntryLayout.readSummary(in, group, firstIndex + i)
+              : EntryLayout.readHead(in, group, firstIndex + i);
+      long bytes = EntryLayout.HEADER_BYTES + (long) EntryLayout.payloadBytes(in, start);
+      sink.accept(entry, EntryLocation.of(segment.number(), offset), bytes);
+      offset += bytes;
     }
   }
 }

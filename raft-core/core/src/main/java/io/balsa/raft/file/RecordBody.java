@@ -12,6 +12,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /** The format of record bodies: a type, a group, and fields that depend on the type. */
 final class RecordBody {
@@ -115,6 +116,33 @@ final class RecordBody {
   }
 
   // ---- Reading, after the checksum was verified
+
+  /** Moves from the start of a body to its first entry, or to its end. Returns the number of entries. */
+  static int skipToEntries(ByteBuffer in) {
+    Type type = Type.of(in.get()).orElseThrow();
+    in.position(GROUP_BYTES);
+    if (type == Type.BATCH) {
+      readBatchHead(in, hardState -> {}, base -> {});
+    } else if (type != Type.RELOCATED) {
+      in.position(in.limit());
+      return 0;
+    }
+    int count = in.getInt();
+    in.position(in.position() + Long.BYTES);
+    return count;
+  }
+
+  /** Reads the optional fields that follow a batch's type and group. */
+  static void readBatchHead(
+      ByteBuffer in, Consumer<HardState> onHardState, Consumer<SnapshotMeta> onReset) {
+    int flags = in.get();
+    if ((flags & 1) != 0) {
+      onHardState.accept(readHardState(in));
+    }
+    if ((flags & 2) != 0) {
+      onReset.accept(readMeta(in));
+    }
+  }
 
   static HardState readHardState(ByteBuffer in) {
     long term = in.getLong();

@@ -64,11 +64,16 @@ final class SegmentScan {
     durableBefore = RecordFrame.durableThrough(window, at);
     offset += RecordFrame.sizeOf(bodyBytes);
     int from = at + RecordFrame.HEADER_BYTES;
-    return new Body(window.duplicate().limit(from + bodyBytes).position(from).slice(), bodyAt);
+    return new Body(
+        window.duplicate().limit(from + bodyBytes).position(from).slice(), bodyAt, false);
   }
 
-  /** The body of a frame and its offset in the file. */
-  record Body(ByteBuffer bytes, long offset) {}
+  /**
+   * The body of a frame and its offset in the file.
+   *
+   * @param isSummary whether it comes from a {@link SegmentSummary}, and lacks the payloads of commands
+   */
+  record Body(ByteBuffer bytes, long offset, boolean isSummary) {}
 
   /**
    * The data after the valid frames.

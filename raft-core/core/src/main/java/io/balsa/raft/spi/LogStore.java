@@ -120,7 +120,7 @@ public interface LogStore extends AutoCloseable {
    * Checks that the next start would find the log: the operating system lets a process use files that another one has deleted.
    * Called every few seconds on the log writer thread, possibly while a group is opened. By default, does nothing.
    *
-   * @throws io.balsa.raft.model.DataCorruptionException if a file was deleted or replaced; the node then stops
+   * @throws io.balsa.raft.model.DataCorruptionException if a file was deleted, replaced or found damaged; the node then stops
    */
   default void checkFiles() {}
 

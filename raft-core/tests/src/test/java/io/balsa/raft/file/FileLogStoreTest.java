@@ -449,7 +449,7 @@ class FileLogStoreTest extends LogStoreContract {
     Segment opened = Segment.open(Disk.ofSystem(), segment, storeId(log), number);
     SegmentScan scan = new SegmentScan(opened);
     for (SegmentScan.Body body = scan.next(); body != null; body = scan.next()) {
-      bodies.add(new SegmentScan.Body(body.bytes(), body.offset()));
+      bodies.add(new SegmentScan.Body(body.bytes(), body.offset(), false));
     }
     opened.release();
     return scan;

@@ -79,6 +79,9 @@ final class LogCorruptionSweepTest {
       for (int g = 0; g < GROUPS; g++) {
         compare(store, g, logs.get(g));
       }
+      for (int i = 0; i < files.size(); i++) {
+        store.checkFiles(); // Each call verifies one segment that has a summary.
+      }
       append(store, logs.get(0));
     } catch (StorageException refused) {
       assertThat(auditPassed).as("audit of a log that the store rejects: %s", refused).isFalse();

@@ -102,7 +102,7 @@ public interface Disk {
     return new SecureRandom().nextLong();
   }
 
-  /** Returns the executor that preallocates files, which is rare. By default, each task gets a new thread. */
+  /** Returns the executor that preallocates and verifies files, which is rare. By default, each task gets a new thread. */
   default Executor background() {
     return task -> {
       Thread thread = new Thread(task, "balsa-log-spare");
