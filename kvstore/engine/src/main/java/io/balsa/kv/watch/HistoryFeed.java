@@ -2,19 +2,25 @@ package io.balsa.kv.watch;
 
 import io.balsa.kv.model.KvFailpoint;
 import io.balsa.kv.proto.Event;
-import io.balsa.kv.state.history.EventFilter;
 import io.balsa.kv.state.history.EventSource;
 import io.balsa.kv.state.history.HistoryBatch;
 import io.balsa.kv.state.history.HistoryCompactedException;
 import io.balsa.kv.state.mvcc.RevisionEvents;
 import io.balsa.kv.state.rows.HistoryPosition;
+import io.balsa.kv.state.store.DiskReadException;
 import io.balsa.raft.failpoint.Failpoints;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,6 +36,9 @@ import org.slf4j.LoggerFactory;
  *   <li>The other serves the streams in turn, so that no watcher waits for older ones. A stream serves its watchers in turn, too,
  *       but stays with a watcher until the end of a revision.
  * </ul>
+ *
+ * <p>A read that needs the disk is repeated on another thread. Meanwhile, its stream makes no other read, so its first watcher stays
+ * where it is. The sharers go on, and take from the result what they still need.
  */
 final class HistoryFeed {
   private static final Logger LOG = LoggerFactory.getLogger(HistoryFeed.class);
@@ -43,23 +52,37 @@ final class HistoryFeed {
   /** The number of full responses after which a read serves no further watcher, so that live events aren't delayed. */
   private static final int SHARED_RESPONSES_MAX = 16;
 
+  /** The maximum number of concurrent reads of the disk, which the log's flushes share with them. */
+  static final int DISK_READS_MAX = 4;
+
   private static final Comparator<Watcher> OLDEST_FIRST = Comparator.comparing(Watcher::position);
 
   private final WatchDispatcher dispatcher;
   private final EventSource source;
+  private final DiskReads disk;
   private final WatchConfig config;
 
   /** The streams that can read, in the order in which they are served. */
   private final Deque<WatchStream> queue = new ArrayDeque<>();
 
+  /** The positions at which the running reads of the disk have started. */
+  private final Set<HistoryPosition> diskReads = new HashSet<>();
+
+  /** The streams that try again when one of these reads ends. */
+  private final Set<WatchStream> parked = new LinkedHashSet<>();
+
   private boolean isTurnOfOldest;
+
+  /** The kind of the latest read of the disk. The kinds must also alternate if only one read at a time can start. */
+  private boolean wasDiskTurnOfOldest;
 
   /** The number of unsynced watchers on all streams. Any thread may read it. */
   final AtomicInteger watcherCount = new AtomicInteger();
 
-  HistoryFeed(WatchDispatcher dispatcher, EventSource source, WatchConfig config) {
+  HistoryFeed(WatchDispatcher dispatcher, EventSource source, DiskReads disk, WatchConfig config) {
     this.dispatcher = dispatcher;
     this.source = source;
+    this.disk = disk;
     this.config = config;
   }
 
@@ -85,6 +108,9 @@ final class HistoryFeed {
     watcher.stream.unsynced.remove(watcher);
     watcher.nextSub = 0;
     watcher.largeRevision = null;
+    if (watcher.stream.unsynced.isEmpty() && parked.remove(watcher.stream)) {
+      watcher.stream.isWaitingForDisk = false;
+    }
     schedule(watcher.stream);
   }
 
@@ -108,8 +134,9 @@ final class HistoryFeed {
   private void serveInTurn() {
     WatchStream stream = queue.element();
     Watcher first = stream.firstUnsynced();
-    stream.hasMissedTurn = first != null && !stream.canReadHistory();
-    if (first != null && !stream.hasMissedTurn) {
+    boolean canRead = stream.canReadHistory();
+    stream.hasMissedTurn = first != null && !canRead && !stream.isWaitingForDisk;
+    if (first != null && canRead) {
       serve(first);
     }
     queue.remove();
@@ -136,15 +163,11 @@ final class HistoryFeed {
 
   private void serve(Watcher first) {
     Failpoints.at(KvFailpoint.WATCH_BEFORE_HISTORY);
-    try {
-      LargeRevision large = first.largeRevision;
-      if (large == null) {
-        serveBatch(first);
-      } else {
-        serveLarge(first, large);
-      }
-    } catch (HistoryCompactedException e) {
-      dispatcher.cancelCompacted(first, e.compactedRevision(), "");
+    LargeRevision large = first.largeRevision;
+    if (large == null) {
+      serveBatch(first);
+    } else {
+      serveLarge(first, large);
     }
   }
 
@@ -154,6 +177,7 @@ final class HistoryFeed {
     HistoryPosition from = first.position();
     long wanted = responseBytesMax(first);
     int copies = first.stream.memory().copies();
+    boolean hasWaitedForMemory = reserved.bytes() > 0;
     if (!reserved.reserveUpTo(copies * wanted)) {
       return;
     }
@@ -162,13 +186,21 @@ final class HistoryFeed {
     sharers.forEach(shared::add);
     // etcd's client keeps the header of the first fragment, so no later revision may join it.
     long last = from.isInsideRevision() ? from.revision() : Long.MAX_VALUE;
-    HistoryBatch batch =
-        read(shared::select, from, last, Math.min(wanted, reserved.bytes() / copies));
-    shared.distribute(batch);
-    if (first.mode != Watcher.Mode.ENDED) {
-      sendToFirst(first, shared.eventsOf(first), batch.next());
+    long bytesMax = Math.min(wanted, reserved.bytes() / copies);
+    read(
+        first,
+        from,
+        history -> history.read(from, last, shared::select, config.historyRowsMax(), bytesMax),
+        batch -> {
+          shared.distribute(batch);
+          if (first.mode != Watcher.Mode.ENDED) {
+            sendToFirst(first, shared.eventsOf(first), batch.next());
+          }
+          sendToSharers(sharers, shared, batch.next());
+        });
+    if (parked.contains(first.stream) && !hasWaitedForMemory) {
+      reserved.release(); // A stream with a reservation shares no reads.
     }
-    sendToSharers(sharers, shared, batch.next());
   }
 
   private long responseBytesMax(Watcher watcher) {
@@ -199,7 +231,7 @@ final class HistoryFeed {
   private void sendToSharers(List<Watcher> sharers, SharedRead shared, HistoryPosition next) {
     long bytes = 0;
     for (Watcher watcher : sharers) {
-      if (watcher.mode == Watcher.Mode.ENDED
+      if (watcher.mode != Watcher.Mode.UNSYNCED
           || watcher.position().compareTo(next) >= 0
           || !watcher.stream.canShareRead()) {
         continue;
@@ -232,21 +264,68 @@ final class HistoryFeed {
     } else if (large.isComplete()) {
       finishSimilar(watcher, large.events, watcher.nextRevision + 1);
     } else if (reserved.reserve(large.neededBytes())) {
-      HistoryBatch batch =
-          read(watcher::select, large.next(), watcher.nextRevision, config.responseBytesMax());
-      if (watcher.mode != Watcher.Mode.ENDED) {
-        large.add(batch, watcher.stream.memory());
-      }
+      HistoryPosition from = large.next();
+      long last = watcher.nextRevision;
+      read(
+          watcher,
+          from,
+          history ->
+              history.read(
+                  from, last, watcher::select, config.historyRowsMax(), config.responseBytesMax()),
+          batch -> {
+            if (watcher.mode != Watcher.Mode.ENDED) {
+              large.add(batch, watcher.stream.memory());
+            }
+          });
     }
   }
 
-  /** Reads a batch, and ends the watchers that have lost their permission. */
-  private HistoryBatch read(
-      EventFilter filter, HistoryPosition from, long throughRevision, long bytesMax) {
-    HistoryBatch batch =
-        source.read(from, throughRevision, filter, config.historyRowsMax(), bytesMax);
-    dispatcher.cancelForbidden();
-    return batch;
+  /** Passes a batch to the action: now if it is in memory, later if it is on disk, and never if the stream is parked. */
+  private void read(
+      Watcher first,
+      HistoryPosition from,
+      Function<EventSource, HistoryBatch> read,
+      Consumer<HistoryBatch> action) {
+    try {
+      receive(first, () -> read.apply(source), action);
+    } catch (DiskReadException e) {
+      first.stream.isWaitingForDisk = true;
+      if (diskReads.size() == DISK_READS_MAX || !diskReads.add(from)) {
+        parked.add(first.stream);
+        return;
+      }
+      wasDiskTurnOfOldest = isTurnOfOldest;
+      disk.start(
+          read,
+          outcome -> {
+            onDiskReadEnded(first.stream, from);
+            receive(first, outcome, action);
+          });
+    }
+  }
+
+  private void onDiskReadEnded(WatchStream reader, HistoryPosition from) {
+    diskReads.remove(from);
+    isTurnOfOldest = wasDiskTurnOfOldest;
+    parked.add(reader);
+    for (WatchStream stream : parked) {
+      stream.isWaitingForDisk = false;
+      schedule(stream);
+    }
+    parked.clear();
+  }
+
+  /** Ends the watchers that have lost their permission before the action delivers any events. */
+  private void receive(Watcher first, Supplier<HistoryBatch> read, Consumer<HistoryBatch> action) {
+    try {
+      HistoryBatch batch = read.get();
+      dispatcher.cancelForbidden();
+      action.accept(batch);
+    } catch (HistoryCompactedException e) {
+      if (first.mode != Watcher.Mode.ENDED) {
+        dispatcher.cancelCompacted(first, e.compactedRevision(), "");
+      }
+    }
   }
 
   /** Sends a large revision to a watcher, and to the next ones of its stream that need the same events. */

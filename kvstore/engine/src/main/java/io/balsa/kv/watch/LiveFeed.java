@@ -5,17 +5,20 @@ import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.Event.EventType;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.ResponseHeader;
+import io.balsa.kv.state.history.EventFilter;
 import io.balsa.kv.state.history.EventFilter.Selection;
 import io.balsa.kv.state.history.EventSource;
 import io.balsa.kv.state.history.HistoryBatch;
 import io.balsa.kv.state.history.HistoryCompactedException;
 import io.balsa.kv.state.mvcc.RevisionEvents;
 import io.balsa.kv.state.rows.HistoryPosition;
+import io.balsa.kv.state.store.DiskReadException;
 import io.balsa.raft.failpoint.Failpoints;
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Bytes;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 
 /**
  * Passes each revision to all synced watchers together. Confined to the hub's lane.
@@ -24,10 +27,14 @@ import java.util.List;
  * snapshot; the feed reads them from the history, in bounded batches. Events are sent at the end of a revision. If they
  * outgrow their memory before, the watchers with the most events become unsynced. One pass over a huge revision therefore
  * serves all watchers that it concerns little or not at all.
+ *
+ * <p>A watcher that needs a previous value from the disk becomes unsynced, too. The feed waits for the disk only if the events
+ * themselves are there, because it can't tell whom they concern.
  */
 final class LiveFeed {
   private final WatchDispatcher dispatcher;
   private final EventSource source;
+  private final DiskReads disk;
   private final WatchConfig config;
   private final WatcherIndex index = new WatcherIndex();
   private final PendingEvents pending = new PendingEvents();
@@ -39,10 +46,12 @@ final class LiveFeed {
   private HistoryPosition next;
 
   private long position;
+  private boolean isReadingDisk;
 
-  LiveFeed(WatchDispatcher dispatcher, EventSource source, WatchConfig config) {
+  LiveFeed(WatchDispatcher dispatcher, EventSource source, DiskReads disk, WatchConfig config) {
     this.dispatcher = dispatcher;
     this.source = source;
+    this.disk = disk;
     this.config = config;
     this.position = source.currentRevision();
     this.next = HistoryPosition.startOf(position + 1);
@@ -75,7 +84,7 @@ final class LiveFeed {
   }
 
   /**
-   * Dispatches applied revisions. Returns whether the feed is still behind, and needs another turn.
+   * Dispatches applied revisions. Returns whether the feed needs another turn at once.
    *
    * @param revisions the revisions in ascending order; may have gaps and contain revisions that were already dispatched
    */
@@ -84,14 +93,14 @@ final class LiveFeed {
     dispatcher.cancelForbidden();
     for (RevisionEvents revision : revisions) {
       if (!catchUp(revision.revision() - 1)) {
-        return true;
+        return !isReadingDisk;
       }
       if (next.revision() == revision.revision() && !next.isInsideRevision()) {
         collect(revision);
       }
     }
     deliver();
-    return !catchUp(appliedRevision);
+    return !catchUp(appliedRevision) && !isReadingDisk;
   }
 
   private void collect(RevisionEvents revision) {
@@ -110,8 +119,18 @@ final class LiveFeed {
       source.keepValue(event.getKv(), index);
     }
     HistoryPosition omitted = revision.omittedPrevKv(index);
-    KeyValue previous = omitted.isNone() ? null : source.readVersion(omitted);
-    return previous == null ? event : event.toBuilder().setPrevKv(previous).build();
+    try {
+      KeyValue previous = omitted.isNone() ? null : source.readVersion(omitted);
+      return previous == null ? event : event.toBuilder().setPrevKv(previous).build();
+    } catch (DiskReadException e) {
+      leavePrevKvMatchesBehind();
+      return event;
+    }
+  }
+
+  private void leavePrevKvMatchesBehind() {
+    matches.stream().filter(watcher -> watcher.prevKv).forEach(this::leaveBehind);
+    matches.removeIf(watcher -> watcher.prevKv);
   }
 
   /** Reads one batch if events up to the revision are missing. Returns whether none is missing afterwards. */
@@ -124,22 +143,44 @@ final class LiveFeed {
       skipThrough(revision);
       return true;
     }
+    if (isReadingDisk) {
+      return false;
+    }
+    long last = next.isInsideRevision() ? next.revision() : revision;
     try {
-      long last = next.isInsideRevision() ? next.revision() : revision;
-      collect(
-          source.read(
-              next,
-              last,
-              (key, type) -> findWatchers(key, type, last),
-              config.historyRowsMax(),
-              config.responseBytesMax()));
-    } catch (HistoryCompactedException e) {
-      cancelCompacted(e.compactedRevision());
+      collect(() -> read(source, next, last, (key, type) -> findWatchers(key, type, last)), true);
+    } catch (DiskReadException e) {
+      readDisk(next, last);
     }
     return next.revision() > revision;
   }
 
-  private void collect(HistoryBatch batch) {
+  /** Selects all events, because the watchers change during the read. */
+  private void readDisk(HistoryPosition from, long last) {
+    isReadingDisk = true;
+    disk.start(
+        history -> read(history, from, last, EventFilter.ALL),
+        outcome -> {
+          isReadingDisk = false;
+          if (next.equals(from)) {
+            collect(outcome, false);
+          }
+        });
+  }
+
+  private HistoryBatch read(
+      EventSource history, HistoryPosition from, long last, EventFilter filter) {
+    return history.read(from, last, filter, config.historyRowsMax(), config.responseBytesMax());
+  }
+
+  private void collect(Supplier<HistoryBatch> read, boolean hasPrevKvs) {
+    HistoryBatch batch;
+    try {
+      batch = read.get();
+    } catch (HistoryCompactedException e) {
+      cancelCompacted(e.compactedRevision());
+      return;
+    }
     Invariant.check(
         batch.next().compareTo(next) > 0,
         "the history lacks the applied revision %d",
@@ -150,7 +191,10 @@ final class LiveFeed {
       if (revision > next.revision()) {
         advanceTo(revision);
       }
-      findWatchers(event);
+      boolean needsPrevKv = findWatchers(event) == Selection.EVENT_WITH_PREV_KV;
+      if (needsPrevKv && !hasPrevKvs && event.getKv().getCreateRevision() != revision) {
+        leavePrevKvMatchesBehind();
+      }
       addToMatches(event);
     }
     next = batch.next();

@@ -13,7 +13,8 @@ import java.util.Objects;
 
 /**
  * One read of the history for several watchers. Selects the events that any of them needs, and then tells each one's share.
- * Watchers with the same keys and options are matched only once. Confined to the hub's lane.
+ * Watchers with the same keys and options are matched only once. Used by one thread at a time: {@link #select} may run on a
+ * thread of {@link DiskReads}, so it uses only the final fields of watchers.
  */
 final class SharedRead {
   /** Contains one watcher of each interest. */

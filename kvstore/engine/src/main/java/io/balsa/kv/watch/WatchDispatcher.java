@@ -26,7 +26,7 @@ final class WatchDispatcher {
    *
    *   SYNCED    The live feed, from nextRevision on. Its position advances by whole revisions. If
    *             a watcher's events don't fit into memory, the watcher receives none of those after
-   *             the position, and becomes unsynced.
+   *             the position, and becomes unsynced. The same holds if a prev_kv is only on disk.
    *   UNSYNCED  The history feed reads [nextRevision, n) and sets nextRevision = n. The watcher
    *             becomes synced if the live feed hasn't begun revision n.
    *
@@ -56,6 +56,7 @@ final class WatchDispatcher {
 
   WatchDispatcher(
       EventSource source,
+      DiskReads disk,
       WatchConfig config,
       LongFunction<ResponseHeader> headers,
       ProgressReporter progress) {
@@ -63,8 +64,8 @@ final class WatchDispatcher {
     this.config = config;
     this.headers = headers;
     this.progress = progress;
-    this.live = new LiveFeed(this, source, config);
-    this.history = new HistoryFeed(this, source, config);
+    this.live = new LiveFeed(this, source, disk, config);
+    this.history = new HistoryFeed(this, source, disk, config);
   }
 
   // ---- streams ----

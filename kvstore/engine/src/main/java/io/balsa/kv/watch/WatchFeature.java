@@ -5,21 +5,25 @@ import io.balsa.kv.call.Rpc;
 import io.balsa.kv.request.Feature;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.state.history.EventSource;
+import io.balsa.raft.spi.RaftRuntime;
 import java.util.concurrent.CompletableFuture;
 
 /** The Watch service and its hub. Thread-safe. */
 public final class WatchFeature implements Feature {
+  private final RaftRuntime.Pool diskThreads;
   private final WatchHub hub;
   private final WatchService service;
 
   public WatchFeature(
       MemberContext context, EventSource events, WatchConfig config, WatchAuthorizer authorizer) {
+    this.diskThreads = context.runtime().pool("watch-read", WatchHub.DISK_THREADS);
     this.hub =
         new WatchHub(
             events,
             config,
             revision -> context.router().header(revision).build(),
             context.runtime().lane("watch-hub"),
+            diskThreads,
             context.runtime()::nanoTime,
             context.memory());
     context.state().addListener(hub);
@@ -55,5 +59,6 @@ public final class WatchFeature implements Feature {
   @Override
   public void close() {
     hub.close();
+    diskThreads.shutdown();
   }
 }

@@ -10,6 +10,7 @@ import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.spi.RaftRuntime.Lane;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
@@ -35,6 +36,9 @@ public final class WatchHub implements ApplyListener, AutoCloseable {
   /** The maximum time for history reads before the hub checks the live feed again. One read is always allowed. */
   private static final long HISTORY_NANOS_MAX = 5_000_000;
 
+  /** One more than unsynced watchers can occupy, so that the live feed never waits for them. */
+  static final int DISK_THREADS = HistoryFeed.DISK_READS_MAX + 1;
+
   private final EventSource source;
   private final WatchConfig config;
   private final LongSupplier nanoClock;
@@ -47,12 +51,16 @@ public final class WatchHub implements ApplyListener, AutoCloseable {
   /** Whether the next iteration sends progress notifications. Confined to the lane. */
   private boolean isProgressDue;
 
-  /** @param memory limits the memory of all watches and of the responses that clients haven't read yet */
+  /**
+   * @param diskThreads runs the reads of the disk, {@link #DISK_THREADS} at a time
+   * @param memory limits the memory of all watches and of the responses that clients haven't read yet
+   */
   public WatchHub(
       EventSource source,
       WatchConfig config,
       LongFunction<ResponseHeader> headers,
       Lane lane,
+      Executor diskThreads,
       LongSupplier nanoClock,
       ClientMemory memory) {
     this.memory = memory;
@@ -61,7 +69,13 @@ public final class WatchHub implements ApplyListener, AutoCloseable {
     this.nanoClock = nanoClock;
     this.inbox = new HubInbox(config.liveQueueBytesMax(), () -> lane.execute(this::step));
     ProgressReporter progress = new ProgressReporter(headers, lane, nanoClock, inbox::wake);
-    this.core = new WatchDispatcher(source, config, headers, progress);
+    this.core =
+        new WatchDispatcher(
+            source.inMemory(),
+            new DiskReads(source, diskThreads, inbox),
+            config,
+            headers,
+            progress);
     this.lane = lane;
   }
 

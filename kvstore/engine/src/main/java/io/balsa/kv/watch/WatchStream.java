@@ -65,6 +65,9 @@ public final class WatchStream {
   /** Whether the stream is in the hub's history queue. */
   boolean isScheduled;
 
+  /** Whether the first unsynced watcher's read of the disk is running, or waits for another one. */
+  boolean isWaitingForDisk;
+
   /** Whether the stream had no room at its last turn. It then shares no reads, which could fill it before each of its turns. */
   boolean hasMissedTurn;
 
@@ -268,9 +271,9 @@ public final class WatchStream {
     return outboxBytes < (unsynced.isEmpty() ? bufferBytesMax : lowWaterBytes);
   }
 
-  /** Returns whether the first unsynced watcher can be served. If it has to wait, a call of {@link #onReady} follows. */
+  /** Returns whether the first unsynced watcher can be served. If it has to wait, the stream is scheduled again afterwards. */
   boolean canReadHistory() {
-    if (unsynced.isEmpty() || readMemory.isWaiting()) {
+    if (unsynced.isEmpty() || readMemory.isWaiting() || isWaitingForDisk) {
       return false;
     }
     boolean hasRoom = outboxBytes < lowWaterBytes && (!memory.isShort() || sink.isReady());

@@ -82,6 +82,7 @@ final class LockQueueCallTest {
           WatchConfig.DEFAULT,
           revision -> router.header(revision).build(),
           runtime.lane("watch-hub"),
+          Runnable::run,
           runtime::nanoTime,
           ClientMemory.UNLIMITED);
   private final MemoryBudget responses = new MemoryBudget(1 << 20);
@@ -442,6 +443,7 @@ final class LockQueueCallTest {
             WatchConfig.DEFAULT,
             kv::headerAt,
             manual.lane("watch-hub"),
+            Runnable::run,
             manual::nanoTime,
             ClientMemory.UNLIMITED);
     ScriptedClient observer =
@@ -488,6 +490,7 @@ final class LockQueueCallTest {
             WatchConfig.DEFAULT,
             revision -> router.header(revision).build(),
             runtime.lane("hub"),
+            Runnable::run,
             runtime::nanoTime,
             full)) {
       fullHub.start();

@@ -129,6 +129,11 @@ final class FakeHistory implements EventSource {
     return auth;
   }
 
+  @Override
+  public EventSource inMemory() {
+    return this;
+  }
+
   synchronized int reads() {
     return reads;
   }

@@ -39,6 +39,7 @@ class LargeRevisionTest {
           new WatchConfig(100, 32 << 10, 16 << 10, 1 << 20, 512 << 10, Duration.ofMinutes(1)),
           revision -> ResponseHeader.newBuilder().setRevision(revision).build(),
           runtime.lane("hub"),
+          Runnable::run,
           runtime::nanoTime,
           new ClientMemory(
               memory,

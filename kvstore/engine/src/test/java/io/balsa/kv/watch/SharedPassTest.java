@@ -37,6 +37,7 @@ final class SharedPassTest {
               ROWS_PER_READ, 1 << 20, 1 << 20, BUFFER_BYTES, 1 << 20, Duration.ofHours(1)),
           revision -> ResponseHeader.newBuilder().setRevision(revision).build(),
           new ManualRuntime(1).lane("hub"),
+          Runnable::run,
           () -> Duration.ofSeconds(history.reads()).toNanos(),
           new ClientMemory(
               memory,

@@ -92,6 +92,7 @@ class WatchHubRandomTest {
     final Random random;
     final TestStore store;
     final List<Client> clients = new ArrayList<>();
+    final List<Runnable> diskReads = new ArrayList<>();
     final WatchHub hub;
     long now;
     long progressAt;
@@ -105,10 +106,11 @@ class WatchHubRandomTest {
       random = new Random(seed);
       hub =
           new WatchHub(
-              store.source(),
+              new ColdHistory(store.source(), () -> random.nextInt(3) < seed % 4),
               SMALL,
               revision -> ResponseHeader.newBuilder().setRevision(revision).build(),
               new ManualRuntime(seed).lane("watch-hub"),
+              diskReads::add,
               new ManualRuntime(seed)::nanoTime,
               ClientMemory.UNLIMITED);
       for (int i = 0; i < 4; i++) {
@@ -118,6 +120,9 @@ class WatchHubRandomTest {
 
     void execute() {
       for (int step = 0; step < STEPS; step++) {
+        if (random.nextBoolean()) {
+          finishDiskRead();
+        }
         takeStep(random.nextInt(100));
         if (random.nextInt(3) > 0) {
           runHubOnce();
@@ -128,9 +133,24 @@ class WatchHubRandomTest {
         client.stream.onReady();
       }
       deliver();
-      while (runHubOnce()) {
+      while (runHubTwice() || finishDiskRead()) {
         now++;
       }
+    }
+
+    /** The end of a read of the disk wakes the hub once more. */
+    private boolean runHubTwice() {
+      runHubOnce();
+      return runHubOnce();
+    }
+
+    private boolean finishDiskRead() {
+      if (diskReads.isEmpty()) {
+        return false;
+      }
+      assertThat(diskReads).hasSizeLessThanOrEqualTo(WatchHub.DISK_THREADS);
+      diskReads.remove(random.nextInt(diskReads.size())).run();
+      return true;
     }
 
     private void takeStep(int action) {

@@ -24,6 +24,7 @@ import io.balsa.kv.state.auth.Permissions;
 import io.balsa.kv.state.mvcc.RevisionEvents;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -40,6 +41,8 @@ class WatchHubTest {
   private final FakeHistory history = new FakeHistory();
   private final RecordingSink sink = new RecordingSink();
 
+  private final List<Runnable> diskReads = new ArrayList<>();
+  private boolean isCold;
   private long nanosPerRead;
   private final MemoryBudget responseMemory = new MemoryBudget(4 << 20);
   private final MemoryPool pool = ClientMemory.UNLIMITED.pool().withWatchBytes(1 << 20);
@@ -49,10 +52,11 @@ class WatchHubTest {
 
   private WatchHub hub(WatchConfig config) {
     return new WatchHub(
-        history,
+        new ColdHistory(history, () -> isCold),
         config,
         revision -> ResponseHeader.newBuilder().setRevision(revision).build(),
         runtime.lane("hub"),
+        diskReads::add,
         () -> runtime.nanoTime() + history.reads() * nanosPerRead,
         new ClientMemory(
             responseMemory, MemoryBudget.UNLIMITED, MemoryBudget.UNLIMITED, pool, rejections));
@@ -96,6 +100,55 @@ class WatchHubTest {
 
   private WatchResponse last() {
     return sink.responses.get(sink.responses.size() - 1);
+  }
+
+  private void finishDiskRead() {
+    diskReads.remove(0).run();
+    runHub();
+  }
+
+  @Test
+  void previousValueOnDiskDelaysOnlyItsWatcherAndTheProgressOfItsStream() {
+    String large = "v".repeat(FakeHistory.LARGE_BYTES + 1);
+    write(history.put("a", large));
+    create("a", watch -> watch.setPrevKv(true));
+    create("a", watch -> watch);
+    isCold = true;
+    write(history.put("a", "new"));
+    requestProgress();
+    assertThat(sink.responses).extracting(WatchResponse::getWatchId).containsExactly(0L, 1L, 1L);
+
+    finishDiskRead();
+    assertThat(sink.responses.get(3).getEvents(0).getPrevKv().getValue().toStringUtf8())
+        .isEqualTo(large);
+    assertThat(last().getWatchId()).isEqualTo(-1);
+    assertThat(hub.unsyncedWatcherCount()).isZero();
+  }
+
+  @Test
+  void crowdSharesOneReadOfTheDisk() {
+    write(history.put("a", "1"));
+    isCold = true;
+    var watch =
+        WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).setStartRevision(2);
+    IntStream.range(0, 20)
+        .mapToObj(i -> open(sink))
+        .toList()
+        .forEach(each -> each.onRequest(WatchRequest.newBuilder().setCreateRequest(watch).build()));
+    runHub();
+    finishDiskRead();
+    assertThat(diskReads).isEmpty();
+    assertThat(sink.responses).filteredOn(response -> response.getEventsCount() == 1).hasSize(20);
+  }
+
+  @Test
+  void permissionThatEndsDuringReadOfTheDiskCancelsTheWatch() {
+    write(history.put("a", "1"));
+    isCold = true;
+    createAnonymously(2);
+    protectBeforeRead();
+    finishDiskRead();
+    assertCancelledWithoutEvents();
   }
 
   private void createAnonymously(long startRevision) {

@@ -72,7 +72,9 @@ public interface MemberEnvironment {
   }
 
   default OrderedStore store(Path dir, KvStateConfig config) {
-    return config.openStore(dir);
+    OrderedStore store = config.openStore(dir);
+    store.preload();
+    return store;
   }
 
   /** Returns the replica that handles proposals and reads. */

@@ -68,6 +68,7 @@ final class WatchFanOutTest {
           WatchConfig.DEFAULT,
           revision -> ResponseHeader.newBuilder().setRevision(revision).build(),
           runtime.lane("watch-hub"),
+          Runnable::run,
           runtime::nanoTime,
           ClientMemory.UNLIMITED);
   private final BlockingQueue<WatchResponse> responses = new LinkedBlockingQueue<>();

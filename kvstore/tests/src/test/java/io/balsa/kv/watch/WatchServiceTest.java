@@ -53,6 +53,7 @@ class WatchServiceTest {
           WatchConfig.DEFAULT,
           revision -> ResponseHeader.newBuilder().setRevision(revision).build(),
           runtime.lane("watch-hub"),
+          Runnable::run,
           runtime::nanoTime,
           ClientMemory.UNLIMITED);
   private final Server server =

@@ -25,6 +25,12 @@ public interface EventSource {
   AuthState auth();
 
   /**
+   * Returns a view for threads that must not wait for the disk. Its reads throw a {@link
+   * io.balsa.kv.state.store.DiskReadException} if they need a row that isn't in memory.
+   */
+  EventSource inMemory();
+
+  /**
    * Reads a bounded batch of events in log order. The batch ends inside a revision only if that is the revision of
    * {@code from}. It may be empty. The caller continues at {@link HistoryBatch#next}.
    *

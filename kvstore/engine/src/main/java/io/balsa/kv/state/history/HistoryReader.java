@@ -5,12 +5,13 @@ import io.balsa.kv.proto.Event.EventType;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.history.EventFilter.Selection;
+import io.balsa.kv.state.mvcc.MvccReader;
 import io.balsa.kv.state.mvcc.RevisionEvents;
-import io.balsa.kv.state.rows.AppliedStateRow;
 import io.balsa.kv.state.rows.EventRow;
 import io.balsa.kv.state.rows.HistoryPosition;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.Tables.Span;
+import io.balsa.kv.state.rows.VersionRow;
 import io.balsa.kv.state.store.OrderedReader.Direction;
 import io.balsa.kv.state.store.StoreCursor;
 import io.balsa.raft.model.Bytes;
@@ -24,9 +25,24 @@ public final class HistoryReader implements EventSource {
   private static final long SKIPPED_BYTES_MAX = 16 << 20;
 
   private final StatePublisher publisher;
+  private final boolean mayReadDisk;
 
   public HistoryReader(StatePublisher publisher) {
+    this(publisher, true);
+  }
+
+  private HistoryReader(StatePublisher publisher, boolean mayReadDisk) {
     this.publisher = publisher;
+    this.mayReadDisk = mayReadDisk;
+  }
+
+  @Override
+  public EventSource inMemory() {
+    return new HistoryReader(publisher, false);
+  }
+
+  private MvccReader readerOf(PublishedState now) {
+    return mayReadDisk ? now.reader() : now.memoryReader();
   }
 
   @Override
@@ -51,14 +67,14 @@ public final class HistoryReader implements EventSource {
       throw new IllegalArgumentException("rowsMax must be positive: " + rowsMax);
     }
     return publisher.read(
-        now -> new Scan(now, filter, bytesMax).read(from, throughRevision, rowsMax));
+        now -> new Scan(readerOf(now), filter, bytesMax).read(from, throughRevision, rowsMax));
   }
 
   @Override
   public @Nullable KeyValue readVersion(HistoryPosition position) {
     byte[] key = Tables.log(position.revision(), position.sub());
     // Watchers need superseded versions, which would only evict current ones from the cache.
-    byte[] row = publisher.read(now -> now.snapshot().uncachedGet(key));
+    byte[] row = publisher.read(now -> readerOf(now).rows().uncachedGet(key));
     return row == null ? null : EventRow.decode(row).toKeyValue(position.revision());
   }
 
@@ -69,34 +85,34 @@ public final class HistoryReader implements EventSource {
   }
 
   private static final class Scan {
-    private final PublishedState now;
+    private final MvccReader reader;
     private final EventFilter filter;
     private final long bytesMax;
     private final List<Event> events = new ArrayList<>();
     private long bytes;
     private long skippedBytes;
 
-    Scan(PublishedState now, EventFilter filter, long bytesMax) {
-      this.now = now;
+    Scan(MvccReader reader, EventFilter filter, long bytesMax) {
+      this.reader = reader;
       this.filter = filter;
       this.bytesMax = bytesMax;
     }
 
     HistoryBatch read(HistoryPosition from, long throughRevision, int rowsMax) {
-      AppliedStateRow state = now.state();
-      if (from.revision() < state.compacted()) {
-        throw new HistoryCompactedException(from.revision(), state.compacted());
+
+      if (from.revision() < reader.compacted()) {
+        throw new HistoryCompactedException(from.revision(), reader.compacted());
       }
-      long last = Math.min(throughRevision, state.revision());
+      long last = Math.min(throughRevision, reader.revision());
       if (from.revision() > last) {
         return new HistoryBatch(events, from);
       }
       Span span = Tables.log(Math.max(1, from.revision()), from.sub(), last);
-      try (StoreCursor cursor = now.snapshot().cursor(span.fromKey(), span.toKey(), Direction.UP)) {
+      try (StoreCursor cursor = reader.rows().cursor(span.fromKey(), span.toKey(), Direction.UP)) {
         for (int rows = 0; cursor.next(); rows++) {
           HistoryPosition at = Tables.logPosition(cursor.key());
           boolean isFull = rows >= rowsMax || skippedBytes >= SKIPPED_BYTES_MAX;
-          if (isFull || !tryAdd(cursor.value(), at.revision())) {
+          if (isFull || !tryAdd(cursor.value(), at)) {
             return at.revision() == from.revision()
                 ? new HistoryBatch(events, at)
                 : endBefore(at.revision());
@@ -112,7 +128,7 @@ public final class HistoryReader implements EventSource {
     }
 
     /** Returns false if the event is selected and doesn't fit. */
-    private boolean tryAdd(byte[] encoded, long revision) {
+    private boolean tryAdd(byte[] encoded, HistoryPosition at) {
       EventRow row = EventRow.decode(encoded);
       EventType type = row.isDelete() ? EventType.DELETE : EventType.PUT;
       Selection selection = filter.select(Bytes.wrap(row.key().toByteArray()), type);
@@ -120,7 +136,12 @@ public final class HistoryReader implements EventSource {
         skippedBytes += encoded.length;
         return true;
       }
-      Event event = toEvent(row, revision, selection == Selection.EVENT_WITH_PREV_KV);
+      boolean withPrev = selection == Selection.EVENT_WITH_PREV_KV;
+      Event event = toEvent(row, at.revision(), withPrev);
+      if (withPrev && row.value().size() > VersionRow.SMALL_VALUE_BYTES_MAX) {
+        // Otherwise, the key's next event would leave the watcher behind again.
+        reader.cache().keep(Tables.latest(row.key()), at, row.value());
+      }
       bytes += RevisionEvents.sizeOf(event);
       return (events.isEmpty() || bytes <= bytesMax) && events.add(event);
     }
@@ -128,8 +149,8 @@ public final class HistoryReader implements EventSource {
     /** Events of the compacted revision have no {@code prev_kv}: the previous versions may have been removed. */
     private Event toEvent(EventRow row, long revision, boolean withPrev) {
       Event.Builder event = row.toEvent(revision);
-      if (withPrev && revision > now.state().compacted()) {
-        KeyValue replaced = now.reader().prevKv(row, revision);
+      if (withPrev && revision > reader.compacted()) {
+        KeyValue replaced = reader.prevKv(row, revision);
         if (replaced != null) {
           event.setPrevKv(replaced);
         }

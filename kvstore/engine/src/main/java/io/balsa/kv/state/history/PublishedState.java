@@ -26,7 +26,7 @@ public record PublishedState(
     return new MvccReader(snapshot, state.revision(), state.compacted(), versionCache, false);
   }
 
-  /** Returns a reader of single keys that never waits for the disk; see {@link StoreSnapshot#inMemory}. */
+  /** Returns a reader that never waits for the disk; see {@link StoreSnapshot#inMemory}. */
   public MvccReader memoryReader() {
     return new MvccReader(
         snapshot.inMemory(), state.revision(), state.compacted(), versionCache, false);

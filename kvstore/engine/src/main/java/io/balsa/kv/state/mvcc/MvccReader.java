@@ -13,6 +13,7 @@ import io.balsa.kv.state.rows.VersionCache;
 import io.balsa.kv.state.rows.VersionRow;
 import io.balsa.kv.state.store.OrderedReader;
 import io.balsa.kv.state.store.OrderedReader.Direction;
+import io.balsa.kv.state.store.Prefetcher;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -95,6 +96,14 @@ public record MvccReader(
 
   /** Iterates in ascending order over the keys of a range, as they were at a revision. */
   public VersionCursor at(long atRevision, ByteString key, ByteString end) {
+    VersionCursor keys = scan(atRevision, key, end);
+    Prefetcher prefetcher = end.isEmpty() ? null : rows.prefetcher();
+    return prefetcher == null
+        ? keys
+        : new ReadAheadCursor(keys, from -> scan(atRevision, from, end), prefetcher);
+  }
+
+  private VersionCursor scan(long atRevision, ByteString key, ByteString end) {
     if (isLatest(atRevision)) {
       return latest(key, end, Direction.UP);
     }

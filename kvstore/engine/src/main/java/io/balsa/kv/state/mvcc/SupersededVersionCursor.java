@@ -20,6 +20,7 @@ final class SupersededVersionCursor implements AutoCloseable {
   private final byte[] toRow;
   private final long revision;
   private StoreCursor index;
+  private boolean isStarted;
 
   /** The next index row; null at the end. */
   private byte @Nullable [] next;
@@ -32,10 +33,13 @@ final class SupersededVersionCursor implements AutoCloseable {
     this.toRow = span.toKey();
     this.revision = revision;
     this.index = reader.cursor(span.fromKey(), toRow, Direction.UP);
-    step();
   }
 
   void next() {
+    if (!isStarted) { // A read that fails in the constructor would leave the cursor open.
+      isStarted = true;
+      step();
+    }
     key = null;
     version = null;
     while (next != null && version == null) {

@@ -1,6 +1,8 @@
 package io.balsa.kv.state.range;
 
 import io.balsa.kv.state.store.OrderedReader;
+import io.balsa.kv.state.store.OrderedReader.Direction;
+import io.balsa.kv.state.store.Prefetcher;
 import io.balsa.kv.state.store.StoreCursor;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -20,5 +22,10 @@ record CacheBypass(OrderedReader rows, BooleanSupplier isActive) implements Orde
   @Override
   public StoreCursor cursor(byte[] fromKey, byte[] toKey, Direction direction) {
     return rows.cursor(fromKey, toKey, direction);
+  }
+
+  @Override
+  public @Nullable Prefetcher prefetcher() {
+    return rows.prefetcher();
   }
 }

@@ -4,7 +4,7 @@ package io.balsa.kv.state.store;
 public final class DiskReadException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  DiskReadException() {
+  public DiskReadException() {
     super("the row isn't in memory", null, false, false);
   }
 }

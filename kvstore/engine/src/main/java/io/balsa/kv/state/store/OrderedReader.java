@@ -28,6 +28,11 @@ public interface OrderedReader {
     return cursor(fromKey, toKey, Direction.UP);
   }
 
+  /** Returns null if this reader doesn't support read-ahead. */
+  default @Nullable Prefetcher prefetcher() {
+    return null;
+  }
+
   /** Counts the rows from {@code fromKey} (inclusive) to {@code toKey} (exclusive) by reading them. */
   default long count(byte[] fromKey, byte[] toKey) {
     long count = 0;

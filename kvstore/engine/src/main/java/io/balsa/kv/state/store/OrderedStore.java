@@ -24,6 +24,9 @@ public interface OrderedStore extends AutoCloseable {
   /** Fails {@link #damaged} if another program has deleted a file or replaced the directory. May block. */
   default void checkFiles() {}
 
+  /** Starts to load the files into the page cache, as far as memory is available. */
+  default void preload() {}
+
   StoreSnapshot snapshot();
 
   /** Writes atomically. New snapshots contain the writes immediately; the next {@link #flush} makes them durable. */

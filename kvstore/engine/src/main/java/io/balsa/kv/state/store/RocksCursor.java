@@ -3,12 +3,20 @@ package io.balsa.kv.state.store;
 import io.balsa.kv.state.store.OrderedReader.Direction;
 import java.util.Arrays;
 import org.rocksdb.ReadOptions;
+import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 
 /** A bounded RocksDB iterator. Owns a reference to its snapshot until it is closed. Not thread-safe. */
 final class RocksCursor implements StoreCursor {
+  /** What a cursor does with a block that isn't in the block cache. */
+  enum Caching {
+    FILL,
+    BYPASS,
+    MEMORY_ONLY
+  }
+
   private final RocksStoreSnapshot snapshot;
   private final ColumnFamilies.ColumnRange range;
   private final Direction direction;
@@ -27,7 +35,7 @@ final class RocksCursor implements StoreCursor {
       RocksStoreSnapshot snapshot,
       ColumnFamilies.ColumnRange range,
       Direction direction,
-      boolean fillsCache) {
+      Caching caching) {
     this.snapshot = snapshot;
     this.range = range;
     this.direction = direction;
@@ -36,7 +44,9 @@ final class RocksCursor implements StoreCursor {
     this.options =
         new ReadOptions()
             .setSnapshot(snapshot.snapshot())
-            .setFillCache(fillsCache)
+            .setFillCache(caching != Caching.BYPASS)
+            .setReadTier(
+                caching == Caching.MEMORY_ONLY ? ReadTier.BLOCK_CACHE_TIER : ReadTier.READ_ALL_TIER)
             .setIterateLowerBound(lower)
             .setIterateUpperBound(upper);
     this.skippedBefore = skippedByThread();
@@ -69,7 +79,7 @@ final class RocksCursor implements StoreCursor {
       rows.status();
       return false;
     } catch (RocksDBException e) {
-      throw snapshot.database().readFailure(e);
+      throw snapshot.failure(e);
     }
   }
 

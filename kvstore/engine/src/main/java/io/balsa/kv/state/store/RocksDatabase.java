@@ -6,6 +6,7 @@ import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.storage.rocksdb.database.Database;
+import io.balsa.raft.storage.rocksdb.database.PageCacheLoader;
 import io.balsa.raft.storage.rocksdb.log.RocksFailures;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -30,7 +31,7 @@ import org.rocksdb.WriteBatch;
  * The store's database, which has two column families. One contains the append-only table, to which rows are added in ascending
  * key order; its files are rewritten only to drop deleted rows. The other contains all other tables.
  */
-final class RocksDatabase extends Database {
+final class RocksDatabase extends Database implements Prefetcher {
   private static final byte[] APPEND_ONLY = "growing".getBytes(StandardCharsets.US_ASCII);
 
   /**
@@ -53,6 +54,7 @@ final class RocksDatabase extends Database {
   private final Cache cache;
   private final ColumnFamilies columns;
   private final RocksGarbage garbage;
+  private final PageCacheLoader loader = new PageCacheLoader(this);
   private final BaseLevel baseLevel = new BaseLevel();
   private final AtomicLong unadjustedBytes = new AtomicLong();
   private final long memtableBytes;
@@ -73,6 +75,7 @@ final class RocksDatabase extends Database {
     try {
       RocksDatabase opened = new RocksDatabase(path, settings, create, damaged, cache);
       opened.whenFreed(cache::close);
+      opened.whenFreed(opened.loader::close);
       return opened;
     } catch (RuntimeException e) {
       cache.close();
@@ -125,6 +128,21 @@ final class RocksDatabase extends Database {
   /** The caller must hold a reference. */
   RocksGarbage garbage() {
     return garbage;
+  }
+
+  /** The keys come first, because each write looks up its key on the apply thread. */
+  void preload() {
+    loader.preload(columns.general());
+  }
+
+  @Override
+  public long nanoTime() {
+    return loader.nanoTime();
+  }
+
+  @Override
+  public void load(List<byte[]> keys) {
+    loader.load(columns.appendOnly(), keys);
   }
 
   void write(StoreWrites writes) {

@@ -66,6 +66,11 @@ public final class RocksStore implements OrderedStore {
   }
 
   @Override
+  public void preload() {
+    database.run(RocksDatabase::preload);
+  }
+
+  @Override
   public StoreSnapshot snapshot() {
     return new RocksStoreSnapshot(database.retain());
   }

@@ -1,5 +1,6 @@
 package io.balsa.kv.state.store;
 
+import io.balsa.kv.state.store.RocksCursor.Caching;
 import io.balsa.raft.storage.rocksdb.database.RefCount;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -65,14 +66,14 @@ final class RocksStoreSnapshot implements StoreSnapshot {
     long bytes = 0;
     for (ColumnFamilies.ColumnRange range : database.columns().split(rows.firstKey(), end)) {
       retain();
-      try (RocksCursor cursor = new RocksCursor(this, range, Direction.UP, false)) {
+      try (RocksCursor cursor = new RocksCursor(this, range, Direction.UP, Caching.BYPASS)) {
         bytes += cursor.valueBytes(rows.keySet());
       }
     }
     return bytes;
   }
 
-  private RuntimeException failure(RocksDBException e) {
+  RuntimeException failure(RocksDBException e) {
     Status status = e.getStatus();
     return status != null && status.getCode() == Status.Code.Incomplete
         ? new DiskReadException()
@@ -101,6 +102,11 @@ final class RocksStoreSnapshot implements StoreSnapshot {
   public OrderedReader inMemory() {
     ReadOptions existing = memoryOptions;
     return new MemoryReader(existing == null ? createMemoryOptions() : existing);
+  }
+
+  @Override
+  public Prefetcher prefetcher() {
+    return database;
   }
 
   private synchronized ReadOptions createMemoryOptions() {
@@ -153,31 +159,30 @@ final class RocksStoreSnapshot implements StoreSnapshot {
 
     @Override
     public StoreCursor cursor(byte[] fromKey, byte[] toKey, Direction direction) {
-      throw new DiskReadException(); // Scans may be long, even in memory.
+      return RocksStoreSnapshot.this.cursor(fromKey, toKey, direction, Caching.MEMORY_ONLY);
     }
   }
 
   @Override
   public StoreCursor cursor(byte[] fromKey, byte[] toKey, Direction direction) {
-    return cursor(fromKey, toKey, direction, true);
+    return cursor(fromKey, toKey, direction, Caching.FILL);
   }
 
   @Override
   public StoreCursor uncachedCursor(byte[] fromKey, byte[] toKey) {
-    return cursor(fromKey, toKey, Direction.UP, false);
+    return cursor(fromKey, toKey, Direction.UP, Caching.BYPASS);
   }
 
-  private StoreCursor cursor(
-      byte[] fromKey, byte[] toKey, Direction direction, boolean fillsCache) {
+  private StoreCursor cursor(byte[] fromKey, byte[] toKey, Direction direction, Caching caching) {
     if (Arrays.compareUnsigned(fromKey, toKey) >= 0) {
       return new CursorChain(List.of());
     }
     List<ColumnFamilies.ColumnRange> ranges = database.columns().split(fromKey, toKey);
     if (ranges.size() == 1) {
-      return cursor(ranges.get(0), direction, fillsCache);
+      return cursor(ranges.get(0), direction, caching);
     }
     List<StoreCursor> cursors = new ArrayList<>();
-    ranges.forEach(range -> cursors.add(cursor(range, direction, fillsCache)));
+    ranges.forEach(range -> cursors.add(cursor(range, direction, caching)));
     if (direction == Direction.DOWN) {
       Collections.reverse(cursors);
     }
@@ -185,9 +190,9 @@ final class RocksStoreSnapshot implements StoreSnapshot {
   }
 
   private StoreCursor cursor(
-      ColumnFamilies.ColumnRange range, Direction direction, boolean fillsCache) {
+      ColumnFamilies.ColumnRange range, Direction direction, Caching caching) {
     retain();
-    return new RocksCursor(this, range, direction, fillsCache);
+    return new RocksCursor(this, range, direction, caching);
   }
 
   private void retain() {

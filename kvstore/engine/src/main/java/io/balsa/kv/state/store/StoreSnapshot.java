@@ -9,7 +9,7 @@ import java.util.SortedMap;
 public interface StoreSnapshot extends OrderedReader, AutoCloseable {
 
   /**
-   * Returns a reader of single rows that never waits for the disk: it throws a {@link DiskReadException} if a row isn't in
+   * Returns a reader that never waits for the disk: it throws a {@link DiskReadException} if a row isn't in
    * memory. It is valid as long as this snapshot.
    */
   default OrderedReader inMemory() {

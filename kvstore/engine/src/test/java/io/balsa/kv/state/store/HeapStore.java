@@ -38,6 +38,13 @@ public final class HeapStore implements OrderedStore {
       return false;
     }
 
+    /** Called before each read that could wait for the disk. */
+    default void beforeDiskRead() {}
+
+    default @Nullable Prefetcher prefetcher() {
+      return null;
+    }
+
     /** Whether a read finds a block with a wrong checksum. */
     default boolean readsDamage() {
       return false;
@@ -259,11 +266,13 @@ public final class HeapStore implements OrderedStore {
 
     @Override
     public byte @Nullable [] get(byte[] key) {
+      faults.beforeDiskRead();
       return read().get(key);
     }
 
     @Override
     public StoreCursor cursor(byte[] fromKey, byte[] toKey, Direction direction) {
+      faults.beforeDiskRead();
       return read().cursor(fromKey, toKey, direction);
     }
 
@@ -272,17 +281,27 @@ public final class HeapStore implements OrderedStore {
       return new OrderedReader() {
         @Override
         public byte @Nullable [] get(byte[] key) {
-          if (faults.missesCache()) {
-            throw new DiskReadException();
-          }
-          return HeapSnapshot.this.get(key);
+          requireCached();
+          return read().get(key);
         }
 
         @Override
         public StoreCursor cursor(byte[] fromKey, byte[] toKey, Direction direction) {
-          throw new DiskReadException();
+          requireCached();
+          return read().cursor(fromKey, toKey, direction);
         }
       };
+    }
+
+    @Override
+    public @Nullable Prefetcher prefetcher() {
+      return faults.prefetcher();
+    }
+
+    private void requireCached() {
+      if (faults.missesCache()) {
+        throw new DiskReadException();
+      }
     }
 
     @Override

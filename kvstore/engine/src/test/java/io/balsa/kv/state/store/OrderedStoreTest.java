@@ -175,7 +175,10 @@ class OrderedStoreTest {
       OrderedReader memory = snapshot.inMemory();
       assertThatThrownBy(() -> memory.get(key)).isInstanceOf(DiskReadException.class);
       assertThatThrownBy(() -> memory.getValuePrefix(key, 1)).isInstanceOf(DiskReadException.class);
+      byte[] end = {table, 0};
+      assertThatThrownBy(() -> memory.count(key, end)).isInstanceOf(DiskReadException.class);
       assertThat(snapshot.get(key)).containsExactly(2);
+      assertThat(memory.count(key, end)).isOne();
       assertThat(memory.get(key)).as("in the block cache").containsExactly(2);
       assertThat(memory.getValuePrefix(key, 1)).containsExactly(2);
       assertThat(memory.get(new byte[] {table, 0})).isNull();

@@ -10,14 +10,20 @@ import io.balsa.kv.server.peer.PeerPort;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.store.HeapStore;
 import io.balsa.kv.state.store.OrderedStore;
+import io.balsa.kv.state.store.Prefetcher;
 import io.balsa.raft.file.FileLogStore;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.testkit.invariant.PropertyViolation;
 import io.balsa.raft.testkit.world.SimProcess;
 import io.balsa.raft.testkit.world.World;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** The time, disk and network of one simulated process. */
@@ -26,6 +32,9 @@ final class SimEnvironment implements MemberEnvironment, HeapStore.Faults {
   static final Path BAD_BLOCK = SimMember.STATE_DIR.resolve("bad-block");
 
   private static final int READS_PER_BAD_BLOCK = 30;
+
+  /** The lanes on which a wait for the disk would delay unrelated clients. */
+  private static final Set<String> SHARED_LANES = Set.of("watch-hub", "kv-client", "io");
 
   private final SimMember member;
   private final SimProcess process;
@@ -114,6 +123,36 @@ final class SimEnvironment implements MemberEnvironment, HeapStore.Faults {
   @Override
   public boolean missesCache() {
     return process.random().nextInt(100) < missPercent;
+  }
+
+  /** Some reads of watchers take so long that writes, compactions and cancellations overtake them. */
+  @Override
+  public void beforeDiskRead() {
+    World world = process.world();
+    String lane = world.isChecking() ? "" : process.currentLane().orElse("");
+    if (SHARED_LANES.contains(lane)) {
+      world.fail(new PropertyViolation("SharedLanes", process + " reads the disk on " + lane));
+    } else if (lane.equals("watch-read") && process.random().nextInt(8) == 0) {
+      process.awaitQuietly(
+          new CompletableFuture<>(), Duration.ofMillis(process.random().nextInt(30)));
+    }
+  }
+
+  /** Reads take no virtual time, so the clock pretends that they are slow. */
+  @Override
+  public Prefetcher prefetcher() {
+    return new Prefetcher() {
+      private long nanos;
+
+      @Override
+      public long nanoTime() {
+        nanos += missPercent * World.MILLI;
+        return nanos;
+      }
+
+      @Override
+      public void load(List<byte[]> keys) {}
+    };
   }
 
   /** Only the member's own reads find the block, not those of oracles. */

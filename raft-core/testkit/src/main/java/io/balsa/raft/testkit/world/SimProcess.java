@@ -2,6 +2,8 @@ package io.balsa.raft.testkit.world;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.RaftRuntime.Lane;
+import io.balsa.raft.spi.RaftRuntime.Pool;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -9,6 +11,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.SplittableRandom;
@@ -135,6 +138,13 @@ public final class SimProcess implements RaftRuntime {
   /** Returns the sorted names of all lanes and pools so far. */
   public List<String> laneNames() {
     return List.copyOf(laneNames);
+  }
+
+  /** Returns the name of the lane or pool whose task is running, if it belongs to this process. */
+  public Optional<String> currentLane() {
+    return Optional.ofNullable(world.scheduler.current)
+        .filter(pool -> pool.process == this)
+        .map(pool -> pool.name);
   }
 
   /** Ends the pause and all stalls. */
