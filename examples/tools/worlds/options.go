@@ -35,6 +35,7 @@ Scenarios, which have their own defaults:
   --members N       1, 3 or 5
   --rtt MS, --mbit N, --loss PERCENT, --tcp cubic|bbr
                     the links
+  --keys N          the number of small keys
   --disk MODEL      the volumes: gp3, azure, hdd, sd or fast
   --mb N, --puts N, --writers N
                     the stored megabytes, the puts per second, and the puts in flight
@@ -49,7 +50,7 @@ Exits with 0 if Balsa has passed, with 1 if it has lost a world or missed a scen
 var (
 	commonOptions  = []string{"list", "out", "json", "warm"}
 	worldOptions   = []string{"seeds", "first", "seed", "rounds", "fresh"}
-	numberSettings = []string{"members", "rtt", "mbit", "loss", "mb", "puts", "writers", "compressible", "warm"}
+	numberSettings = []string{"members", "rtt", "mbit", "loss", "mb", "keys", "puts", "writers", "compressible", "warm"}
 	textSettings   = []string{"tcp", "disk", "flags", "run"}
 	choices        = map[string][]string{
 		"members": {"1", "3", "5"}, "tcp": {"cubic", "bbr"}, "disk": {"gp3", "azure", "hdd", "sd", "fast"}, "only": {"etcd", "balsa"},

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"os"
+	"regexp"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -84,6 +86,8 @@ func (c *cluster) reportReads(name string, took float64) {
 	report(name+": disk reads, MB, s", "%.0f %.0f %.1f", u.reads*n, u.readBytes*n/1e6, took)
 }
 
+const coldListRow = "start and list: s"
+
 // coldList lists 10,000 values in pages after a reboot, as a starting kube-apiserver does.
 func coldList(c *cluster) {
 	c.up(1, onVolumes)
@@ -99,14 +103,25 @@ func coldList(c *cluster) {
 	took := timed(list)
 	c.reportReads("list of 10,000", took)
 	puts.end(0).report("puts meanwhile")
-	report("start and list: s", "%.1f", start+took)
+	report(coldListRow, "%.1f", start+took)
 	c.reportReads("second list", timed(list))
 }
 
 // coldWrites updates old keys after a reboot, with a watcher of previous values, as Kubernetes does.
-func coldWrites(c *cluster) {
+func coldWrites(c *cluster) { c.changeColdKeys(setting("mb", 200)*1e6, 500) }
+
+// beyondMemory leaves so little memory that no preload can help. An update then needs about five I/Os, so the rate is lower.
+func beyondMemory(c *cluster) {
+	c.memoryBytes = int64(setting("mb", 1024)) * mib / 4
+	if delay := c.changeColdKeys(float64(4*c.memoryBytes), 50); delay >= 100 && c.System.Name == "balsa" {
+		panic(fmt.Sprintf("an unrelated event took %.0f ms; the target is less than 100", delay))
+	}
+}
+
+// changeColdKeys returns the longest time from the response to an unrelated put until its event, in milliseconds.
+func (c *cluster) changeColdKeys(bytes, usualRate float64) (delayMax float64) {
 	c.up(1, onVolumes)
-	m, keys := c.m[0], int(setting("mb", 200))*1e6/3000
+	m, keys := c.m[0], int(bytes/3000)
 	m.fill(keys, 3000)
 	c.reboot(0)
 	all := m.watch(&pb.WatchCreateRequest{Key: []byte(key(0)), RangeEnd: []byte(key(keys)), PrevKv: true})
@@ -122,7 +137,7 @@ func coldWrites(c *cluster) {
 		events.Store(0)
 		gets, echoes := steady(10, other.gets), loop(1, func() (err error) {
 			if err = other.put("k", 10); err == nil {
-				_, err = own.Recv()
+				delayMax = max(delayMax, 1e3*timed(func() { _, err = own.Recv() }))
 			}
 			return
 		})
@@ -133,12 +148,47 @@ func coldWrites(c *cluster) {
 		echoes.end(0).report(name + ", another key's put and event")
 		gets.end(0).report(name + ", its reads")
 	}
-	during("500 updates/s", func() int64 {
-		return int64(steady(500, func() error { return m.put(key(2000+rand.IntN(keys-2000)), 3000) }).end(8).done())
+	rate := setting("puts", usualRate)
+	during(fmt.Sprint(rate, " updates/s"), func() int64 {
+		return int64(steady(rate, func() error { return m.put(key(2000+rand.IntN(keys-2000)), 3000) }).end(8).done())
 	})
 	during("delete of 2,000", func() int64 {
 		return must(m.DeleteRange(within(60), &pb.DeleteRangeRequest{Key: []byte(key(0)), RangeEnd: []byte(key(2000))})).Deleted
 	})
+	report("longest delay of that key's event after its put: ms", "%.0f", delayMax)
+	return delayMax
+}
+
+// manyKeys times the operations that may grow with the number of keys.
+func manyKeys(c *cluster) {
+	c.up(1, onVolumes)
+	m, keys := c.m[0], int(setting("keys", 2e6))
+	step := func(name string, work func()) {
+		c.used()
+		puts := steady(10, c.dial(0, 0).puts(256))
+		c.reportReads(name, timed(work))
+		puts.end(0).report(name + ", puts meanwhile")
+		status := must(os.ReadFile(fmt.Sprint("/proc/", m.process.Load().Pid, "/status")))
+		report(name+": peak resident kB", "%s", regexp.MustCompile(`VmHWM:\s*(\d+)`).FindSubmatch(status)[1])
+	}
+	step("fill", func() { m.fill(keys, 16) })
+	report("size: MB", "%d", m.status().GetDbSize()/1e6)
+	c.reboot(0)
+	step("1,000 reads", func() {
+		for range 1000 {
+			check(m.get(key(rand.IntN(keys))))
+		}
+	})
+	for i, name := range []string{"first page", "second page"} {
+		step(name+" with its count", func() {
+			must(m.Range(within(3600), &pb.RangeRequest{Key: []byte(key(500 * i)), RangeEnd: []byte(key(keys)), Limit: 500}))
+		})
+	}
+	step("hash", func() { must(m.HashKV(within(3600), &pb.HashKVRequest{})) })
+	step("compaction", func() {
+		must(m.Compact(within(3600), &pb.CompactionRequest{Revision: m.status().Header.Revision, Physical: true}))
+	})
+	step("snapshot save", func() { m.saveSnapshot() })
 }
 
 // slowLeader slows down the flushes of the leader's volume only.

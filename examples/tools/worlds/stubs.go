@@ -79,7 +79,7 @@ func (c *stubs) watch(what *pb.WatchCreateRequest) pb.Watch_WatchClient {
 
 // saveSnapshot downloads a snapshot, and returns its bytes.
 func (c *stubs) saveSnapshot() (size float64) {
-	for stream := must(c.Snapshot(within(100), &pb.SnapshotRequest{})); ; {
+	for stream := must(c.Snapshot(within(3600), &pb.SnapshotRequest{})); ; {
 		part, err := stream.Recv()
 		if err == io.EOF {
 			return
