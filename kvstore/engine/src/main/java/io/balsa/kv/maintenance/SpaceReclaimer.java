@@ -48,6 +48,9 @@ final class SpaceReclaimer {
   /** The history that was removed before that run. */
   private long removedBytes;
 
+  /** A measurement reads the end of each file that isn't open, so it could keep a large store's volume busy. */
+  private long nextMeasureNanos;
+
   SpaceReclaimer(RaftRuntime runtime, StateSpace space, DiskMonitor disk) {
     this.runtime = runtime;
     this.space = space;
@@ -75,8 +78,9 @@ final class SpaceReclaimer {
         space.reclaimExcess(disk.plan(), underPressure);
         endNanos = runtime.nanoTime();
         runNanos = endNanos - start;
-      } else {
+      } else if (start >= nextMeasureNanos) {
         space.measure();
+        nextMeasureNanos = start + (PAUSE_FACTOR + 1) * (runtime.nanoTime() - start);
       }
       lane.schedule(CHECK_INTERVAL, this::check);
     } catch (NodeStoppedException e) {
