@@ -198,7 +198,8 @@ final class HistoryFeed {
           }
           sendToSharers(sharers, shared, batch.next());
         });
-    if (parked.contains(first.stream) && !hasWaitedForMemory) {
+    // The next readers keep what they have waited for. A crowd would take the whole budget.
+    if (parked.contains(first.stream) && (!hasWaitedForMemory || parked.size() > DISK_READS_MAX)) {
       reserved.release(); // A stream with a reservation shares no reads.
     }
   }
@@ -295,6 +296,7 @@ final class HistoryFeed {
         return;
       }
       wasDiskTurnOfOldest = isTurnOfOldest;
+      first.stream.readMemory.onReadStarted();
       disk.start(
           read,
           outcome -> {
@@ -306,6 +308,7 @@ final class HistoryFeed {
 
   private void onDiskReadEnded(WatchStream reader, HistoryPosition from) {
     diskReads.remove(from);
+    reader.readMemory.onReadEnded();
     isTurnOfOldest = wasDiskTurnOfOldest;
     parked.add(reader);
     for (WatchStream stream : parked) {

@@ -13,6 +13,9 @@ final class ReadMemory {
   /** The size that is reserved or awaited. */
   private long bytes;
 
+  private boolean isReading;
+  private boolean isReleaseDue;
+
   /** @param onGranted called on any thread when a wait ends */
   ReadMemory(MemoryBudget budget, Runnable onGranted) {
     this.budget = budget;
@@ -70,9 +73,22 @@ final class ReadMemory {
     return !granted.isDone();
   }
 
+  /** Keeps the memory until {@link #onReadEnded}, because another thread fills it even if the watcher ends. */
+  void onReadStarted() {
+    isReading = true;
+  }
+
+  void onReadEnded() {
+    isReading = false;
+    if (isReleaseDue) {
+      release();
+    }
+  }
+
   /** Frees the memory, or stops waiting for it. */
   void release() {
-    if (bytes > 0) {
+    isReleaseDue = isReading;
+    if (bytes > 0 && !isReading) {
       reservation.close();
       reservation = budget.open();
       granted = CompletableFuture.completedFuture(null);

@@ -142,6 +142,36 @@ class WatchHubTest {
   }
 
   @Test
+  void cancelledWatchKeepsItsMemoryUntilItsReadOfTheDiskEnds() {
+    write(history.put("a", "1"));
+    isCold = true;
+    create("a", watch -> watch.setStartRevision(2));
+    request(cancel(0));
+    assertThat(responseMemory.used()).isGreaterThanOrEqualTo(MemoryBudget.SMALL_BYTES);
+    finishDiskRead();
+    assertThat(responseMemory.used()).isLessThan(MemoryBudget.SMALL_BYTES);
+  }
+
+  @Test
+  void crowdThatWaitsForTheDiskLeavesMemoryToOthers() {
+    write(history.put("a", "1"));
+    isCold = true;
+    MemoryBudget.Reservation others = responseMemory.open();
+    assertThat(others.exchange(responseMemory.bytesMax())).isDone();
+    for (int i = 0; i < 100; i++) {
+      stream = open(sink);
+      create("a", watch -> watch.setStartRevision(2));
+    }
+    others.close();
+    runHub();
+    assertThat(responseMemory.used()).isLessThan(responseMemory.bytesMax() * 3 / 4);
+
+    isCold = false;
+    finishDiskRead();
+    assertThat(sink.responses).filteredOn(response -> response.getEventsCount() == 1).hasSize(100);
+  }
+
+  @Test
   void permissionThatEndsDuringReadOfTheDiskCancelsTheWatch() {
     write(history.put("a", "1"));
     isCold = true;

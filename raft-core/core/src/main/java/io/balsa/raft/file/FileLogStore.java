@@ -5,7 +5,6 @@ import io.balsa.raft.file.format.FileGuard;
 import io.balsa.raft.file.format.IdentityFile;
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Bytes;
-import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HardState;
@@ -283,7 +282,7 @@ public final class FileLogStore implements LogStore {
     }
     try {
       return reader.read(bytesMax);
-    } catch (DataCorruptionException e) {
+    } catch (StorageException e) {
       distrustSummaries(e);
       throw e;
     } finally {
@@ -334,8 +333,8 @@ public final class FileLogStore implements LogStore {
     }
   }
 
-  /** Makes the next start read all segments, so that it refuses the log instead of running into the same damage. */
-  private void distrustSummaries(DataCorruptionException damage) {
+  /** Makes the next start read all segments, so that it refuses the log instead of running into the same damage or unreadable sector. */
+  private void distrustSummaries(StorageException damage) {
     try {
       SegmentSummary.retainOnly(directory, List.of());
       directory.sync();
@@ -374,7 +373,7 @@ public final class FileLogStore implements LogStore {
       } catch (RuntimeException | Error e) {
         failureCause = e;
         failure = "an earlier operation failed: " + e;
-        if (e instanceof DataCorruptionException damage) {
+        if (e instanceof StorageException damage) {
           distrustSummaries(damage);
         }
         throw e;

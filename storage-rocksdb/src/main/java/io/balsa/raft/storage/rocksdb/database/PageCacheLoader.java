@@ -20,6 +20,7 @@ import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -67,13 +68,25 @@ public final class PageCacheLoader implements AutoCloseable {
    * @param first the column family to begin with. The others follow only if all files fit, because they would evict it
    */
   public void preload(ColumnFamilyHandle first) {
+    preload =
+        CompletableFuture.supplyAsync(() -> new ConcurrentLinkedQueue<>(trySelect(first)), threads)
+            .thenCompose(
+                files ->
+                    inParallel(Math.min(files.size(), FILE_READERS), reader -> readFiles(files)));
+  }
+
+  private List<Path> trySelect(ColumnFamilyHandle first) {
+    if (!database.tryRetain()) {
+      return List.of();
+    }
     try {
-      Queue<Path> files =
-          new ConcurrentLinkedQueue<>(select(first, AvailableMemory.bytes(Path.of("/")) / 2));
-      preload = inParallel(Math.min(files.size(), FILE_READERS), reader -> readFiles(files));
+      return select(first, AvailableMemory.bytes(Path.of("/")) / 2);
     } catch (IOException | RocksDBException | NumberFormatException e) {
       LOG.warn(
           "can't preload {}, so the first reads may be slow: {}", database.path(), e.toString());
+      return List.of();
+    } finally {
+      database.release();
     }
   }
 
@@ -126,9 +139,11 @@ public final class PageCacheLoader implements AutoCloseable {
   }
 
   private void readRows(ColumnFamilyHandle column, List<byte[]> keys) {
-    try {
-      for (byte[] key : keys) {
-        var unused = database.db().get(column, key, new byte[0]);
+    try (ReadOptions uncached = new ReadOptions().setFillCache(false)) {
+      long bytes = 0;
+      // Stops early if the rows are much larger than the caller has expected.
+      for (int i = 0; i < keys.size() && bytes < READ_BYTES; i++) {
+        bytes += database.db().get(column, uncached, keys.get(i), new byte[0]);
       }
     } catch (RocksDBException e) {
       LOG.debug("can't prefetch a row; the read that needs it reports the error", e);
