@@ -33,6 +33,9 @@ func compareScenario(ctx context.Context, o options, systems []system) (passed b
 	if t == nil || o.only != "" || err != nil {
 		return true, err
 	}
+	if o.settings["values"] == "kubernetes" && slices.Contains(compressedRows, t.row) {
+		t = &target{t.row, compressedRatioMax}
+	}
 	ratio, passed := t.judge(columns["etcd"], columns["balsa"])
 	note("%s: Balsa has %.3f times etcd's \"%s\"; the target is at most %g.", passedOrFailed(passed), ratio, t.row, t.ratioMax)
 	return passed, nil

@@ -38,7 +38,7 @@ Scenarios, which have their own defaults:
   --disk MODEL      the volumes: gp3, azure, hdd, sd or fast
   --mb N, --puts N, --writers N
                     the stored megabytes, the puts per second, and the puts in flight
-  --compressible F  the share of each value that is zeros, from 0 to 1
+  --values KIND     random, like encrypted objects (the default), or kubernetes
   --flags 'FLAG...' further flags for the members
   --run COMMAND     what the scenario "shell" runs instead of bash
 
@@ -49,9 +49,10 @@ Exits with 0 if Balsa has passed, with 1 if it has lost a world or missed a scen
 var (
 	commonOptions  = []string{"list", "out", "json", "warm"}
 	worldOptions   = []string{"seeds", "first", "seed", "rounds", "fresh"}
-	numberSettings = []string{"members", "rtt", "mbit", "loss", "mb", "puts", "writers", "compressible", "warm"}
-	textSettings   = []string{"tcp", "disk", "flags", "run"}
+	numberSettings = []string{"members", "rtt", "mbit", "loss", "mb", "puts", "writers", "warm"}
+	textSettings   = []string{"values", "tcp", "disk", "flags", "run"}
 	choices        = map[string][]string{
+		"values":  {"random", "kubernetes"},
 		"members": {"1", "3", "5"}, "tcp": {"cubic", "bbr"}, "disk": {"gp3", "azure", "hdd", "sd", "fast"}, "only": {"etcd", "balsa"},
 	}
 )
@@ -126,8 +127,6 @@ func (o *options) accept(name, value string) error {
 		return fmt.Errorf("--%s must be one of %s", name, strings.Join(choices[name], ", "))
 	case isNumber && strings.HasPrefix(value, "-"):
 		return fmt.Errorf("--%s must not be negative", name)
-	case name == "compressible" && must(strconv.ParseFloat(value, 64)) > 1:
-		return errors.New("--compressible must be at most 1")
 	case isNumber || slices.Contains(textSettings, name):
 		o.settings[name] = value
 	}

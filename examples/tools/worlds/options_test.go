@@ -17,7 +17,7 @@ func TestOptionsChooseSeeds(t *testing.T) {
 func TestOptionsThatCannotBeHonouredAreRefused(t *testing.T) {
 	for _, line := range []string{
 		"--rtt 30", "join --seed 1", "--seed 1 --seeds 2", "--seed x", "--seeds 0", "--rounds 0", "nowhere", "--json join",
-		"join --disk tape", "join --members 7", "join --rtt -1", "join --compressible 2",
+		"join --disk tape", "join --members 7", "join --rtt -1", "join --values zeros",
 	} {
 		if _, err := parseOptions(strings.Fields(line)); err == nil {
 			t.Errorf("%s: accepted", line)

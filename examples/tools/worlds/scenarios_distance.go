@@ -127,20 +127,12 @@ func join(c *cluster) {
 	until(40, func() bool { return wire.Load() > 1e5 })
 	var window float64 // Taken before the log follows the snapshot.
 	sampler := steady(20, func() error {
-		if float64(wire.Load()) < setting("mb", 200)*(1-setting("compressible", 0))*0.9e6 {
+		if float64(wire.Load()) < setting("mb", 200)*0.9e6 {
 			window = c.sites[0].to[i].mostMB()
 		}
 		return nil
 	})
-	var level bool
-	took := timed(func() {
-		level = until(70, func() bool {
-			target := leader.status().GetHeader().GetRevision()
-			time.Sleep(500 * ms)
-			return target > 0 && c.m[i].status().GetHeader().GetRevision() >= target
-		})
-	})
-	report("from the first data until level: s, finished", "%.1f %v", took, level)
+	c.awaitLevel(i, joinRow)
 	report("MB sent, MB written by the new member", "%d %d", wire.Load()/1e6, c.m[i].disk.writtenBytes.Load()/1e6)
 	puts.end(0).report("puts meanwhile")
 	sampler.end(0)

@@ -1,7 +1,6 @@
 package main
 
 import (
-	crypto "crypto/rand"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -19,13 +18,6 @@ type stubs struct {
 	pb.LeaseClient
 	pb.ClusterClient
 	pb.MaintenanceClient
-}
-
-// value is random, like an encrypted object, except for the part that --compressible gives.
-func value(size int) []byte {
-	data := make([]byte, size)
-	crypto.Read(data[int(float64(size)*setting("compressible", 0)):])
-	return data
 }
 
 func key(i int) string { return fmt.Sprintf("/data/%08d", i) }
