@@ -131,6 +131,7 @@
     <!-- Generated code refuses an older runtime, and frameworks set the runtime's version. Quarkus 3.33 has this one. -->
     <protoc.version>4.33.2</protoc.version>
     <rocksdb.version>11.8.1</rocksdb.version>
+    <zstd.version>1.6.0-1</zstd.version>
     <slf4j.version>2.0.20</slf4j.version>
     <snakeyaml.version>3.2</snakeyaml.version>
 
@@ -288,6 +289,11 @@
         <groupId>org.rocksdb</groupId>
         <artifactId>rocksdbjni</artifactId>
         <version>${rocksdb.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.github.luben</groupId>
+        <artifactId>zstd-jni</artifactId>
+        <version>${zstd.version}</version>
       </dependency>
       <!-- Not ours: gRPC's, in the variant that all its users agree on. -->
       <dependency>
@@ -553,6 +559,7 @@
                 <failOnMissing>true</failOnMissing>
                 <licenseMerges>
                   <licenseMerge>Apache-2.0|Apache 2.0|Apache License 2.0|Apache License, Version 2.0|The Apache License, Version 2.0|The Apache Software License, Version 2.0|The Apache Software License, version 2.0</licenseMerge>
+                  <licenseMerge>BSD-2-Clause|BSD 2-Clause License</licenseMerge>
                   <licenseMerge>MIT|MIT license</licenseMerge>
                 </licenseMerges>
                 <fileTemplate>${maven.multiModuleProjectDirectory}/kvstore/packaging/licenses/THIRD-PARTY.ftl</fileTemplate>

@@ -55,6 +55,12 @@
       <groupId>io.netty</groupId>
       <artifactId>netty-handler</artifactId>
     </dependency>
+    <!-- Without it, nothing is compressed. -->
+    <dependency>
+      <groupId>com.github.luben</groupId>
+      <artifactId>zstd-jni</artifactId>
+      <optional>true</optional>
+    </dependency>
     <!-- BoringSSL. Without it, the JDK's TLS is used. -->
     <dependency>
       <groupId>io.netty</groupId>

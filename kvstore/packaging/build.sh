@@ -60,6 +60,20 @@ copy_licenses() {
   find "$home/licenses" -type d -empty -delete
 }
 
+# split_jar JAR PATTERN: copies the native library that matches, and the jar without any.
+split_jar() {
+  mkdir "$work/jar"
+  (
+    cd "$work/jar"
+    "$jdk/bin/jar" xf "$1"
+    mv "$(find . -path "$2")" "$home/lib/native/"
+    find . \( -name '*.so' -o -name '*.dll' -o -name '*.jnilib' -o -name '*.dylib' -o -name module-info.class \) -delete
+    "$jdk/bin/jar" --create --file="$home/lib/$(basename "$1")" --no-manifest \
+      --date="$(date -u -d "@$SOURCE_DATE_EPOCH" +%Y-%m-%dT%H:%M:%SZ)" .
+  )
+  rm -r "$work/jar"
+}
+
 # Copies the distribution, but only the native libraries of Linux on x64. They are stored as files, because a member would otherwise
 # unpack them at each start.
 copy_distribution() {
@@ -71,18 +85,8 @@ copy_distribution() {
       *-linux-x86_64.jar)
         (cd "$work" && "$jdk/bin/jar" xf "$jar" META-INF/native && mv META-INF/native/*.so "$home/lib/native/" && rm -r META-INF)
         ;;
-      */rocksdbjni-*.jar)
-        mkdir "$work/rocksdb"
-        (
-          cd "$work/rocksdb"
-          "$jdk/bin/jar" xf "$jar"
-          mv librocksdbjni-linux64.so "$home/lib/native/"
-          rm -f ./*.so ./*.dll ./*.jnilib
-          "$jdk/bin/jar" --create --file="$home/lib/$(basename "$jar")" --no-manifest \
-            --date="$(date -u -d "@$SOURCE_DATE_EPOCH" +%Y-%m-%dT%H:%M:%SZ)" .
-        )
-        rm -r "$work/rocksdb"
-        ;;
+      */rocksdbjni-*.jar) split_jar "$jar" ./librocksdbjni-linux64.so ;;
+      */zstd-jni-*.jar) split_jar "$jar" './linux/amd64/*.so' ;;
       *) cp "$jar" "$home/lib/" ;;
     esac
   done

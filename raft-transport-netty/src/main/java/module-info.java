@@ -16,6 +16,7 @@ module io.balsa.raft.transport.netty {
   requires io.netty.transport.classes.epoll;
   requires io.netty.transport.unix.common;
   requires org.slf4j;
+  requires static com.github.luben.zstd_jni;
   requires static com.google.errorprone.annotations;
   requires static org.jspecify;
 

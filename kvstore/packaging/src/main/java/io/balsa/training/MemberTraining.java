@@ -1,5 +1,6 @@
 package io.balsa.training;
 
+import com.github.luben.zstd.util.ZstdVersion;
 import io.balsa.kv.daemon.BalsaMain;
 import io.balsa.kv.daemon.log.LogFlags;
 import io.balsa.kv.daemon.log.LogSetup;
@@ -180,6 +181,10 @@ final class MemberTraining {
     for (String name :
         List.of(
             Environment.getJniLibraryFileName("rocksdb"),
+            "linux/"
+                + System.getProperty("os.arch")
+                + "/"
+                + System.mapLibraryName("zstd-jni-" + ZstdVersion.VERSION),
             "META-INF/native/" + System.mapLibraryName("netty_transport_native_epoll_" + arch),
             "META-INF/native/" + System.mapLibraryName("netty_tcnative_linux_" + arch))) {
       try (InputStream library = ClassLoader.getSystemResourceAsStream(name)) {

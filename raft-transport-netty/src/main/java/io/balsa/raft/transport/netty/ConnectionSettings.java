@@ -9,7 +9,8 @@ record ConnectionSettings(
     InboundDelivery deliveries,
     UnknownPeerHandler unknownPeers,
     ConnectionSecurity security,
-    MemberEndpoints endpoints) {
+    MemberEndpoints endpoints,
+    CompressionBudget compressionBudget) {
 
   static ConnectionSettings of(
       NettyTransportConfig config,
@@ -26,6 +27,7 @@ record ConnectionSettings(
         deliveries,
         unknownPeers,
         security,
-        new MemberEndpoints());
+        new MemberEndpoints(),
+        new CompressionBudget(System.nanoTime()));
   }
 }

@@ -8,6 +8,7 @@ import io.balsa.raft.transport.netty.tls.PeerCertificate;
 import io.balsa.raft.transport.netty.tls.TlsFailures;
 import io.balsa.raft.transport.netty.wire.Frame;
 import io.balsa.raft.transport.netty.wire.FrameDecoder;
+import io.balsa.raft.transport.netty.wire.FrameDecompressor;
 import io.balsa.raft.transport.netty.wire.FrameLayout;
 import io.balsa.raft.transport.netty.wire.FrameType;
 import io.balsa.raft.transport.netty.wire.MessageCodec;
@@ -59,6 +60,7 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
 
   private State state = State.DONE;
   private @Nullable ScheduledFuture<?> deadline;
+  private @Nullable FrameDecompressor decompressor;
 
   /** Set once the handshake is accepted. */
   private @Nullable Admission admission;
@@ -104,7 +106,7 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
       case HANDSHAKE -> verifyAddress(context, message);
       case VERIFYING, ANSWERING ->
           throw new WireFormatException("a host sent a second frame before the first was answered");
-      case ADMITTED -> onFrame((Frame) message, Objects.requireNonNull(admission));
+      case ADMITTED -> onFrame(context, (Frame) message, Objects.requireNonNull(admission));
       case DONE -> log.trace("ignored a frame from {}", context.channel().remoteAddress());
     }
   }
@@ -228,7 +230,8 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
     int millis = hello.getLivenessTimeoutMillis();
     Duration timeout = millis > 0 ? Duration.ofMillis(millis) : settings.config().livenessTimeout();
     context.pipeline().addFirst(new LivenessMonitor(timeout, false));
-    answer(context, settings.handshake().accept(hello, settings.endpoints().toSend()))
+    HelloAnswer accepted = settings.handshake().accept(hello, settings.endpoints().toSend());
+    answer(context, accepted.toBuilder().setAcceptsZstd(acceptsZstd()).build())
         .addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
   }
 
@@ -309,9 +312,23 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  private void onFrame(Frame frame, Admission from) throws WireFormatException {
-    if (frame.type() == FrameType.MESSAGES) {
-      List<GroupMessage> messages = MessageCodec.decode(frame.body());
+  private boolean acceptsZstd() {
+    return settings.config().compression() != Compression.NEVER;
+  }
+
+  private byte[] decompress(ChannelHandlerContext context, Frame frame) throws WireFormatException {
+    if (decompressor == null) {
+      decompressor = new FrameDecompressor(context.alloc(), settings.config().frameBytesMax());
+    }
+    return decompressor.decompress(frame.body());
+  }
+
+  private void onFrame(ChannelHandlerContext context, Frame frame, Admission from)
+      throws WireFormatException {
+    boolean isCompressed = frame.type() == FrameType.COMPRESSED_MESSAGES && acceptsZstd();
+    if (isCompressed || frame.type() == FrameType.MESSAGES) {
+      List<GroupMessage> messages =
+          MessageCodec.decode(isCompressed ? decompress(context, frame) : frame.body());
       from.counters.received(frame.sizeBytes());
       settings.deliveries().messages(from.caller.node(), messages);
     } else if (frame.type() != FrameType.PING) {
@@ -340,6 +357,7 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
           isOfNetwork ? RepeatedProblem.RESTART : Duration.ZERO);
       return;
     }
+    enter(State.DONE);
     Object from = admission == null ? context.channel().remoteAddress() : admission.caller;
     if (cause instanceof WireFormatException) {
       log.warn(
@@ -362,6 +380,9 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
   @Override
   public void channelInactive(ChannelHandlerContext context) {
     enter(State.DONE);
+    if (decompressor != null) {
+      decompressor.close();
+    }
     acceptor.channelClosed(context.channel());
     if (admission != null) {
       acceptor.left(admission.caller, context.channel());

@@ -28,6 +28,7 @@ public final class NettyTransportBuilder {
   private long clientBytesMax = 64L << 20;
   private int ioThreads = 1;
   private boolean reusePort;
+  private Compression compression = Compression.AUTO;
   private SocketTypes sockets = SocketTypes.best();
   private HostResolver resolver = InetAddress::getByName;
   private UnknownPeerHandler unknownPeers = new Acceptor.NoHandler();
@@ -146,6 +147,12 @@ public final class NettyTransportBuilder {
     return this;
   }
 
+  /** Sets when entries and snapshots are compressed. The hosts needn't agree. Default {@link Compression#AUTO}. */
+  public NettyTransportBuilder compression(Compression mode) {
+    compression = mode;
+    return this;
+  }
+
   /** Sets the number of I/O threads. Default 1. */
   public NettyTransportBuilder ioThreads(int threads) {
     ioThreads = threads;
@@ -232,6 +239,7 @@ public final class NettyTransportBuilder {
             clientBytesMax,
             ioThreads,
             reusePort,
+            LibraryCheck.supported(compression),
             http);
     return new NettyTransport(config, peers, sockets, resolver, unknownPeers, security());
   }

@@ -19,6 +19,7 @@ record NettyTransportConfig(
     long clientBytesMax,
     int ioThreads,
     boolean reusePort,
+    Compression compression,
     HttpResponder http) {
   static final int FRAME_BYTES_DEFAULT = 64 << 20;
   static final long OUTBOUND_BYTES_DEFAULT = 64L << 20;

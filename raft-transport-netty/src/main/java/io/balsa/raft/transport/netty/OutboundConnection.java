@@ -90,7 +90,7 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter {
     } else {
       frames.limitBodiesTo(OutboundRequests.FRAME_BYTES_MAX);
       context.pipeline().addFirst(new LivenessMonitor(settings.config().livenessTimeout(), true));
-      owner.onAccepted(context.channel());
+      owner.onAccepted(context.channel(), answer.getAcceptsZstd());
       settings.endpoints().receive(owner.peer(), answer.getEndpointsMap());
     }
   }

@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -88,6 +89,7 @@ final class PeerConnection {
   private String downBecause = "";
 
   private @Nullable Channel channel;
+  private UnaryOperator<ByteBuf> compression = UnaryOperator.identity();
   private @Nullable ScheduledFuture<?> retry;
   private volatile long readySinceNanos; // read by any thread
 
@@ -273,7 +275,8 @@ final class PeerConnection {
   }
 
   private void write(Channel ready, SendQueue.Batch batch) {
-    ByteBuf frame = FrameLayout.frame(ready.alloc(), FrameType.MESSAGES, batch.body());
+    ByteBuf frame =
+        compression.apply(FrameLayout.frame(ready.alloc(), FrameType.MESSAGES, batch.body()));
     int bytes = frame.readableBytes();
     ready
         .write(frame)
@@ -351,7 +354,7 @@ final class PeerConnection {
     }
   }
 
-  void onAccepted(Channel accepted) {
+  void onAccepted(Channel accepted, boolean acceptsZstd) {
     if (state != State.CONNECTING) {
       ConnectionPipeline.close(accepted);
       return;
@@ -360,6 +363,7 @@ final class PeerConnection {
     state = State.READY;
     lossUnconfirmed = false;
     counters.opened();
+    compression = OutboundCompression.of(accepted, settings, acceptsZstd);
     queue.limitTo(settings.config().outboundBytesMax());
     events.connected(address);
     write();

@@ -3,7 +3,7 @@ package io.balsa.raft.transport.netty;
 /**
  * Counters for one peer since it was added.
  *
- * @param bytesSent bytes passed to the operating system, including frame headers
+ * @param bytesSent bytes passed to the operating system, after compression and with frame headers
  * @param messagesDropped messages that weren't sent, because there was no connection, the queue was full, the message
  *     was too large or the write failed
  * @param connectionsOpened outbound connections that the peer accepted

@@ -33,6 +33,7 @@ final class ArchitectureTest {
             "io.balsa.raft.model",
             "io.balsa.raft.invariant",
             "io.netty..",
+            "com.github.luben.zstd",
             "com.google.protobuf..",
             "org.slf4j..",
             "org.jspecify..",

@@ -28,8 +28,12 @@ final class ProxiedPair implements AutoCloseable {
   final FaultyProxy proxy;
 
   ProxiedPair(Duration livenessTimeoutOfA) throws IOException {
-    a = start(A, livenessTimeoutOfA, new RecordingInbound());
-    b = start(B, Duration.ofHours(1), heardByB);
+    this(livenessTimeoutOfA, Compression.AUTO, Compression.AUTO);
+  }
+
+  ProxiedPair(Duration livenessTimeoutOfA, Compression ofA, Compression ofB) throws IOException {
+    a = start(A, livenessTimeoutOfA, ofA, new RecordingInbound());
+    b = start(B, Duration.ofHours(1), ofB, heardByB);
     b.setRequestHandler((from, request) -> CompletableFuture.completedFuture(request));
     proxy = new FaultyProxy(b.localAddress().orElseThrow());
     b.setPeer(A, a.localAddress().orElseThrow());
@@ -37,11 +41,13 @@ final class ProxiedPair implements AutoCloseable {
     await(() -> a.isConnected(B));
   }
 
-  private static NettyTransport start(NodeId self, Duration timeout, RecordingInbound inbound) {
+  private static NettyTransport start(
+      NodeId self, Duration timeout, Compression compression, RecordingInbound inbound) {
     NettyTransport transport =
         NettyTransport.builder(self)
             .bind(new InetSocketAddress("127.0.0.1", 0))
             .livenessTimeout(timeout)
+            .compression(compression)
             .build();
     transport.start(inbound);
     return transport;

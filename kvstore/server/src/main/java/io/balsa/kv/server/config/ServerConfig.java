@@ -30,11 +30,13 @@ import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.RaftConfig.BootstrapQuorum;
+import io.balsa.raft.transport.netty.Compression;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -75,6 +77,7 @@ public record ServerConfig(
     Optional<ClusterDiscovery> discovery,
     Optional<PodNames> pods,
     boolean reusePort,
+    Compression peerCompression,
     StorageSettings storage,
     ConsistencySettings consistency,
     SlowLimits slowLimits,
@@ -180,6 +183,10 @@ public record ServerConfig(
         discovery(flags),
         pods(flags, urls),
         flags.isOn("socket-reuse-port"),
+        Compression.valueOf(
+            flags
+                .oneOf("balsa-peer-compression", "auto", "always", "never")
+                .toUpperCase(Locale.ROOT)),
         StorageSettings.of(flags, dataDir),
         ConsistencySettings.of(flags),
         SlowLimits.of(

@@ -66,6 +66,7 @@ public final class TcpPeerPort implements PeerPort {
             .bind(MemberUrls.endpoint(listen))
             .httpResponder(new PeerHttp(unknownPeers))
             .reusePort(config.reusePort())
+            .compression(config.peerCompression())
             .outboundBytesMax(config.memory().bytes(Part.SEND_QUEUES))
             .livenessTimeout(config.peerLivenessTimeout())
             .unknownPeerHandler(unknownPeers);

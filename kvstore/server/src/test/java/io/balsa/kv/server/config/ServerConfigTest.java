@@ -174,6 +174,7 @@ final class ServerConfigTest {
         "--listen-client-urls=a:1 | http://host:port",
         "--listen-client-urls=http://a | http://host:port",
         "--listen-client-urls=http://0.0.0.0:1 | --advertise-client-urls is required",
+        "--balsa-peer-compression=gzip | never, not 'gzip'",
         "--balsa-bootstrap-quorum=2 | must be majority or all, not '2'",
         "--initial-cluster-state=old | must be new or existing, not 'old'",
         "--initial-cluster=other=http://a:1 | doesn't contain this member",

@@ -44,22 +44,26 @@ public final class FrameLayout {
   /** Encodes a frame into a new buffer, which the caller must release. */
   public static ByteBuf frame(ByteBufAllocator allocator, FrameType type, MessageLite body) {
     int size = body.getSerializedSize();
-    ByteBuf frame = allocator.ioBuffer(HEADER_BYTES + size, HEADER_BYTES + size);
+    ByteBuf frame = allocator.directBuffer(HEADER_BYTES + size, HEADER_BYTES + size);
     try {
-      frame.writeInt(size).writeByte(type.code()).writeInt(0).writeInt(0);
       ByteBuffer bodyBytes = frame.nioBuffer(HEADER_BYTES, size);
       CodedOutputStream out = CodedOutputStream.newInstance(bodyBytes);
       body.writeTo(out);
       out.flush();
       out.checkNoSpaceLeft();
-      frame.writerIndex(HEADER_BYTES + size);
-      frame.setInt(CRC_OFFSET, crcOf(type.code(), frame.nioBuffer(HEADER_BYTES, size)));
-      frame.setInt(HEADER_CRC_OFFSET, crcOf(frame.nioBuffer(0, HEADER_CRC_OFFSET)));
-      return frame;
+      return withHeader(frame.writerIndex(HEADER_BYTES + size), type);
     } catch (IOException | RuntimeException e) {
       frame.release();
       throw new AssertionError("a buffer of the computed size is too small", e);
     }
+  }
+
+  /** Fills in the header of a frame whose body is complete. */
+  static ByteBuf withHeader(ByteBuf frame, FrameType type) {
+    int size = frame.readableBytes() - HEADER_BYTES;
+    frame.setInt(LENGTH_OFFSET, size).setByte(TYPE_OFFSET, type.code());
+    frame.setInt(CRC_OFFSET, crcOf(type.code(), frame.nioBuffer(HEADER_BYTES, size)));
+    return frame.setInt(HEADER_CRC_OFFSET, crcOf(frame.nioBuffer(0, HEADER_CRC_OFFSET)));
   }
 
   static int crcOf(ByteBuffer bytes) {

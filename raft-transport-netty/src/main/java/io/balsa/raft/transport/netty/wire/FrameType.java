@@ -19,7 +19,9 @@ public enum FrameType {
   /** {@code WireResponse}: the response, on the connection of its request. */
   RESPONSE(8),
   /** {@code Hello} without node ids: the first frame of a client. The host answers it as the request with the id 0. */
-  CLIENT_HELLO(9);
+  CLIENT_HELLO(9),
+  /** A {@link #MESSAGES} frame from a {@link FrameCompressor}. Sent only if the {@code HelloAnswer} permits it. */
+  COMPRESSED_MESSAGES(10);
 
   private final int code;
 
@@ -42,6 +44,7 @@ public enum FrameType {
       case 7 -> REQUEST;
       case 8 -> RESPONSE;
       case 9 -> CLIENT_HELLO;
+      case 10 -> COMPRESSED_MESSAGES;
       default -> throw new WireFormatException("unknown frame type code " + code);
     };
   }

@@ -1,0 +1,63 @@
+package io.balsa.raft.transport.netty.wire;
+
+import com.github.luben.zstd.ZstdDecompressCtx;
+import com.github.luben.zstd.ZstdException;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import java.nio.ByteBuffer;
+
+/** Reverses a {@link FrameCompressor}. Holds native memory until it is closed, and is useless after a failure. Not thread-safe. */
+public final class FrameDecompressor implements AutoCloseable {
+  private final ZstdDecompressCtx stream = new ZstdDecompressCtx();
+  private final ByteBufAllocator allocator;
+  private final int bodyBytesMax;
+
+  public FrameDecompressor(ByteBufAllocator allocator, int bodyBytesMax) {
+    this.allocator = allocator;
+    this.bodyBytesMax = Math.min(bodyBytesMax, FrameCompressor.BYTES_MAX);
+    stream.setLongMax(FrameCompressor.WINDOW_LOG);
+  }
+
+  /** Returns the original body. Checks its length before it allocates memory. */
+  public byte[] decompress(byte[] compressed) throws WireFormatException {
+    ByteBuffer in = ByteBuffer.wrap(compressed);
+    int size = in.remaining() > FrameCompressor.PREFIX_BYTES ? in.getInt() : -1;
+    if (size < 0 || size > bodyBytesMax) {
+      throw new WireFormatException(
+          "a compressed frame is truncated, or exceeds the limit of " + bodyBytesMax + " bytes");
+    }
+    int checksum = in.getInt();
+    byte[] body = expand(in, size);
+    if (checksum != FrameLayout.crcOf(FrameType.MESSAGES.code(), ByteBuffer.wrap(body))) {
+      throw new WireFormatException("checksum mismatch in a decompressed frame");
+    }
+    return body;
+  }
+
+  /** Copies through direct memory, because native code that works on arrays holds up the garbage collector. */
+  private byte[] expand(ByteBuffer blocks, int size) throws WireFormatException {
+    int length = blocks.remaining();
+    int room = size + 1; // The extra byte reveals a stream that yields too much.
+    ByteBuf scratch = allocator.directBuffer(length + room);
+    try {
+      ByteBuffer source = scratch.writeBytes(blocks).nioBuffer();
+      ByteBuffer target = scratch.nioBuffer(length, room);
+      stream.decompressDirectByteBufferStream(target, source);
+      if (source.hasRemaining() || target.remaining() != 1) {
+        throw new WireFormatException("a compressed frame doesn't yield its " + size + " bytes");
+      }
+      byte[] body = new byte[size];
+      scratch.getBytes(length, body);
+      return body;
+    } catch (ZstdException e) {
+      throw new WireFormatException("a compressed frame is invalid: " + e.getMessage(), e);
+    } finally {
+      scratch.release();
+    }
+  }
+
+  @Override
+  public void close() {
+    stream.close();
+  }
+}
