@@ -212,7 +212,7 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
     return heapBytes / 4;
   }
 
-  /** The heap for the chunks of the snapshots that are being sent or received. */
+  /** The heap for the chunks of snapshots that are being read or written. Those in flight take the place of appends in the send queues. */
   public long snapshotBytes() {
     return snapshotBytes(heapBytes);
   }

@@ -77,7 +77,7 @@ final class PeerMessages {
           new Message.ReadIndexResponse(5, -6, 7),
           new Message.InstallSnapshotRequest(5, SNAPSHOT, 6, 7, PAYLOAD, true, 0, 14),
           new Message.InstallSnapshotRequest(5, SNAPSHOT, 6, 7, Bytes.EMPTY, false, 8, 900),
-          new Message.InstallSnapshotResponse(5, 6, 7, PAYLOAD),
+          new Message.InstallSnapshotResponse(5, 6, 7, PAYLOAD, 8),
           new Message.HostHeartbeat(-5, true),
           new Message.Introduction(PAYLOAD));
 

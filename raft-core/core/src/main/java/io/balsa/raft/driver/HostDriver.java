@@ -138,7 +138,7 @@ public final class HostDriver implements AutoCloseable {
             runtime.pool("balsa-read", READERS),
             runtime.pool("balsa-snapshot", SNAPSHOT_WRITERS),
             runtime.pool("balsa-listener", LISTENERS),
-            new TransferLimits(runtime, config.snapshotBytesPerSecond()),
+            new TransferLimits(runtime, config),
             logStore,
             snapshotStore,
             this::fail);

@@ -85,7 +85,7 @@ final class SnapshotReceiver {
     this.snapshots = context.snapshots();
     this.inbox = context.inbox();
     this.writes =
-        new SerialQueue(context.executors()::read, 2L * host.config().inflightChunksMax());
+        new SerialQueue(context.executors()::read, 2L * SnapshotWindow.CHUNKS_MIN);
     this.timeoutNanos = SnapshotTransfer.TIMEOUTS_MAX * host.config().electionTimeoutNanos();
   }
 
@@ -99,10 +99,11 @@ final class SnapshotReceiver {
         if (request.term() == coreTerm || request.offset() == incoming.acceptedOffset) {
           incoming.lastChunkAt = nowNanos;
         }
-        accept(incoming, request);
-      }
-    }
-  }
+        InstallSnapshotRequest next = request;
+while (next != null) {
+accept(incoming, next);
+next = incoming.early.remove(incoming.acceptedOffset);
+} } } }
 
   /** Ends the current transfer if it has failed. If the disk is full, ignores new transfers for some time. */
   private void abandonFailed(long nowNanos) {
@@ -204,23 +205,23 @@ final class SnapshotReceiver {
   private void accept(Incoming incoming, InstallSnapshotRequest request) {
     if (request.offset() != incoming.acceptedOffset || incoming.isComplete) {
       if (request.offset() > incoming.acceptedOffset
-          && incoming.early.size() < host.config().inflightChunksMax()) {
+          && hasRoom(incoming, request)) {
         incoming.early.put(request.offset(), request);
       }
       if (incoming.committed || incoming.acceptedOffset > 0) {
         acknowledge(incoming);
       }
-    } else if (!writes.isFull() && isExpected(incoming, request)) {
+    } else if (hasRoom(incoming, request) && isExpected(incoming, request)) {
       incoming.acceptedOffset = request.endOffset();
       incoming.isComplete = request.last();
       writes.add(
           request.offset() == 0 ? () -> begin(incoming, request) : () -> write(incoming, request));
-      InstallSnapshotRequest next = incoming.early.remove(incoming.acceptedOffset);
-      if (next != null) {
-        accept(incoming, next);
-      }
-    }
-  }
+      } }
+
+/** A chunk must begin within the window. A new transfer waits while the disk is busy with the chunks of earlier ones. */
+private boolean hasRoom(Incoming incoming, InstallSnapshotRequest request) {
+return request.offset() == 0 ? !writes.isFull() : request.offset() - incoming.writtenOffset < host.config().inflightBytesMax();
+}
 
   /** Only the last chunk can be empty, and the second chunk follows the acknowledgement of the first. */
   private static boolean isExpected(Incoming incoming, InstallSnapshotRequest request) {
@@ -321,13 +322,13 @@ final class SnapshotReceiver {
   private void acknowledge(Incoming incoming) {
     var response =
         new InstallSnapshotResponse(
-            incoming.term, incoming.id, incoming.writtenOffset, incoming.fingerprints);
+            incoming.term, incoming.id, incoming.writtenOffset, incoming.fingerprints, host.config().inflightBytesMax());
     host.peerSender().send(incoming.from, group, response);
   }
 
   private void reject(NodeId sender, InstallSnapshotRequest request) {
     var response =
-        new InstallSnapshotResponse(request.term(), request.transferId(), -1, Bytes.EMPTY);
+        new InstallSnapshotResponse(request.term(), request.transferId(), -1, Bytes.EMPTY, 0);
     host.peerSender().send(sender, group, response);
   }
 

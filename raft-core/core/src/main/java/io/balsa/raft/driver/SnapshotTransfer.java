@@ -10,14 +10,12 @@ import io.balsa.raft.protocol.Send.SendSnapshot;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.Snapshot;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.Arrays;
-import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
 /**
- * The sliding window of one snapshot's transfer to one peer. Never blocks: the producer of the chunks offers one, and
+ * One snapshot's transfer to one peer. Never blocks: the producer of the chunks offers one, and
  * continues when the returned future completes. The futures complete under a lock, so continuations must be
  * asynchronous. Thread-safe.
  */
@@ -36,13 +34,14 @@ final class SnapshotTransfer {
   private final HostContext host;
   private final TransferProgress written;
   private final CompletableFuture<Void> admission = new CompletableFuture<>();
-  private final Deque<InstallSnapshotRequest> unacknowledged = new ArrayDeque<>();
+  private final SnapshotWindow window;
 
   private SnapshotMeta meta = SnapshotMeta.NONE;
   private State state = State.WITHOUT_SNAPSHOT;
   private long totalBytes;
   private long offset;
   private long responses;
+  private long peerWindowBytes;
 
   /** The sorted fingerprints of the peer's {@link LocalChunks}. */
   private volatile long[] peerChunks = {};
@@ -76,6 +75,7 @@ final class SnapshotTransfer {
     this.term = send.term();
     this.id = id;
     this.host = host;
+    this.window = new SnapshotWindow(host.config().snapshotChunkBytes());
     this.written = new TransferProgress(host, group, host.self(), peer);
   }
 
@@ -139,7 +139,7 @@ final class SnapshotTransfer {
 
   private synchronized void send(InstallSnapshotRequest request) {
     if (state != State.ABORTED) {
-      unacknowledged.add(request);
+      window.onSent(request, host.now());
       checkWindow(0);
       host.peerSender().send(peer, group, request);
     }
@@ -148,11 +148,7 @@ final class SnapshotTransfer {
   /** Lets the producer continue, or waits for a response after this number of consecutive timeouts. */
   private void checkWindow(int timeouts) {
     timer.cancel();
-    InstallSnapshotRequest newest = unacknowledged.peekLast();
-    if (newest == null
-        || (!newest.last()
-            && newest.offset() > 0
-            && unacknowledged.size() < host.config().inflightChunksMax())) {
+    if (window.hasRoom(Math.min(peerWindowBytes, host.transfers().windowBytes()))) {
       state = State.SENDING;
       progress.complete(null);
     } else {
@@ -171,7 +167,7 @@ final class SnapshotTransfer {
       abort(peer + " doesn't respond");
     } else {
       checkWindow(timeouts);
-      unacknowledged.forEach(request -> host.peerSender().send(peer, group, request));
+      window.unacknowledged().forEach(request -> host.peerSender().send(peer, group, request));
     }
   }
 
@@ -185,9 +181,9 @@ final class SnapshotTransfer {
       return;
     }
     responses++;
-    while (!unacknowledged.isEmpty()
-        && unacknowledged.getFirst().endOffset() <= response.nextOffset()) {
-      InstallSnapshotRequest acknowledged = unacknowledged.removeFirst();
+    peerWindowBytes = response.windowBytes();
+    for (InstallSnapshotRequest acknowledged :
+        window.acknowledge(response.nextOffset(), host.now())) {
       written.onWritten(acknowledged);
       if (acknowledged.offset() == 0) {
         peerChunks = sorted(response.fingerprints());

@@ -1,12 +1,14 @@
 package io.balsa.raft.driver;
 
+import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.RaftRuntime.Pool;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * Limits the number and the total rate of a host's outgoing snapshots. Transfers begin in the order of their arrival.
+ * Limits the number, the memory and the total rate of a host's outgoing snapshots. Transfers begin in the order of their arrival.
  * One peer gets at most half of the places, so that a new or slow host can't starve the others. Thread-safe.
  */
 final class TransferLimits {
@@ -15,12 +17,19 @@ final class TransferLimits {
 
   private final SnapshotRateLimiter rate;
   private final Pool pool;
+  private final long inflightBytesMax;
   private final List<SnapshotTransfer> waiting = new ArrayList<>();
-  private final List<SnapshotTransfer> running = new ArrayList<>();
+  private final List<SnapshotTransfer> running = new CopyOnWriteArrayList<>();
 
-  TransferLimits(RaftRuntime runtime, long bytesPerSecond) {
-    this.rate = new SnapshotRateLimiter(bytesPerSecond, runtime::nanoTime);
+  TransferLimits(RaftRuntime runtime, RaftConfig config) {
+    this.inflightBytesMax = config.inflightBytesMax();
+    this.rate = new SnapshotRateLimiter(config.snapshotBytesPerSecond(), runtime::nanoTime);
     this.pool = runtime.pool("balsa-transfer", RUNNING_MAX + 1);
+  }
+
+  /** Returns each running transfer's share of the bytes in flight. Takes no lock, because the caller holds its transfer's. */
+  long windowBytes() {
+    return inflightBytesMax / Math.max(1, running.size());
   }
 
   SnapshotRateLimiter rate() {

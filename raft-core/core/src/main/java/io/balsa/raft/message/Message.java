@@ -253,8 +253,10 @@ public sealed interface Message {
    *
    * @param fingerprints the CRC-32C and the CRC-32 of each chunk that the receiver already has. Empty
    *     except in the acknowledgement of the first chunk
+   * @param windowBytes the receiver has memory for the chunks that begin within so many bytes after {@code nextOffset}
    */
-  record InstallSnapshotResponse(long term, long transferId, long nextOffset, Bytes fingerprints)
+  record InstallSnapshotResponse(
+      long term, long transferId, long nextOffset, Bytes fingerprints, long windowBytes)
       implements Message {}
 
   /**

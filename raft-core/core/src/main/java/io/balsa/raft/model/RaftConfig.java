@@ -48,7 +48,6 @@ public final class RaftConfig {
   private final long logBytesMax;
   private final int logEntriesMax;
   private final int snapshotChunkBytes;
-  private final int inflightChunksMax;
   private final long snapshotBytesPerSecond;
   private final int leaseClockDriftPpm;
   private final long quiesceAfterNanos;
@@ -76,7 +75,6 @@ public final class RaftConfig {
     logBytesMax = builder.logBytesMax;
     logEntriesMax = builder.logEntriesMax;
     snapshotChunkBytes = builder.snapshotChunkBytes;
-    inflightChunksMax = builder.inflightChunksMax;
     snapshotBytesPerSecond = builder.snapshotBytesPerSecond;
     leaseClockDriftPpm = builder.leaseClockDriftPpm;
     quiesceAfterNanos = builder.quiesceAfter.toNanos();
@@ -111,7 +109,6 @@ public final class RaftConfig {
     builder.logBytesMax = logBytesMax;
     builder.logEntriesMax = logEntriesMax;
     builder.snapshotChunkBytes = snapshotChunkBytes;
-    builder.inflightChunksMax = inflightChunksMax;
     builder.snapshotBytesPerSecond = snapshotBytesPerSecond;
     builder.leaseClockDriftPpm = leaseClockDriftPpm;
     builder.quiesceAfter = Duration.ofNanos(quiesceAfterNanos);
@@ -209,10 +206,6 @@ public final class RaftConfig {
     return snapshotChunkBytes;
   }
 
-  public int inflightChunksMax() {
-    return inflightChunksMax;
-  }
-
   public long snapshotBytesPerSecond() {
     return snapshotBytesPerSecond;
   }
@@ -256,7 +249,6 @@ public final class RaftConfig {
         .add("logBytesMax=" + logBytesMax)
         .add("logEntriesMax=" + logEntriesMax)
         .add("snapshotChunkBytes=" + snapshotChunkBytes)
-        .add("inflightChunksMax=" + inflightChunksMax)
         .add("snapshotBytesPerSecond=" + snapshotBytesPerSecond)
         .add("leaseClockDriftPpm=" + leaseClockDriftPpm)
         .add("quiesceAfter=" + Duration.ofNanos(quiesceAfterNanos))
@@ -277,7 +269,7 @@ public final class RaftConfig {
     private int commandBytesMax = 8 * MIB;
     private long appendBytesMax = MIB;
     private int appendEntriesMax = 4096;
-    private int inflightAppendsMax = 256;
+    private int inflightAppendsMax = 4096;
     private long inflightBytesMax = 16 * MIB;
     private long uncommittedBytesMax = 64 * MIB;
     private long inboxBytesMax = 64 * MIB;
@@ -290,7 +282,6 @@ public final class RaftConfig {
     private long logBytesMax = 2048L * MIB;
     private int logEntriesMax = 10_000_000;
     private int snapshotChunkBytes = 256 * KIB;
-    private int inflightChunksMax = 6;
     private long snapshotBytesPerSecond = Long.MAX_VALUE;
     private int leaseClockDriftPpm;
     private Duration quiesceAfter = Duration.ofSeconds(10);
@@ -358,13 +349,16 @@ public final class RaftConfig {
       return this;
     }
 
-    /** The maximum number of append messages in flight to one follower. Default: 256. */
+    /** The maximum number of append messages in flight to one follower. Default: 4,096. */
     public Builder inflightAppendsMax(int value) {
       inflightAppendsMax = value;
       return this;
     }
 
-    /** The approximate maximum size of the entries in flight to one follower. Default: 16 MiB. */
+    /**
+     * The approximate maximum size of the entries in flight to one follower. Also limits the chunks in flight of all snapshots that a
+     * host sends, and of each that it receives. A link carries at most this much in a round trip. Default: 16 MiB.
+     */
     public Builder inflightBytesMax(long value) {
       inflightBytesMax = value;
       return this;
@@ -462,12 +456,6 @@ public final class RaftConfig {
       return this;
     }
 
-    /** The maximum number of chunks of a snapshot in flight to one follower. Default: 6. */
-    public Builder inflightChunksMax(int value) {
-      inflightChunksMax = value;
-      return this;
-    }
-
     /** The maximum rate at which this host sends snapshots, for all peers together. The default is unlimited. */
     public Builder snapshotBytesPerSecond(long value) {
       snapshotBytesPerSecond = value;
@@ -529,7 +517,6 @@ public final class RaftConfig {
       positive(inflightBytesMax, "inflightBytesMax");
       positive(applyEntriesMax, "applyEntriesMax");
       positive(unappliedEntriesMax, "unappliedEntriesMax");
-      positive(inflightChunksMax, "inflightChunksMax");
       require(
           0 <= leaseClockDriftPpm && leaseClockDriftPpm <= LEASE_CLOCK_DRIFT_PPM_MAX,
           "leaseClockDriftPpm must be 0 (no leases) to "

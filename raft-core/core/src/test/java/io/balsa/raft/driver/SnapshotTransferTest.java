@@ -31,7 +31,7 @@ final class SnapshotTransferTest {
           .snapshotEveryEntries(50)
           .keepEntries(10)
           .snapshotChunkBytes(60)
-          .inflightChunksMax(4)
+          .inflightBytesMax(120)
           .build();
 
   @Test

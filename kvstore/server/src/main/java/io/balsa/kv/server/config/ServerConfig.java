@@ -120,7 +120,7 @@ public record ServerConfig(
   /** A request must fit into one frame between members, which has 64 MiB. */
   private static final int REQUEST_BYTES_MAX = 60 << 20;
 
-  /** The chunks in memory while a member receives a snapshot, or sends two. */
+  /** The chunks in memory while a member receives a snapshot, or sends two, besides those in flight. */
   private static final int SNAPSHOT_CHUNKS = 8;
 
   private static final Duration NEVER = Duration.ofNanos(Long.MAX_VALUE);

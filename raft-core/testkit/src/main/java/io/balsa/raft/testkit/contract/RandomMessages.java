@@ -85,7 +85,8 @@ public final class RandomMessages {
       case 14 -> new Message.ReadIndexResponse(number(), random.nextLong(), number());
       case 15 -> snapshotChunk();
       case 16 ->
-          new Message.InstallSnapshotResponse(number(), random.nextLong(), number() - 1, bytes());
+          new Message.InstallSnapshotResponse(
+              number(), random.nextLong(), number() - 1, bytes(), number());
       case 17 -> new Message.HostHeartbeat(random.nextLong(), random.nextBoolean());
       case 18 -> new Message.Introduction(bytes());
       case 19 -> new Message.Contradiction(number());

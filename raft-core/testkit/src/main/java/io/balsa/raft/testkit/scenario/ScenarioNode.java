@@ -382,7 +382,7 @@ final class ScenarioNode implements NodeView {
           this,
           envelope.from(),
           new Message.InstallSnapshotResponse(
-              request.term(), request.transferId(), 0, Bytes.EMPTY));
+              request.term(), request.transferId(), 0, Bytes.EMPTY, 0));
       step(new Input.SnapshotReceived(envelope.from(), request.meta()));
     } else if (running && envelope.message() instanceof Message.InstallSnapshotResponse response) {
       SnapshotMeta sent = Objects.requireNonNull(sentSnapshots.get(response.transferId()));

@@ -176,7 +176,6 @@ final class SwarmConfig {
         .snapshotEveryEntries(random.nextInt(4) == 0 ? Long.MAX_VALUE : random.nextLong(3, 40))
         .keepEntries(random.nextBoolean() ? 0 : random.nextLong(12))
         .snapshotChunkBytes(chunkBytes)
-        .inflightChunksMax(pick(random, 1, 2, 4))
         .snapshotBytesPerSecond(random.nextInt(3) == 0 ? slowRate : Long.MAX_VALUE)
         .leaseClockDriftPpm(leaseClockDriftPpm)
         .quiesceAfter(Duration.ofNanos(quiesceAfterNanos))

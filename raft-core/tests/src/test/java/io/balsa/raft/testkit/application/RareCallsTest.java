@@ -119,8 +119,17 @@ final class RareCallsTest {
   }
 
   @Test
+  void chunksBeyondTheWindowAreDropped() {
+    config.inflightBytesMax(16);
+    RaftNode<?> a = open(A, new RegisterMap(), A);
+    a.awaitLeader(MINUTE);
+
+    assertThat(sendChunks(a, 0, 24, 16, 8)).endsWith(24L);
+  }
+
+  @Test
   void chunksAreAcceptedWithAnUnlimitedWindow() {
-    config.inflightChunksMax(Integer.MAX_VALUE);
+    config.inflightBytesMax(Long.MAX_VALUE);
     RaftNode<?> a = open(A, new RegisterMap(), A);
     a.awaitLeader(MINUTE);
 
@@ -167,7 +176,9 @@ final class RareCallsTest {
     leader.send(chunk(a, term + 1, 7, 200, 0));
 
     assertThat(leader.received(Message.InstallSnapshotResponse.class))
-        .endsWith(new Message.InstallSnapshotResponse(term + 1, 7, 8, Bytes.EMPTY));
+        .endsWith(
+            new Message.InstallSnapshotResponse(
+                term + 1, 7, 8, Bytes.EMPTY, RaftConfig.DEFAULT.inflightBytesMax()));
   }
 
   @Test

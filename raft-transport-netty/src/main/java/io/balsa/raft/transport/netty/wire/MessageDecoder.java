@@ -258,7 +258,8 @@ final class MessageDecoder {
         term(w.getTerm()),
         w.getTransferId(),
         nextOffset(w.getNextOffset()),
-        PayloadBytes.fromWire(w.getFingerprints()));
+        PayloadBytes.fromWire(w.getFingerprints()),
+        w.getWindowBytes());
   }
 
   private static Message hostHeartbeat(WireHostHeartbeat w) {

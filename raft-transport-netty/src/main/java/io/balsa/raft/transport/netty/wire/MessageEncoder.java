@@ -208,6 +208,7 @@ final class MessageEncoder {
         .setTerm(m.term())
         .setTransferId(m.transferId())
         .setNextOffset(m.nextOffset())
+        .setWindowBytes(m.windowBytes())
         .setFingerprints(PayloadBytes.toWire(m.fingerprints()));
   }
 

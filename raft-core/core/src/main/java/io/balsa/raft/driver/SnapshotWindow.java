@@ -1,0 +1,78 @@
+package io.balsa.raft.driver;
+
+import io.balsa.raft.message.Message.InstallSnapshotRequest;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+
+/**
+ * The chunks of a snapshot that are in flight, and their limit. The limit follows the path by its delay, like TCP Vegas: it grows while
+ * acknowledgements take less than twice the shortest time, and shrinks otherwise. So a far link stays full, and a thin link or a slow
+ * disk builds no long queue. Not thread-safe.
+ */
+final class SnapshotWindow {
+  /** Enough to read, send and write chunks at the same time. */
+  static final int CHUNKS_MIN = 6;
+
+  private record Sent(InstallSnapshotRequest request, long at) {}
+
+  private final Deque<Sent> unacknowledged = new ArrayDeque<>();
+  private final long bytesMin;
+  private long pathBytes;
+  private long roundTripNanosMin = Long.MAX_VALUE;
+
+  SnapshotWindow(int chunkBytes) {
+    bytesMin = (long) CHUNKS_MIN * chunkBytes;
+    pathBytes = bytesMin;
+  }
+
+  /**
+   * Returns whether another chunk may follow. None follows the first or the last one before its acknowledgement.
+   *
+   * @param bytesMax the memory that both ends can spare, which one chunk may exceed
+   */
+  boolean hasRoom(long bytesMax) {
+    if (unacknowledged.isEmpty()) {
+      return true;
+    }
+    InstallSnapshotRequest newest = unacknowledged.getLast().request();
+    return !newest.last() && newest.offset() > 0 && inflightBytes() < Math.min(pathBytes, bytesMax);
+  }
+
+  private long inflightBytes() {
+    return unacknowledged.getLast().request().endOffset()
+        - unacknowledged.getFirst().request().offset();
+  }
+
+  void onSent(InstallSnapshotRequest request, long now) {
+    unacknowledged.add(new Sent(request, now));
+  }
+
+  /** Removes and returns the chunks before this offset. */
+  List<InstallSnapshotRequest> acknowledge(long nextOffset, long now) {
+    List<InstallSnapshotRequest> acknowledged = new ArrayList<>();
+    while (!unacknowledged.isEmpty()
+        && unacknowledged.getFirst().request().endOffset() <= nextOffset) {
+      adapt(unacknowledged.getFirst(), now);
+      acknowledged.add(unacknowledged.removeFirst().request());
+    }
+    return acknowledged;
+  }
+
+  /** Doubles or halves the limit in each round trip. A limit that is far from being reached doesn't grow. */
+  private void adapt(Sent chunk, long now) {
+    long nanos = now - chunk.at();
+    long bytes = chunk.request().endOffset() - chunk.request().offset();
+    roundTripNanosMin = Math.min(roundTripNanosMin, nanos);
+    if (nanos > 2 * roundTripNanosMin) {
+      pathBytes = Math.max(bytesMin, pathBytes - bytes / 2);
+    } else if (inflightBytes() > pathBytes / 4) {
+      pathBytes += bytes;
+    }
+  }
+
+  List<InstallSnapshotRequest> unacknowledged() {
+    return unacknowledged.stream().map(Sent::request).toList();
+  }
+}
