@@ -42,17 +42,18 @@ final class AppendSender {
   }
 
   void send(Append append, OutboundBatch outbox) {
+    SerialQueue queue = storeReads.get(append.to());
+    boolean isReading = queue != null && !queue.isIdle();
     if (append.prev().equals(append.last())) {
-      outbox.add(append.to(), group, append.request(append.prev(), List.of()));
+      sendEmpty(append, isReading, outbox);
       return;
     }
     if (metrics.isEnabled()) {
       int entries = (int) (append.last().index() - append.prev().index());
       metrics.report(to -> to.onAppendSent(append.to(), entries));
     }
-    SerialQueue queue = storeReads.get(append.to());
-    if (queue != null && !queue.isIdle()) {
-      addUnlessFull(queue, append);
+    if (isReading) {
+      addUnlessFull(queueFor(append.to()), append);
     } else if (append.prev().index() + 1 >= log.cache().firstIndex()) {
       sendCached(append, outbox);
     } else {
@@ -60,8 +61,18 @@ final class AppendSender {
     }
   }
 
+  /** If an empty append overtook the entries that are being read, the follower would reject it, and get the whole window again. */
+  private void sendEmpty(Append append, boolean isReading, OutboundBatch outbox) {
+    var request = append.request(append.prev(), List.of());
+    if (!isReading) {
+      outbox.add(append.to(), group, request);
+    } else if (!queueFor(append.to()).isFull()) {
+      queueFor(append.to()).add(() -> host.peerSender().send(append.to(), group, request));
+    }
+  }
+
   private SerialQueue queueFor(NodeId peer) {
-    int requestsMax = host.config().inflightAppendsMax();
+    long requestsMax = 2L * host.config().inflightAppendsMax(); // with room for empty appends
     return storeReads.computeIfAbsent(peer, p -> new SerialQueue(executors::read, requestsMax));
   }
 

@@ -168,7 +168,7 @@ final class GroupStartup<R> {
     GroupApplier<R> applier =
         new GroupApplier<>(
             context,
-            new LogCompaction(context, lastSnapshotIndex(recovery), appliedBytes(recovery)),
+            new LogCompaction(context, lastSnapshotIndex(recovery), measureLog(core, recovery)),
             () -> publishedStatus.current().firstIndex(),
             recovery.appliedMeta(host.logStore(), group, lineage));
     // A node applies only entries that are durable in its own log.
@@ -183,10 +183,11 @@ final class GroupStartup<R> {
     return groupDriver;
   }
 
-  private AppliedBytes appliedBytes(GroupRecovery recovery) {
+  private AppliedBytes measureLog(RaftCore core, GroupRecovery recovery) {
     long base = recovery.log().base().index();
     long applied = recovery.applied().index();
-    return new AppliedBytes(base, applied, host.logStore().sizeBytes(group, base + 1, applied + 1));
+    long bytes = core.measureLog((from, to) -> host.logStore().sizeBytes(group, from, to));
+    return new AppliedBytes(base, applied, bytes);
   }
 
   /** Estimates the last snapshot's index. Compaction keeps the last {@code keepEntries} entries before a snapshot. */

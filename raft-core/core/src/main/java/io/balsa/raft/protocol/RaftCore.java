@@ -36,6 +36,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.LongBinaryOperator;
 import java.util.function.Predicate;
 
 /**
@@ -143,6 +144,16 @@ public final class RaftCore {
   public void restoreFromEntries(long lastTimeMillis, Lineage lineage) {
     state.lastTimeMillis = lastTimeMillis;
     state.lineage = lineage;
+  }
+
+  /**
+   * Learns the sizes of the restored entries, and returns that of the applied ones. Call this before the first input.
+   *
+   * @param sizeBytes returns the size of the entries from one index (inclusive) to another (exclusive)
+   */
+  public long measureLog(LongBinaryOperator sizeBytes) {
+    state.sizes.measure(sizeBytes);
+    return state.sizes.bytesBetween(state.log.base().index(), state.positions.appliedIndex());
   }
 
   /** Sets the milliseconds since 1970, which may jump. They are only copied into new entries, and decide nothing. */

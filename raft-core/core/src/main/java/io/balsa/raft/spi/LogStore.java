@@ -88,7 +88,7 @@ public interface LogStore extends AutoCloseable {
 
   /**
    * Returns the approximate size of the entries from {@code fromIndex} (inclusive) to {@code toIndex} (exclusive), which the log
-   * contains. Called once after {@link #open}, on the same thread. By default, reads the entries.
+   * contains. Called for short ranges of the whole log after {@link #open}, on the same thread. By default, reads the entries.
    *
    * @throws StorageException if an entry is corrupt or can't be read
    */

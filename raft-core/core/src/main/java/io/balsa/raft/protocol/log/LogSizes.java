@@ -1,7 +1,9 @@
 package io.balsa.raft.protocol.log;
 
 import io.balsa.raft.invariant.Invariant;
+import io.balsa.raft.model.Entry;
 import java.util.Arrays;
+import java.util.function.LongBinaryOperator;
 
 /** Estimates the size of log entries without reading them, for the limits on appends and on bytes in flight. */
 public final class LogSizes {
@@ -11,26 +13,24 @@ public final class LogSizes {
    *   bytes │                ·──● last
    *         │            ●──·         one point per granule of about 16 KiB
    *         │       ____●
-   *         │  ____/                  older granules are merged in pairs
+   *         │  ____/                  older granules are merged
    *         │●/
    *         └──────────────────── index
    *         base
    *
    * Within a granule, all entries are assumed to have the same size. The estimate for a range is therefore off by at
-   * most the size of the granules at its two ends. When POINTS_MAX points are in use, each pair of granules in the
-   * older half is merged, so older granules are larger. Estimates remain accurate for the end of the log, which is the
-   * only part that most followers need. A group needs at most 16 bytes per point, regardless of the length of its log.
-   *
-   * After a restart, the whole log is one granule, whose entries are assumed to have RESTORED_ENTRY_BYTES each. Exact
-   * sizes would require reading the whole log. If the entries are actually smaller, an append contains fewer entries
-   * than the limits permit, but still about a thousand with the default limits. If the entries are actually larger, the
-   * driver splits the append when it reads the entries.
+   * most the size of the granules at its two ends. A large entry has a granule of its own. Older granules are merged,
+   * but only up to MERGED_BYTES_MAX: a follower that is far behind would otherwise get many times its window at once, and lose most of it.
+   * The points need at most a thousandth of the log's size.
    */
-  static final int POINTS_MAX = 24;
 
-  static final long GRANULE_BYTES = 16 << 10;
+  private static final long GRANULE_BYTES = 16 << 10;
+  private static final long MERGED_BYTES_MAX = 128 << 10;
+
+  /** The newest granules, which most followers need, aren't merged. */
+  private static final int RECENT_POINTS = 12;
+
   static final long RESTORED_ENTRY_BYTES = 1 << 10;
-
   private static final int POINTS_MIN = 4;
 
   private long baseIndex;
@@ -47,6 +47,7 @@ public final class LogSizes {
 
   private long lastBytes;
 
+  /** Assumes a size for the restored entries, until {@link #measure} is called. */
   public LogSizes(long baseIndex, long lastIndex) {
     this.baseIndex = baseIndex;
     this.lastIndex = lastIndex;
@@ -56,33 +57,60 @@ public final class LogSizes {
     }
   }
 
+  /**
+   * Replaces all estimates by the sizes of ranges of about one merged granule.
+   *
+   * @param sizeBytes returns the size of the entries from one index (inclusive) to another (exclusive)
+   */
+  public void measure(LongBinaryOperator sizeBytes) {
+    long throughIndex = lastIndex;
+    reset(baseIndex);
+    long count = 1;
+    while (lastIndex < throughIndex) {
+      count = Math.min(count, throughIndex - lastIndex);
+      long bytes =
+          Math.max(
+              count * Entry.OVERHEAD_BYTES,
+              sizeBytes.applyAsLong(lastIndex + 1, lastIndex + 1 + count));
+      if (count == 1 || bytes <= MERGED_BYTES_MAX) {
+        lastIndex += count;
+        lastBytes += bytes;
+        addPoint();
+      }
+      count = Math.max(1, Math.min(2 * count, count * MERGED_BYTES_MAX / 2 / bytes));
+    }
+  }
+
   public void append(long entryBytes) {
+    if (entryBytes >= GRANULE_BYTES && lastBytes > bytesBefore(points)) {
+      addPoint();
+    }
     lastIndex++;
     lastBytes += entryBytes;
-    long granuleBegin = points == 0 ? baseBytes : pointBytes[points - 1];
-    if (lastBytes - granuleBegin >= GRANULE_BYTES) {
+    if (lastBytes - bytesBefore(points) >= GRANULE_BYTES) {
       addPoint();
     }
   }
 
+  private long bytesBefore(int granule) {
+    return granule == 0 ? baseBytes : pointBytes[granule - 1];
+  }
+
   private void addPoint() {
-    if (points == POINTS_MAX) {
-      mergeOlderHalf();
-    }
     if (points == pointIndexes.length) {
-      int length = Math.min(2 * points, POINTS_MAX);
-      pointIndexes = Arrays.copyOf(pointIndexes, length);
-      pointBytes = Arrays.copyOf(pointBytes, length);
+      mergeOlder();
+      pointIndexes = Arrays.copyOf(pointIndexes, 2 * points);
+      pointBytes = Arrays.copyOf(pointBytes, 2 * points);
     }
     pointIndexes[points] = lastIndex;
     pointBytes[points] = lastBytes;
     points++;
   }
 
-  private void mergeOlderHalf() {
+  private void mergeOlder() {
     int kept = 0;
     for (int i = 0; i < points; i++) {
-      if (i >= points / 2 || i % 2 == 1) {
+      if (i >= points - RECENT_POINTS || pointBytes[i + 1] - bytesBefore(kept) > MERGED_BYTES_MAX) {
         pointIndexes[kept] = pointIndexes[i];
         pointBytes[kept] = pointBytes[i];
         kept++;
@@ -152,7 +180,7 @@ public final class LogSizes {
     }
     next = -next - 1;
     long fromIndex = next == 0 ? baseIndex : pointIndexes[next - 1];
-    long fromBytes = next == 0 ? baseBytes : pointBytes[next - 1];
+    long fromBytes = bytesBefore(next);
     long toIndex = next == points ? lastIndex : pointIndexes[next];
     long toBytes = next == points ? lastBytes : pointBytes[next];
     if (index == fromIndex) {

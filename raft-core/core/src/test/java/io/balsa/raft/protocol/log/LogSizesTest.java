@@ -6,6 +6,7 @@ import static org.assertj.core.data.Offset.offset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 final class LogSizesTest {
@@ -49,6 +50,22 @@ final class LogSizesTest {
   }
 
   @Test
+  void largeEntryIsNotSpreadOverEarlierOnes() {
+    LogSizes sizes = appended(10, 50);
+    sizes.append(1_000 * KIB);
+    assertThat(sizes.bytesBetween(10, 11)).isEqualTo(1_000 * KIB);
+  }
+
+  @Test
+  void measuringFindsLargeEntriesAmongSmallOnes() {
+    LogSizes sizes = new LogSizes(10, 20_000);
+    sizes.measure(
+        (from, to) -> LongStream.range(from, to).map(i -> i / 100 == 70 ? 500 * KIB : 50).sum());
+    assertThat(sizes.bytesBetween(10, 6_999)).isEqualTo(6_989 * 50);
+    assertThat(sizes.lastWithin(6_999, 20_000, 1_024 * KIB)).isEqualTo(7_001);
+  }
+
+  @Test
   void truncatedEntriesDoNotCount() {
     LogSizes sizes = appended(1_000, 100);
     sizes.truncateFrom(501);
@@ -82,7 +99,7 @@ final class LogSizesTest {
   @Test
   void longLogNeedsBoundedMemory() {
     LogSizes sizes = appended(1_000_000, 1_000);
-    assertThat(sizes.points()).isLessThanOrEqualTo(LogSizes.POINTS_MAX);
+    assertThat(sizes.points()).isLessThan(20_000);
     assertThat(sizes.bytesBetween(999_000, 1_000_000)).isBetween(999_000L, 1_001_000L);
     assertThat(sizes.bytesBetween(0, 1_000_000)).isEqualTo(1_000_000_000L);
   }
