@@ -29,6 +29,7 @@ final class SnapshotDownload {
   private final LocalChunks local;
   private final CompletableFuture<Optional<Captured>> ownState = new CompletableFuture<>();
   private SnapshotStore.@Nullable Writer writer;
+  private @Nullable BackgroundFlush flush;
   private boolean isClosed;
 
   SnapshotDownload(GroupContext<?> context, SerialQueue queue, SnapshotMeta meta) {
@@ -115,11 +116,28 @@ final class SnapshotDownload {
     Failpoints.at(RaftFailpoint.SNAPSHOT_BEFORE_RECEIVED_CHUNK);
     writer.write(chunk.get());
     if (request.last()) {
+      finishFlush();
       Failpoints.at(RaftFailpoint.SNAPSHOT_BEFORE_COMMIT);
       context.snapshots().commit(writer, meta);
       Failpoints.at(RaftFailpoint.SNAPSHOT_AFTER_COMMIT);
+    } else if (flush == null || flush.isDone()) {
+      finishFlush();
+      writer.nextFlush().ifPresent(this::startFlush);
     }
     return true;
+  }
+
+  private void startFlush(Runnable task) {
+    flush = new BackgroundFlush(task);
+    context.executors().snapshot(flush);
+  }
+
+  private void finishFlush() {
+    BackgroundFlush last = flush;
+    flush = null;
+    if (last != null) {
+      last.finish(context.host().runtime());
+    }
   }
 
   /** Releases all resources. The written bytes remain as a partial snapshot, unless they were committed. */
@@ -129,6 +147,7 @@ final class SnapshotDownload {
     onCaptured(null);
     ownState.getNow(Optional.empty()).ifPresent(Captured::close);
     if (writer != null) {
+      cleanUp(context, this::finishFlush);
       cleanUp(context, writer::close);
     }
   }

@@ -84,8 +84,7 @@ final class SnapshotReceiver {
     this.host = context.host();
     this.snapshots = context.snapshots();
     this.inbox = context.inbox();
-    this.writes =
-        new SerialQueue(context.executors()::read, 2L * SnapshotWindow.CHUNKS_MIN);
+    this.writes = new SerialQueue(context.executors()::read, 2L * SnapshotWindow.CHUNKS_MIN);
     this.timeoutNanos = SnapshotTransfer.TIMEOUTS_MAX * host.config().electionTimeoutNanos();
   }
 
@@ -100,10 +99,13 @@ final class SnapshotReceiver {
           incoming.lastChunkAt = nowNanos;
         }
         InstallSnapshotRequest next = request;
-while (next != null) {
-accept(incoming, next);
-next = incoming.early.remove(incoming.acceptedOffset);
-} } } }
+        while (next != null) {
+          accept(incoming, next);
+          next = incoming.early.remove(incoming.acceptedOffset);
+        }
+      }
+    }
+  }
 
   /** Ends the current transfer if it has failed. If the disk is full, ignores new transfers for some time. */
   private void abandonFailed(long nowNanos) {
@@ -204,8 +206,7 @@ next = incoming.early.remove(incoming.acceptedOffset);
 
   private void accept(Incoming incoming, InstallSnapshotRequest request) {
     if (request.offset() != incoming.acceptedOffset || incoming.isComplete) {
-      if (request.offset() > incoming.acceptedOffset
-          && hasRoom(incoming, request)) {
+      if (request.offset() > incoming.acceptedOffset && hasRoom(incoming, request)) {
         incoming.early.put(request.offset(), request);
       }
       if (incoming.committed || incoming.acceptedOffset > 0) {
@@ -216,12 +217,15 @@ next = incoming.early.remove(incoming.acceptedOffset);
       incoming.isComplete = request.last();
       writes.add(
           request.offset() == 0 ? () -> begin(incoming, request) : () -> write(incoming, request));
-      } }
+    }
+  }
 
-/** A chunk must begin within the window. A new transfer waits while the disk is busy with the chunks of earlier ones. */
-private boolean hasRoom(Incoming incoming, InstallSnapshotRequest request) {
-return request.offset() == 0 ? !writes.isFull() : request.offset() - incoming.writtenOffset < host.config().inflightBytesMax();
-}
+  /** A chunk must begin within the window. A new transfer waits while the disk is busy with the chunks of earlier ones. */
+  private boolean hasRoom(Incoming incoming, InstallSnapshotRequest request) {
+    return request.offset() == 0
+        ? !writes.isFull()
+        : request.offset() - incoming.writtenOffset < host.config().inflightBytesMax();
+  }
 
   /** Only the last chunk can be empty, and the second chunk follows the acknowledgement of the first. */
   private static boolean isExpected(Incoming incoming, InstallSnapshotRequest request) {
@@ -297,6 +301,7 @@ return request.offset() == 0 ? !writes.isFull() : request.offset() - incoming.wr
       fail(incoming, request);
     } else {
       context.onSnapshotStoreFailure("can't store a received snapshot", e);
+      closeDownload(); // The chunks that still wait must not commit it.
     }
   }
 
@@ -322,7 +327,11 @@ return request.offset() == 0 ? !writes.isFull() : request.offset() - incoming.wr
   private void acknowledge(Incoming incoming) {
     var response =
         new InstallSnapshotResponse(
-            incoming.term, incoming.id, incoming.writtenOffset, incoming.fingerprints, host.config().inflightBytesMax());
+            incoming.term,
+            incoming.id,
+            incoming.writtenOffset,
+            incoming.fingerprints,
+            host.config().inflightBytesMax());
     host.peerSender().send(incoming.from, group, response);
   }
 

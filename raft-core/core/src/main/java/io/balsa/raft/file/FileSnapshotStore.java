@@ -25,6 +25,7 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.StreamCorruptedException;
+import java.io.Writer;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -414,6 +415,7 @@ public final class FileSnapshotStore implements SnapshotStore {
     private final ReceivedFiles files;
     private final FilePacker partial;
     private final FileUnpacker unpacker;
+    private int flushedFiles;
     private long size;
 
     private UnpackingWriter(GroupId group, SnapshotMeta meta, FileTable table) throws IOException {
@@ -440,6 +442,21 @@ public final class FileSnapshotStore implements SnapshotStore {
     @Override
     public long size() {
       return size;
+    }
+
+    @Override
+    public Optional<Runnable> nextFlush() {
+      List<FileTable.Part> parts = table.parts().subList(flushedFiles, unpacker.completeFiles());
+      flushedFiles += parts.size();
+      return parts.isEmpty() ? Optional.empty() : Optional.of(() -> flush(parts));
+    }
+
+    private void flush(List<FileTable.Part> parts) {
+      try {
+        files.flush(parts);
+      } catch (IOException e) {
+        throw failed(e);
+      }
     }
 
     @Override

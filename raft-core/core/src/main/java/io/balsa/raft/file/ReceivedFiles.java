@@ -88,13 +88,18 @@ final class ReceivedFiles {
     return FileStreams.input(disk.open(file, Disk.Access.READ));
   }
 
-  /** Makes the files durable under their final names, and returns the manifest. An earlier fsync could make the sender time out. */
-  Bytes complete(SnapshotMeta meta, FileTable table, List<Integer> checksums) throws IOException {
-    for (Part part : table.parts()) {
+  /** Flushes complete files. May run beside the writes of other files. */
+  void flush(List<Part> parts) throws IOException {
+    for (Part part : parts) {
       try (Disk.File file = disk.open(incoming.resolve(nameOf(part)), Disk.Access.WRITE)) {
         file.force();
       }
     }
+  }
+
+  /** Makes the files durable under their final names, and returns the manifest. */
+  Bytes complete(SnapshotMeta meta, FileTable table, List<Integer> checksums) throws IOException {
+    flush(table.parts());
     disk.force(incoming);
     disk.rename(incoming, directoryOf(meta));
     disk.force(root);

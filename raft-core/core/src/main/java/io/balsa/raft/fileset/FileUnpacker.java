@@ -70,6 +70,11 @@ public final class FileUnpacker implements Closeable {
     }
   }
 
+  /** Returns the number of files that are complete and closed. */
+  public int completeFiles() {
+    return checksums.size();
+  }
+
   /** Returns the checksums of the files. Throws an exception unless all files are complete. */
   public List<Integer> finish() throws IOException {
     FileTable.check(checksums.size() == parts.size(), "a file is truncated");

@@ -84,6 +84,15 @@ public interface SnapshotStore extends AutoCloseable {
     long size();
 
     /**
+     * Returns a task that flushes a part of the written bytes, if that shortens {@link #commit}. The node runs one such task at a time on
+     * another thread, while it continues to write. Before it commits or closes the writer, it awaits the task or drops it. If the task
+     * throws a {@link StorageException}, the node doesn't commit.
+     */
+    default Optional<Runnable> nextFlush() {
+      return Optional.empty();
+    }
+
+    /**
      * Makes the snapshot durable, then makes it visible, and finally deletes older snapshots.
      *
      * @throws StorageException if the snapshot may not be durable

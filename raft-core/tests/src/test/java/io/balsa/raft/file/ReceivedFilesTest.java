@@ -88,6 +88,21 @@ final class ReceivedFilesTest {
   }
 
   @Test
+  void completeFileIsFlushedWhileTheNextArrives() throws IOException {
+    Path file = DIRECTORY.resolve("3.files/incoming/1_" + FILE_BYTES);
+    try (SnapshotStore.Writer writer = begin(store, 1)) {
+      assertThat(writer.nextFlush()).isEmpty();
+      writer.write(content(1).slice(0, 2 * FILE_BYTES));
+      writer.nextFlush().orElseThrow().run();
+      assertThat(writer.nextFlush()).isEmpty();
+    }
+    disk.force(DIRECTORY.resolve("3.files/incoming"));
+    for (int seed = 0; seed < 10; seed++) {
+      assertThat(disk.losePower(new SplittableRandom(seed)).read(file)).isEqualTo(disk.read(file));
+    }
+  }
+
+  @Test
   void damagedOrMissingFileIsReported() throws IOException {
     receive(store, 1);
     Path file = DIRECTORY.resolve("3.files/1/1_" + FILE_BYTES);
