@@ -220,7 +220,7 @@ final class SnapshotReceiver {
     }
   }
 
-  /** A chunk must begin within the window. A new transfer waits while the disk is busy with the chunks of earlier ones. */
+  /** A chunk must begin within the largest window, because the share may just have shrunk. A new transfer waits while the disk is busy with the chunks of earlier ones. */
   private boolean hasRoom(Incoming incoming, InstallSnapshotRequest request) {
     return request.offset() == 0
         ? !writes.isFull()
@@ -237,6 +237,7 @@ final class SnapshotReceiver {
     if (stopped) {
       return;
     }
+    host.transfers().addIncoming(group);
     download = new SnapshotDownload(context, writes, incoming.meta);
     try {
       download.prepare(first);
@@ -314,6 +315,7 @@ final class SnapshotReceiver {
 
   private void closeDownload() {
     if (download != null) {
+      host.transfers().removeIncoming(group);
       download.close();
       download = null;
     }
@@ -331,7 +333,7 @@ final class SnapshotReceiver {
             incoming.id,
             incoming.writtenOffset,
             incoming.fingerprints,
-            host.config().inflightBytesMax());
+            host.transfers().receiveWindowBytes());
     host.peerSender().send(incoming.from, group, response);
   }
 

@@ -148,7 +148,7 @@ final class SnapshotTransfer {
   /** Lets the producer continue, or waits for a response after this number of consecutive timeouts. */
   private void checkWindow(int timeouts) {
     timer.cancel();
-    if (window.hasRoom(Math.min(peerWindowBytes, host.transfers().windowBytes()))) {
+    if (window.hasRoom(Math.min(peerWindowBytes, host.transfers().sendWindowBytes()))) {
       state = State.SENDING;
       progress.complete(null);
     } else {
@@ -166,9 +166,14 @@ final class SnapshotTransfer {
     if (timeouts > TIMEOUTS_MAX) {
       abort(peer + " doesn't respond");
     } else {
+      window.onTimeout();
       checkWindow(timeouts);
-      window.unacknowledged().forEach(request -> host.peerSender().send(peer, group, request));
+      repeatLost();
     }
+  }
+
+  private void repeatLost() {
+    window.takeRepeats().forEach(request -> host.peerSender().send(peer, group, request));
   }
 
   /** Processes a response of the peer. Called only on the event loop. */
@@ -188,6 +193,9 @@ final class SnapshotTransfer {
       if (acknowledged.offset() == 0) {
         peerChunks = sorted(response.fingerprints());
       }
+    }
+    if (state != State.ABORTED) {
+      repeatLost();
     }
     if (state == State.AWAITING_PEER) {
       checkWindow(0);

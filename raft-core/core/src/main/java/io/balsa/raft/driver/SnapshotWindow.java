@@ -20,6 +20,14 @@ final class SnapshotWindow {
   private final Deque<Sent> unacknowledged = new ArrayDeque<>();
   private final long bytesMin;
   private long pathBytes;
+
+  /** The size of the chunks in flight. A digest counts only as itself, because it says nothing about the path. */
+  private long wireBytes;
+
+  // The offsets of the chunks that were in flight at the last timeout, and haven't been repeated.
+  private long repeatFrom;
+  private long repeatTo;
+
   private long roundTripNanosMin = Long.MAX_VALUE;
 
   SnapshotWindow(int chunkBytes) {
@@ -37,7 +45,10 @@ final class SnapshotWindow {
       return true;
     }
     InstallSnapshotRequest newest = unacknowledged.getLast().request();
-    return !newest.last() && newest.offset() > 0 && inflightBytes() < Math.min(pathBytes, bytesMax);
+    return !newest.last()
+        && newest.offset() > 0
+        && wireBytes < pathBytes
+        && inflightBytes() < bytesMax;
   }
 
   private long inflightBytes() {
@@ -47,6 +58,7 @@ final class SnapshotWindow {
 
   void onSent(InstallSnapshotRequest request, long now) {
     unacknowledged.add(new Sent(request, now));
+    wireBytes += request.chunk().size();
   }
 
   /** Removes and returns the chunks before this offset. */
@@ -55,7 +67,9 @@ final class SnapshotWindow {
     while (!unacknowledged.isEmpty()
         && unacknowledged.getFirst().request().endOffset() <= nextOffset) {
       adapt(unacknowledged.getFirst(), now);
-      acknowledged.add(unacknowledged.removeFirst().request());
+      InstallSnapshotRequest request = unacknowledged.removeFirst().request();
+      wireBytes -= request.chunk().size();
+      acknowledged.add(request);
     }
     return acknowledged;
   }
@@ -63,16 +77,32 @@ final class SnapshotWindow {
   /** Doubles or halves the limit in each round trip. A limit that is far from being reached doesn't grow. */
   private void adapt(Sent chunk, long now) {
     long nanos = now - chunk.at();
-    long bytes = chunk.request().endOffset() - chunk.request().offset();
+    long bytes = chunk.request().chunk().size();
     roundTripNanosMin = Math.min(roundTripNanosMin, nanos);
     if (nanos > 2 * roundTripNanosMin) {
       pathBytes = Math.max(bytesMin, pathBytes - bytes / 2);
-    } else if (inflightBytes() > pathBytes / 4) {
+    } else if (wireBytes > pathBytes / 4) {
       pathBytes += bytes;
     }
   }
 
-  List<InstallSnapshotRequest> unacknowledged() {
-    return unacknowledged.stream().map(Sent::request).toList();
+  /** Treats the chunks in flight as lost. There must be one. */
+  void onTimeout() {
+    repeatFrom = 0;
+    repeatTo = unacknowledged.getLast().request().offset() + 1;
+  }
+
+  /** Returns the lost chunks to send now. Only the oldest are due, because the receiver may have them all, and just wait for its disk. */
+  List<InstallSnapshotRequest> takeRepeats() {
+    List<InstallSnapshotRequest> due =
+        unacknowledged.stream()
+            .limit(CHUNKS_MIN)
+            .map(Sent::request)
+            .filter(it -> it.offset() >= repeatFrom && it.offset() < repeatTo)
+            .toList();
+    if (!due.isEmpty()) {
+      repeatFrom = due.get(due.size() - 1).offset() + 1;
+    }
+    return due;
   }
 }

@@ -1,15 +1,19 @@
 package io.balsa.raft.driver;
 
+import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.RaftRuntime.Pool;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
  * Limits the number, the memory and the total rate of a host's outgoing snapshots. Transfers begin in the order of their arrival.
- * One peer gets at most half of the places, so that a new or slow host can't starve the others. Thread-safe.
+ * One peer gets at most half of the places, so that a new or slow host can't starve the others.
+ * Also divides the memory for incoming snapshots. Thread-safe.
  */
 final class TransferLimits {
   /** Each running transfer holds a window of chunks, and a capture or an open file. */
@@ -17,6 +21,7 @@ final class TransferLimits {
 
   private final SnapshotRateLimiter rate;
   private final Pool pool;
+  private final Set<GroupId> receiving = ConcurrentHashMap.newKeySet();
   private final long inflightBytesMax;
   private final List<SnapshotTransfer> waiting = new ArrayList<>();
   private final List<SnapshotTransfer> running = new CopyOnWriteArrayList<>();
@@ -28,8 +33,21 @@ final class TransferLimits {
   }
 
   /** Returns each running transfer's share of the bytes in flight. Takes no lock, because the caller holds its transfer's. */
-  long windowBytes() {
+  long sendWindowBytes() {
     return inflightBytesMax / Math.max(1, running.size());
+  }
+
+  /** Returns the share of each incoming transfer. */
+  long receiveWindowBytes() {
+    return inflightBytesMax / Math.max(1, receiving.size());
+  }
+
+  void addIncoming(GroupId group) {
+    receiving.add(group);
+  }
+
+  void removeIncoming(GroupId group) {
+    receiving.remove(group);
   }
 
   SnapshotRateLimiter rate() {

@@ -357,7 +357,7 @@ public final class RaftConfig {
 
     /**
      * The approximate maximum size of the entries in flight to one follower. Also limits the chunks in flight of all snapshots that a
-     * host sends, and of each that it receives. A link carries at most this much in a round trip. Default: 16 MiB.
+     * host sends, and of all that it receives. A link carries at most this much in a round trip. Default: 16 MiB.
      */
     public Builder inflightBytesMax(long value) {
       inflightBytesMax = value;
