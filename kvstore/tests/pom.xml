@@ -65,6 +65,11 @@
       </activation>
       <dependencies>
         <dependency>
+          <groupId>com.github.luben</groupId>
+          <artifactId>zstd-jni</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
           <groupId>io.balsa</groupId>
           <artifactId>balsa-kv-engine</artifactId>
           <type>test-jar</type>

@@ -10,6 +10,7 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.spi.Transport;
 import io.balsa.raft.testkit.contract.RecordingInbound;
+import io.balsa.raft.transport.netty.Compression;
 import io.balsa.raft.transport.netty.NettyNetwork;
 import io.balsa.raft.transport.netty.NettyTransport;
 import io.balsa.raft.transport.netty.NettyTransportBuilder;
@@ -102,6 +103,7 @@ final class KeptFramesTest {
   private static NettyTransportBuilder host(NodeId self) {
     return NettyTransport.builder(self)
         .ioThreads(1)
+        .compression(Compression.ALWAYS)
         .livenessTimeout(PATIENCE)
         .bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
   }
@@ -134,7 +136,9 @@ final class KeptFramesTest {
             FrameSocket.listen(
                 opener -> forward(opener, b, "" + connections.incrementAndGet(), exchanges));
         NettyTransport a = open(proxy)) {
-      a.send(B, PeerMessages.ALL);
+      a.send(B, PeerMessages.ALL.subList(0, 1)); // One message is too small for compression.
+      b.inbound.awaitCount(any -> true, 1);
+      a.send(B, PeerMessages.ALL.subList(1, PeerMessages.ALL.size()));
       b.inbound.awaitCount(any -> true, PeerMessages.ALL.size());
     }
     assertThat(PeerMessages.ALL.stream().map(each -> each.message().getClass().getName()))
@@ -160,7 +164,7 @@ final class KeptFramesTest {
       while (true) {
         Bytes request = opener.read();
         FrameType type = FrameSocket.typeOf(request);
-        if (type == FrameType.MESSAGES) {
+        if (type == FrameType.MESSAGES || type == FrameType.COMPRESSED_MESSAGES) {
           exchanges.add(new Exchange(connection, request, Bytes.EMPTY));
           acceptor.write(request);
           continue;
