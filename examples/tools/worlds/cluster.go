@@ -8,7 +8,6 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
-	"google.golang.org/grpc/credentials/insecure"
 )
 
 // A cluster is the members of one system. Member i runs at site i.
@@ -17,6 +16,7 @@ type cluster struct {
 	sites    []*site
 	m        []*member
 	founders int
+	security security
 
 	// These apply to all members, and are set before bootstrap.
 	volumeBytes  int64 // Zero keeps the data in memory.
@@ -25,11 +25,16 @@ type cluster struct {
 	flags        []string
 }
 
-func newCluster(j job) *cluster { return &cluster{job: j, sites: newSites()} }
+func newCluster(j job) *cluster {
+	sites := newSites()
+	return &cluster{job: j, sites: sites, security: newSecurity(j.Scratch, sites)}
+}
 
 func (c *cluster) endpoint(i int) string { return c.sites[i].address + ":2379" }
 
-func (c *cluster) peerURL(i int) string { return "http://" + c.sites[i].address + ":2380" }
+func (c *cluster) clientURL(i int) string { return c.security.scheme + c.endpoint(i) }
+
+func (c *cluster) peerURL(i int) string { return c.security.scheme + c.sites[i].address + ":2380" }
 
 func (c *cluster) endpoints() (all []string) {
 	for i := range c.m {
@@ -127,7 +132,7 @@ func (c *cluster) throttle(to model) {
 
 // dial opens one connection from a site to a member, with grpc-go's defaults, as etcd's client does.
 func (c *cluster) dial(from, to int) *stubs {
-	connection := must(grpc.NewClient("passthrough:///"+c.endpoint(to), grpc.WithTransportCredentials(insecure.NewCredentials()),
+	connection := must(grpc.NewClient("passthrough:///"+c.endpoint(to), grpc.WithTransportCredentials(c.security.credentials),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(1<<30)),
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff: backoff.Config{BaseDelay: 100 * ms, MaxDelay: 100 * ms, Multiplier: 1}, MinConnectTimeout: seconds(20),

@@ -55,9 +55,10 @@ func (c *cluster) start(i int) {
 		all = append(all, fmt.Sprintf("n%d=%s", j, c.peerURL(j)))
 	}
 	flags := []string{fmt.Sprint("--name=n", i), fmt.Sprint("--data-dir=", c.Scratch, "/n", i, "/data"),
-		"--listen-client-urls=http://" + c.endpoint(i), "--advertise-client-urls=http://" + c.endpoint(i),
+		"--listen-client-urls=" + c.clientURL(i), "--advertise-client-urls=" + c.clientURL(i),
 		"--listen-peer-urls=" + c.peerURL(i), "--initial-advertise-peer-urls=" + c.peerURL(i),
 		"--initial-cluster=" + strings.Join(all, ",")}
+	flags = append(flags, c.security.flags...)
 	if i >= c.founders {
 		flags = append(flags, "--initial-cluster-state=existing")
 	}

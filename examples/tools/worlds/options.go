@@ -33,6 +33,7 @@ Scenarios, which have their own defaults:
   --only SYSTEM     runs only etcd or balsa
   --limit DURATION  the time for each system (default: 5m)
   --members N       1, 3 or 5
+  --tls             mutual TLS on the client and peer ports
   --rtt MS, --mbit N, --loss PERCENT, --tcp cubic|bbr
                     the links
   --disk MODEL      the volumes: gp3, azure, hdd, sd or fast
@@ -81,6 +82,7 @@ func parseOptions(arguments []string) (o options, err error) {
 	flags.BoolVar(&o.list, "list", false, "")
 	flags.BoolVar(&o.json, "json", false, "")
 	flags.BoolVar(&o.fresh, "fresh", false, "")
+	flags.Bool("tls", false, "")
 	flags.StringVar(&o.out, "out", "target/worlds", "")
 	flags.IntVar(&o.rounds, "rounds", 4, "")
 	flags.StringVar(&o.only, "only", "", "")
@@ -128,7 +130,7 @@ func (o *options) accept(name, value string) error {
 		return fmt.Errorf("--%s must not be negative", name)
 	case name == "compressible" && must(strconv.ParseFloat(value, 64)) > 1:
 		return errors.New("--compressible must be at most 1")
-	case isNumber || slices.Contains(textSettings, name):
+	case isNumber || name == "tls" || slices.Contains(textSettings, name):
 		o.settings[name] = value
 	}
 	return nil

@@ -118,6 +118,7 @@ func shell(c *cluster) {
 	c.throttle(modelOf("gp3"))
 	p := exec.Command("bash", "-c", textSetting("run", "bash"))
 	p.Env = append(os.Environ(), "ETCDCTL_ENDPOINTS="+strings.Join(c.endpoints(), ","), "VOLUMES="+c.Scratch)
+	p.Env = append(p.Env, c.security.environment...)
 	// The sandbox's own input and output carry messages, so launch passes the user's input as file 3.
 	p.Stdin, p.Stdout, p.Stderr = os.NewFile(3, "input"), os.Stderr, os.Stderr
 	p.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
