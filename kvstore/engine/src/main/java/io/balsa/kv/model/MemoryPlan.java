@@ -119,9 +119,12 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
         - COMMAND_COPIES * commandBytes;
   }
 
-  /** The buffer, as much for encoding objects and for the index of the longer log, and one large command. */
+  /**
+   * The buffer, and one large command. The encoding of objects, the parts of a snapshot in flight, and the index of the
+   * longer log each take as much as the buffer.
+   */
   private static long archiveBytes(long heapBytes, int commandBytes) {
-    return 3L * archiveBufferBytes(heapBytes) + commandBytes;
+    return 4L * archiveBufferBytes(heapBytes) + commandBytes;
   }
 
   private long archiveBytes() {

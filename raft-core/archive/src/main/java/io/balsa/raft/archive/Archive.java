@@ -2,6 +2,7 @@ package io.balsa.raft.archive;
 
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
+import io.balsa.raft.spi.RaftRuntime;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -10,7 +11,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
@@ -19,7 +19,7 @@ import java.util.stream.LongStream;
 /** The snapshots and log entries of one group in an object store. Thread-safe. Methods block while they read. */
 public final class Archive {
   final ObjectStore store;
-  final Optional<Executor> readAhead;
+  final Optional<ReadAhead.Threads> readAhead;
   private final Envelope envelope;
 
   /** @param key 32 random bytes that encrypt and authenticate all objects, but not their names; empty for none */
@@ -27,15 +27,16 @@ public final class Archive {
     this(store, new Envelope(key), Optional.empty());
   }
 
-  private Archive(ObjectStore store, Envelope envelope, Optional<Executor> readAhead) {
+  private Archive(ObjectStore store, Envelope envelope, Optional<ReadAhead.Threads> readAhead) {
     this.store = store;
     this.envelope = envelope;
     this.readAhead = readAhead;
   }
 
-  /** Returns a view whose cursors fetch up to eight segments at the same time, to hide the latency of a remote store. */
-  public Archive withReadAhead(Executor executor) {
-    return new Archive(store, envelope, Optional.of(executor));
+  /** Returns a view whose readers fetch up to 16 objects or 16 MiB at the same time, to hide the latency of a remote store. */
+  public Archive withReadAhead(RaftRuntime runtime) {
+    RaftRuntime.Pool pool = runtime.pool("balsa-archive-read-ahead", ReadAhead.OBJECTS_MAX);
+    return new Archive(store, envelope, Optional.of(new ReadAhead.Threads(runtime, pool)));
   }
 
   /** Returns a view that uses the store through a decorator, for example to limit the duration of calls. */

@@ -10,21 +10,16 @@ import io.balsa.raft.model.Membership.Versions;
 import io.balsa.raft.spi.StateMachine;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 
 /** Reads each entry of a timeline once and in order. For one thread at a time. A failed call can be repeated. */
 public final class ArchiveCursor {
-  private static final int READ_AHEAD_SEGMENTS = 8;
 
   private final TimelineReader reader;
   private final List<ArchivedObject> listed = new ArrayList<>();
-  private final Map<ArchivedObject, CompletableFuture<Optional<SegmentBody>>> fetched =
-      new HashMap<>();
+  private final ReadAhead objects;
 
   /** The last entry that was returned. Its term is 0 if only its index is known. */
   private Position position;
@@ -50,6 +45,7 @@ public final class ArchiveCursor {
   ArchiveCursor(TimelineReader reader, Position position, LogPoint fork) {
     this.fork = fork;
     this.reader = reader;
+    this.objects = new ReadAhead(reader.archive);
     this.position = position;
     this.comparedIndex = position.index();
     this.checkedIndex = position.index();
@@ -177,7 +173,8 @@ public final class ArchiveCursor {
   /** Tries each listed segment that contains the next entry. Clears the list if none is intact. */
   private Optional<Segment> readListed(List<ArchiveException> damage) throws IOException {
     listed.removeIf(object -> object.last().index() <= position.index());
-    reader.archive.readAhead.ifPresent(this::readAhead);
+    objects.expect(
+        listed.stream().map(object -> new ReadAhead.Wanted(object.name(), object.sizeBytes())));
     for (ArchivedObject object : listed) {
       try {
         if (object.firstIndex() <= position.index() + 1) {
@@ -192,9 +189,7 @@ public final class ArchiveCursor {
   }
 
   private Segment read(ArchivedObject object) throws IOException {
-    var early = Optional.ofNullable(fetched.remove(object)).flatMap(CompletableFuture::join);
-    SegmentBody body =
-        early.isPresent() ? early.get() : reader.archive.get(object.name(), ObjectCodec::segment);
+    SegmentBody body = objects.get(object.name(), ObjectCodec::segment);
     List<Entry> entries = body.entries();
     Position last = body.last();
     if (body.previous().index() + 1 != object.firstIndex() || !last.point().equals(object.last())) {
@@ -211,24 +206,6 @@ public final class ArchiveCursor {
     position = Position.of(unread.get(unread.size() - 1));
     return new Segment(
         object.name(), unread, position.equals(last) ? body.checkpoint() : Bytes.EMPTY);
-  }
-
-  private void readAhead(Executor executor) {
-    List<ArchivedObject> window = listed.subList(0, Math.min(listed.size(), READ_AHEAD_SEGMENTS));
-    fetched.keySet().retainAll(window);
-    for (ArchivedObject object : window) {
-      if (!fetched.containsKey(object)) {
-        fetched.put(object, CompletableFuture.supplyAsync(() -> tryFetch(object), executor));
-      }
-    }
-  }
-
-  private Optional<SegmentBody> tryFetch(ArchivedObject object) {
-    try {
-      return Optional.of(reader.archive.get(object.name(), ObjectCodec::segment));
-    } catch (IOException e) {
-      return Optional.empty(); // read() repeats the call and reports its failure
-    }
   }
 
   private static final class IgnoredResults<R> implements StateMachine.Results<R> {

@@ -14,7 +14,8 @@ import java.util.List;
  *     interval for each 16th of {@code snapshotLogBytes} in its size, and 24 at most
  * @param snapshotLogBytes the size of the entries after which a new snapshot is uploaded, unless the last one is larger
  * @param retention how long each moment remains restorable at least
- * @param bufferBytes the memory for entries that wait for the store. An object has about an eighth of this size
+ * @param bufferBytes the memory for entries that wait for the store. An object has about an eighth of this size, and
+ *     the objects in flight take up to about twice this size in addition
  */
 public record ArchiverConfig(
     Duration uploadInterval,

@@ -6,18 +6,19 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads a snapshot part by part. A state machine receives only bytes whose checksum was verified. */
 final class SnapshotDownload extends InputStream {
-  private final Archive archive;
+  private final ReadAhead objects;
   private final ObjectCodec.Manifest manifest;
   private ByteBuffer part = ByteBuffer.allocate(0);
   private long nextPart;
   private @Nullable IOException failure;
 
   SnapshotDownload(Archive archive, ObjectCodec.Manifest manifest) {
-    this.archive = archive;
+    this.objects = new ReadAhead(archive);
     this.manifest = manifest;
   }
 
@@ -53,7 +54,13 @@ final class SnapshotDownload extends InputStream {
   private boolean fill() throws IOException {
     try {
       for (; !part.hasRemaining() && nextPart < manifest.parts(); nextPart++) {
-        part = archive.get(manifest.partPrefix() + nextPart, body -> body);
+        part = objects.get(manifest.partPrefix() + nextPart, body -> body);
+        // No later part is larger than this one.
+        objects.expect(
+            LongStream.range(nextPart + 1, manifest.parts())
+                .mapToObj(
+                    later ->
+                        new ReadAhead.Wanted(manifest.partPrefix() + later, part.remaining())));
       }
       return part.hasRemaining();
     } catch (IOException e) {

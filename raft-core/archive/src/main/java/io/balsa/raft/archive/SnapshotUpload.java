@@ -2,22 +2,31 @@ package io.balsa.raft.archive;
 
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.Snapshot;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.ArrayDeque;
 import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Uploads one captured state, part by part. Thread-safe. If the snapshot {@linkplain Snapshot#open has a stream},
+ * Uploads one captured state in parts. Thread-safe. If the snapshot {@linkplain Snapshot#open has a stream},
  * {@link #release} closes it even while the store blocks, so that the state machine can be closed.
  */
 final class SnapshotUpload {
   private static final Logger logger = LoggerFactory.getLogger(SnapshotUpload.class);
 
+  /** Each part takes two round trips, and is in memory about three times meanwhile. */
+  private static final int PARTS_IN_FLIGHT = 4;
+
   private final UploadSession session;
+  private final Queue<CompletableFuture<Void>> inFlight = new ArrayDeque<>();
   private @Nullable Snapshot snapshot;
   private @Nullable InputStream stream;
   private boolean isReleased;
@@ -45,17 +54,16 @@ final class SnapshotUpload {
     // Two captures of one state can differ in their bytes, so their parts must not mix.
     long id = session.node.runtime().secureRandom().nextLong();
     String prefix = "%s-%x/".formatted(names.prefix(ObjectNames.PARTS, meta.index()), id);
+    RaftRuntime.Pool pool = session.node.runtime().pool("balsa-archive-parts", PARTS_IN_FLIGHT);
     try (Snapshot source = open()) {
       PartOutput.split(
-          source,
-          session.config.objectBytes(),
-          part -> {
-            session.putVerified(prefix + parts++, part);
-            sizeBytes += part.size();
-          });
+          source, session.config.objectBytes(), part -> startPart(prefix + parts++, part, pool));
+      awaitParts(0);
+      pool.shutdown();
       session.requireLocation(); // A mount may have gone during the upload.
     } catch (IOException | RuntimeException e) {
       release();
+      pool.close(); // Waits, or a late part would outlive the deletion.
       session.deleteBefore(prefix, prefix + Character.MAX_VALUE);
       throw e;
     }
@@ -64,6 +72,35 @@ final class SnapshotUpload {
     session.putVerified(session.nameOf(ObjectNames.SNAPSHOTS, 0, last, sizeBytes), manifest);
     logger.info("archive: uploaded a snapshot of {} with {} bytes", last, sizeBytes);
     return last;
+  }
+
+  private void startPart(String name, Bytes part, RaftRuntime.Pool pool) throws IOException {
+    Runnable put =
+        () -> {
+          try {
+            session.putVerified(name, part);
+          } catch (IOException e) {
+            throw new CompletionException(e);
+          }
+        };
+    inFlight.add(CompletableFuture.runAsync(put, pool));
+    sizeBytes += part.size();
+    awaitParts(PARTS_IN_FLIGHT - 1);
+  }
+
+  /** Waits until at most so many parts are in flight. A failed part stays, in case the snapshot ignores the exception. */
+  private void awaitParts(int remaining) throws IOException {
+    try {
+      while (inFlight.size() > remaining) {
+        session.node.runtime().join(inFlight.element());
+        var unused = inFlight.remove();
+      }
+    } catch (CompletionException e) {
+      if (e.getCause() instanceof IOException failure) {
+        throw failure;
+      }
+      throw e;
+    }
   }
 
   synchronized void release() {

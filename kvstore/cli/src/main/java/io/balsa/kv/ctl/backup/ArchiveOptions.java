@@ -11,13 +11,12 @@ import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.LogPoint;
 import io.balsa.raft.archive.Ownership;
 import io.balsa.raft.archive.TimelineReader;
+import io.balsa.raft.runtime.ThreadRuntime;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
@@ -25,7 +24,7 @@ import picocli.CommandLine.Option;
 
 /** The options that select an archive, as a mixin or a group. What the methods open is closed when the command ends. */
 public final class ArchiveOptions {
-  private static final int DOWNLOADS = 8;
+
   private static final long PROGRESS_NANOS = 5_000_000_000L;
 
   @Option(
@@ -58,8 +57,8 @@ public final class ArchiveOptions {
 
   public Archive open(CommandSpec command) {
     if (archive == null) {
-      ExecutorService downloads = Executors.newFixedThreadPool(DOWNLOADS);
-      Invocation.of(command).atEnd(downloads::shutdownNow);
+      ThreadRuntime downloads = new ThreadRuntime();
+      Invocation.of(command).atEnd(downloads::close);
       archive = ArchiveLocation.open(url, keyFile).withReadAhead(downloads);
     }
     return archive;

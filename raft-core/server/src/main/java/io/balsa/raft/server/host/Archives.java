@@ -146,7 +146,8 @@ final class Archives {
             () ->
                 new IllegalStateException(
                     server.name() + " has no archive; see RaftServer.Builder.archive"))
-        .through(reads::limit);
+        .through(reads::limit)
+        .withReadAhead(server.runtime());
   }
 
   /** Fills the empty stores and state machine of a group's first voter. */

@@ -32,6 +32,8 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -167,9 +169,17 @@ final class ArchivedGroup {
         (proxy, method, arguments) ->
             method.getName().equals("currentTimeMillis")
                 ? runtime.currentTimeMillis() + clockError.toMillis()
-                : method.invoke(runtime, arguments);
+                : invoke(method, arguments);
     Class<?>[] types = {RaftRuntime.class};
     return (RaftRuntime) Proxy.newProxyInstance(getClass().getClassLoader(), types, handler);
+  }
+
+  private Object invoke(Method method, Object[] arguments) throws Throwable {
+    try {
+      return method.invoke(runtime, arguments);
+    } catch (InvocationTargetException e) {
+      throw e.getTargetException();
+    }
   }
 
   Member leader() {

@@ -23,9 +23,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -337,6 +339,28 @@ final class ArchiverTest {
   }
 
   @Test
+  void partsOfASnapshotShareTheirRoundTrips() throws IOException {
+    Set<Long> putTimes = new HashSet<>();
+    store.beforePut = name -> travel(name, putTimes);
+    ArchivedGroup group = start(1);
+    group.flush();
+    Set<Long> getTimes = new HashSet<>();
+    store.beforeGet = name -> travel(name, getTimes);
+
+    group.restore(archive.withReadAhead(runtime).readLatest(), LogPoint.LATEST);
+
+    assertThat(putTimes).hasSize(1);
+    assertThat(getTimes).as("the first of three parts shows the size of the others").hasSize(2);
+  }
+
+  private void travel(String name, Set<Long> startTimes) {
+    if (name.startsWith("parts/")) {
+      startTimes.add(runtime.nanoTime());
+      runtime.advance(Duration.ofMillis(100));
+    }
+  }
+
+  @Test
   void blockedSnapshotDelaysNeitherLogNorClose() throws IOException {
     ArchivedGroup group = start(1);
     Member leader = group.leader();
@@ -344,7 +368,7 @@ final class ArchiverTest {
     List<Long> written = new ArrayList<>();
     store.beforePut =
         name -> {
-          if (name.startsWith("parts/")) {
+          if (name.startsWith("parts/") && name.endsWith("/0")) {
             written.add(group.write(8));
             runtime.advance(Duration.ofMillis(1100));
             openCaptures.add(leader.machine().openCaptures);

@@ -47,7 +47,7 @@ final class DamagedArchiveTest {
     List<Bytes> others = new ArrayList<>(store.objects.values());
     others.addAll(foreign.objects.values());
     TimelineReader reader =
-        (isEncrypted ? archive : archive.withReadAhead(Runnable::run)).readLatest();
+        (isEncrypted ? archive : archive.withReadAhead(new ManualRuntime(1))).readLatest();
     Map<String, Long> restorable = new HashMap<>(Map.of("timelines/t1", group.states.lastKey()));
     for (long index = 1; index < group.states.lastKey(); index++) {
       reader.segments(index).forEach(each -> restorable.put(each.name(), each.firstIndex() - 1));

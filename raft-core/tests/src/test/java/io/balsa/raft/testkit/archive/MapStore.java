@@ -17,6 +17,7 @@ public final class MapStore implements ObjectStore {
 
   final NavigableMap<String, Bytes> objects;
   Consumer<String> beforePut = name -> {};
+  Consumer<String> beforeGet = name -> {};
   boolean isDown;
   boolean refusesDeletes;
 
@@ -43,6 +44,7 @@ public final class MapStore implements ObjectStore {
 
   @Override
   public Optional<Bytes> get(String name) throws IOException {
+    beforeGet.accept(name);
     onCall();
     return Optional.ofNullable(objects.get(name));
   }

@@ -25,6 +25,7 @@ import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.runtime.ThreadRuntime;
 import io.balsa.raft.session.RaftSession;
 import io.balsa.raft.session.SessionResult;
 import io.balsa.raft.session.SessionStateMachine;
@@ -39,8 +40,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -330,8 +329,7 @@ final class RestoreTest {
         .skip(1)
         .map(ArchivedObject::name)
         .forEach(store.objects::remove);
-    ExecutorService threads = Executors.newFixedThreadPool(4);
-    try {
+    try (ThreadRuntime threads = new ThreadRuntime()) {
       TimelineReader reader = archive.withReadAhead(threads).readLatest();
       assertThat(group.restore(reader, LogPoint.LATEST).index()).isEqualTo(last);
       ArchivedObject damaged = reader.segments(50).get(0);
@@ -339,8 +337,6 @@ final class RestoreTest {
       LogPoint before = group.restore(reader, LogPoint.ofIndex(damaged.firstIndex() - 1));
       assertThatThrownBy(() -> group.restore(reader, LogPoint.LATEST))
           .hasMessageContainingAll(damaged.name(), before.toString());
-    } finally {
-      threads.shutdown();
     }
   }
 }

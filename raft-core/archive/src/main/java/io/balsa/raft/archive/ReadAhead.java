@@ -1,0 +1,67 @@
+package io.balsa.raft.archive;
+
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.spi.RaftRuntime;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** Fetches the objects that a reader needs next at the same time, to hide the latency of a remote store. For one thread at a time. */
+final class ReadAhead {
+  static final int OBJECTS_MAX = 16;
+  private static final long BYTES_MAX = 16 << 20;
+
+  private final Archive archive;
+  private final Map<String, CompletableFuture<Optional<Bytes>>> fetched = new HashMap<>();
+
+  /** The threads that all readers of an archive share. The pool is never shut down, because it has no threads while idle. */
+  record Threads(RaftRuntime runtime, RaftRuntime.Pool pool) {}
+
+  record Wanted(String name, long sizeBytes) {}
+
+  ReadAhead(Archive archive) {
+    this.archive = archive;
+  }
+
+  /** Starts to fetch as many of the next objects as fit, and forgets all others. Does nothing without threads. */
+  void expect(Stream<Wanted> next) {
+    archive.readAhead.ifPresent(threads -> fetch(next.limit(OBJECTS_MAX).toList(), threads));
+  }
+
+  private void fetch(List<Wanted> next, Threads threads) {
+    fetched.keySet().retainAll(next.stream().map(Wanted::name).toList());
+    long bytes = 0;
+    for (Wanted object : next) {
+      bytes += object.sizeBytes();
+      if (bytes <= BYTES_MAX && !fetched.containsKey(object.name())) {
+        fetched.put(
+            object.name(),
+            CompletableFuture.supplyAsync(() -> tryGet(object.name()), threads.pool()));
+      }
+    }
+  }
+
+  private Optional<Bytes> tryGet(String name) {
+    try {
+      return archive.store.get(name);
+    } catch (IOException | RuntimeException e) {
+      return Optional.empty(); // get() repeats the call and reports its failure.
+    }
+  }
+
+  /** Like {@link Archive#get}. */
+  <T> T get(String name, Function<ByteBuffer, T> decoder) throws IOException {
+    Optional<Bytes> early =
+        Optional.ofNullable(fetched.remove(name))
+            .flatMap(fetch -> archive.readAhead.orElseThrow().runtime().join(fetch));
+    return early.isPresent()
+        ? archive.decode(name, early.get(), decoder)
+        : archive.get(name, decoder);
+  }
+}
