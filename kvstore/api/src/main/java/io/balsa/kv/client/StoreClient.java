@@ -187,7 +187,10 @@ public final class StoreClient implements AutoCloseable {
         .thenApply(found -> found.getKvsList().stream().map(KeyValue::of).toList());
   }
 
-  /** Reads a range in the order of its keys. The limit of the request is the size of a page. Blocks for the first page. */
+  /**
+   * Reads a range in the order of its keys, and blocks for the first page. The limit of the request is the size of this
+   * page. Later pages grow to 1,000 keys or a few megabytes, which saves round trips.
+   */
   public RangeScan scan(RangeRequest request) {
     return new RangeScan(kv(), request);
   }

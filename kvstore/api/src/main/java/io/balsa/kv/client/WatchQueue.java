@@ -21,7 +21,8 @@ public final class WatchQueue implements AutoCloseable {
   /** The encoded size of the queued responses; a larger one is queued alone. Further responses wait in the store. */
   private static final int BYTES_MAX = 512 << 10;
 
-  private static final int RESPONSES_MAX = 32;
+  /** A reader that forwards the queued responses together may manage only so many in a round trip. */
+  private static final int RESPONSES_MAX = 512;
 
   /** An empty element marks the end. */
   private final BlockingQueue<Optional<WatchResponse>> responses = new LinkedBlockingQueue<>();

@@ -247,6 +247,28 @@ final class StoreClientTest {
   }
 
   @Test
+  void scanGrowsItsPagesUntilOneIsTooLarge() {
+    for (int i = 0; i < 28; i++) {
+      store.client().put("k" + (10 + i), "v".repeat(i < 20 ? 1 : 1_100_000)).join();
+    }
+    AtomicInteger calls = new AtomicInteger();
+    ClientInterceptor counter =
+        new ClientInterceptor() {
+          @Override
+          public <Q, R> ClientCall<Q, R> interceptCall(
+              MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+            calls.incrementAndGet();
+            return next.newCall(method, options);
+          }
+        };
+    try (StoreClient client =
+        StoreClient.builder(List.of(up)).transport(channel -> channel.intercept(counter)).build()) {
+      assertThat(client.scan(KeySpan.ALL.range().setLimit(4).build())).toIterable().hasSize(28);
+    }
+    assertThat(calls).as("pages of 4, 8, 16 (refused), 4, 8 and 4 keys").hasValue(6);
+  }
+
+  @Test
   void scanReadsAllPagesAtOneRevision() {
     StoreClient client = store.client();
     List.of("a", "b", "c").forEach(key -> client.put(key, "v").join());

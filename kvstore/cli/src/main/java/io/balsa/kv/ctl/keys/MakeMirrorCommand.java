@@ -34,6 +34,8 @@ import picocli.CommandLine.Parameters;
         "Copies keys to another cluster, and then each of their changes, until it is interrupted.",
     footer = {
       "",
+      "Run it near the other cluster, because it waits for that cluster after each revision.",
+      "",
       "Prints the number of copied changes every 30 seconds. To move a whole cluster with its history and"
           + " leases, use 'balsactl standby' instead."
     })

@@ -1,5 +1,6 @@
 package io.balsa.kv.ctl.migrate;
 
+import com.google.common.collect.Iterables;
 import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.proto.AuthGrpc;
@@ -9,15 +10,21 @@ import io.balsa.kv.proto.AuthUserListRequest;
 import io.balsa.kv.proto.HashKVRequest;
 import io.balsa.kv.proto.HashKVResponse;
 import io.balsa.kv.proto.KeyValue;
+import io.balsa.kv.proto.LeaseGrpc;
 import io.balsa.kv.proto.LeaseLeasesRequest;
 import io.balsa.kv.proto.LeaseStatus;
 import io.balsa.kv.proto.LeaseTimeToLiveRequest;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import java.util.Collection;
 import java.util.Iterator;
-import java.util.Optional;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
@@ -28,6 +35,9 @@ abstract class ClusterCalls implements AutoCloseable {
   private static final long HASH_MINUTES = 30;
 
   private static final int PAGE_KEYS = 500;
+
+  /** A fraction of the calls that the smallest member accepts. */
+  private static final int CALLS_IN_FLIGHT = 64;
 
   private final StoreClient member;
 
@@ -60,14 +70,34 @@ abstract class ClusterCalls implements AutoCloseable {
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  /** The granted TTL of a lease; empty if it has expired. */
-  final Optional<Long> grantedTtl(long lease) {
-    long ttl =
-        member
-            .leases()
-            .leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(lease).build())
-            .getGrantedTTL();
-    return ttl > 0 ? Optional.of(ttl) : Optional.empty();
+  /** The granted TTLs of those leases that haven't expired. Each takes a call, so many share a round trip. */
+  final Map<Long, Long> grantedTtls(Collection<Long> leases) {
+    LeaseGrpc.LeaseFutureStub stub = LeaseGrpc.newFutureStub(member.channel());
+    Map<Long, Long> ttls = new TreeMap<>();
+    for (List<Long> ids : Iterables.partition(leases, CALLS_IN_FLIGHT)) {
+      var calls =
+          ids.stream()
+              .map(
+                  id -> stub.leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(id).build()))
+              .toList();
+      for (int i = 0; i < ids.size(); i++) {
+        ttls.put(ids.get(i), await(calls.get(i)).getGrantedTTL());
+      }
+    }
+    ttls.values().removeIf(ttl -> ttl <= 0);
+    return ttls;
+  }
+
+  /** Fails like the call of a blocking stub. */
+  private static <T> T await(Future<T> call) {
+    try {
+      return call.get();
+    } catch (ExecutionException e) {
+      throw Status.fromThrowable(e).asRuntimeException(Status.trailersFromThrowable(e));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw Status.CANCELLED.withCause(e).asRuntimeException();
+    }
   }
 
   /**

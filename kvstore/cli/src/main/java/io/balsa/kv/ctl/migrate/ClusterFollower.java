@@ -1,5 +1,6 @@
 package io.balsa.kv.ctl.migrate;
 
+import com.google.common.collect.Sets;
 import io.balsa.kv.backup.FollowedBatch;
 import io.balsa.kv.client.WatchQueue;
 import io.balsa.kv.ctl.output.CtlException;
@@ -17,7 +18,6 @@ import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.TreeSet;
@@ -212,7 +212,13 @@ final class ClusterFollower {
   private void addPendingLeases(FollowedChanges.Builder changes) {
     if (changes.getRevisionsCount() > 0) {
       addLeasesOf(changes.getRevisionsList());
-      pendingLeases.forEach(id -> changes.addGrantedLeasesBuilder().setID(id).setTTL(ttlOf(id)));
+      leaseTtls.putAll(source.grantedTtls(Sets.difference(pendingLeases, leaseTtls.keySet())));
+      pendingLeases.forEach(
+          id ->
+              changes
+                  .addGrantedLeasesBuilder()
+                  .setID(id)
+                  .setTTL(leaseTtls.getOrDefault(id, ENDED_TTL)));
       pendingLeases.clear();
     }
     addLeasesOf(changes.getStagedList());
@@ -224,13 +230,6 @@ final class ClusterFollower {
         .map(event -> event.getKv().getLease())
         .filter(id -> id != 0)
         .forEach(pendingLeases::add);
-  }
-
-  private long ttlOf(long lease) {
-    if (!leaseTtls.containsKey(lease)) {
-      source.grantedTtl(lease).ifPresent(ttl -> leaseTtls.put(lease, ttl));
-    }
-    return leaseTtls.getOrDefault(lease, ENDED_TTL);
   }
 
   /** Copies the users and roles if they have changed since the snapshot or since the last call. */
@@ -251,11 +250,12 @@ final class ClusterFollower {
     Set<Long> ours = standby.leases();
     Set<Long> theirs = source.leases();
     FollowedChanges.Builder changes = FollowedChanges.newBuilder();
-    for (long id : theirs) {
-      boolean isKnown = ours.contains(id);
-      Optional<Long> ttl = isKnown && hasComparedTtls ? Optional.empty() : source.grantedTtl(id);
-      if (ttl.isPresent() && !(isKnown && ttl.equals(standby.grantedTtl(id)))) {
-        changes.addGrantedLeases(Lease.newBuilder().setID(id).setTTL(ttl.get()));
+    Map<Long, Long> theirTtls =
+        source.grantedTtls(hasComparedTtls ? Sets.difference(theirs, ours) : theirs);
+    Map<Long, Long> ourTtls = standby.grantedTtls(Sets.intersection(theirTtls.keySet(), ours));
+    for (Map.Entry<Long, Long> lease : theirTtls.entrySet()) {
+      if (!lease.getValue().equals(ourTtls.get(lease.getKey()))) {
+        changes.addGrantedLeases(Lease.newBuilder().setID(lease.getKey()).setTTL(lease.getValue()));
         applyIfFull(changes);
       }
     }
