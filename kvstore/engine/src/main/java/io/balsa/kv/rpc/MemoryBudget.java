@@ -2,16 +2,14 @@ package io.balsa.kv.rpc;
 
 import io.balsa.kv.model.ResultMemory;
 import java.util.ArrayList;
-import java.util.Iterator;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A limit on the memory that clients can make this member allocate. Reservations that don't fit wait in the order of
- * their arrival. Small reservations never wait for large ones: they have their own queue, and large ones can use only a
+ * A limit on the memory that clients can make this member allocate. Reservations that don't fit wait: those of one
+ * owner in the order of their arrival, while different owners get about equally many bytes.
+ * Small reservations never wait for large ones: they have their own queue, and large ones can use only a
  * part of the budget. Reservations that can't wait share an overdraft of a quarter of the budget. Thread-safe;
  * no method blocks.
  */
@@ -32,8 +30,8 @@ public final class MemoryBudget {
   private final long overdraftMax;
 
   // The following fields are guarded by `this`.
-  private final Set<Reservation> waitingSmall = new LinkedHashSet<>();
-  private final Set<Reservation> waitingLarge = new LinkedHashSet<>();
+  private final ReservationQueue<Reservation> waitingSmall = new ReservationQueue<>();
+  private final ReservationQueue<Reservation> waitingLarge = new ReservationQueue<>();
   private long used;
   private long overdraft;
   private long waits;
@@ -49,9 +47,14 @@ public final class MemoryBudget {
     this.overdraftMax = bytesMax / 4;
   }
 
-  /** Opens an empty reservation, which the caller must close. */
+  /** Opens an empty reservation, which the caller must close. All these reservations have the same owner. */
   public Reservation open() {
-    return new Reservation();
+    return open(this);
+  }
+
+  /** Like {@link #open()}, for an owner, such as a connection, that shouldn't wait for the whole backlog of another. */
+  public Reservation open(Object owner) {
+    return new Reservation(owner);
   }
 
   /** Returns the limit for results that are created first, and then {@linkplain Reservation#tryOverdraw reserved}. */
@@ -112,6 +115,8 @@ public final class MemoryBudget {
 
   /** The memory of a call or connection. The owner must close the reservation when it no longer uses the memory. */
   public final class Reservation implements AutoCloseable {
+    private final Object owner;
+
     // The following fields are guarded by the budget.
     private long bytes;
     private long overdrawn;
@@ -119,7 +124,20 @@ public final class MemoryBudget {
     private @Nullable CompletableFuture<Void> granted;
     private boolean isClosed;
 
-    private Reservation() {}
+    private Reservation(Object owner) {
+      this.owner = owner;
+    }
+
+    /**
+     * Returns whether fewer than {@code waitingMax} reservations wait. Another quarter of that number is for the first
+     * large reservation of each owner, so that one owner can't take all places.
+     */
+    public boolean mayWait(int waitingMax) {
+      synchronized (MemoryBudget.this) {
+        return waiting() < waitingMax
+            || (!waitingLarge.hasOwner(owner) && waitingLarge.owners() <= waitingMax / 4);
+      }
+    }
 
     /** Extends the reservation to this size. Returns false if there is no room or another reservation is waiting. */
     public boolean tryExtend(long total) {
@@ -171,7 +189,7 @@ public final class MemoryBudget {
         resize(0);
         requested = Math.min(total, bytesMax);
         granted = future;
-        (isSmall(requested) ? waitingSmall : waitingLarge).add(this);
+        (isSmall(requested) ? waitingSmall : waitingLarge).add(owner, this, requested);
         ready = grant();
         if (!future.isDone() && !ready.contains(future)) {
           waits++;
@@ -217,8 +235,8 @@ public final class MemoryBudget {
         }
         isClosed = true;
         resize(0);
-        waitingSmall.remove(this);
-        waitingLarge.remove(this);
+        waitingSmall.remove(owner, this);
+        waitingLarge.remove(owner, this);
         ready = grant();
       }
       complete(ready);
@@ -258,13 +276,13 @@ public final class MemoryBudget {
     return ready;
   }
 
-  private void grant(Set<Reservation> waiting, List<CompletableFuture<Void>> ready) {
-    for (Iterator<Reservation> all = waiting.iterator(); all.hasNext(); ) {
-      Reservation next = all.next();
+  private void grant(ReservationQueue<Reservation> waiting, List<CompletableFuture<Void>> ready) {
+    while (!waiting.isEmpty()) {
+      Reservation next = waiting.first();
       if (!hasRoom(next, next.requested)) {
         return;
       }
-      all.remove();
+      waiting.removeFirst();
       next.resize(next.requested);
       CompletableFuture<Void> future = next.granted;
       next.granted = null;

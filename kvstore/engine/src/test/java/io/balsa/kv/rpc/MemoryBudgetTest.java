@@ -1,5 +1,7 @@
 package io.balsa.kv.rpc;
 
+import java.util.stream.IntStream;
+import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.concurrent.CompletableFuture;
@@ -30,6 +32,56 @@ final class MemoryBudgetTest {
     assertThat(thirdGranted).isCompleted();
     assertThat(budget.used()).isEqualTo(8 * SMALL);
     assertThat(budget.waits()).isEqualTo(2);
+  }
+
+  @Test
+  void ownersGetAboutEquallyManyBytes() {
+    MemoryBudget.Reservation all = budget.open();
+    all.set(budget.bytesMax());
+    StringBuilder granted = new StringBuilder();
+    for (String owner : "LLLssssss".split("", 9)) {
+      var unused =
+          budget
+              .open(owner)
+              .exchange(owner.equals("L") ? SMALL : SMALL * 2 / 5)
+              .thenRun(() -> granted.append(owner));
+    }
+
+    all.close();
+
+    assertThat(granted).hasToString("sssLsssLL");
+  }
+
+  @Test
+  void smallerReservationOvertakesACrowdThatIsBeingServed() {
+    List<MemoryBudget.Reservation> crowd = IntStream.range(0, 20).mapToObj(budget::open).toList();
+    for (MemoryBudget.Reservation large : crowd) {
+      var unused = large.exchange(12 * SMALL);
+    }
+    crowd.get(0).close();
+    CompletableFuture<Void> granted = budget.open("modest").exchange(2 * SMALL);
+
+    crowd.get(1).close();
+
+    assertThat(granted).isCompleted();
+  }
+
+  @Test
+  void backlogOfOneOwnerNeitherRefusesNorDelaysAnother() {
+    MemoryBudget.Reservation running = budget.open("greedy");
+    running.set(12 * SMALL);
+    for (int i = 0; i < 4; i++) {
+      assertThat(budget.open("greedy").exchange(12 * SMALL)).isNotDone();
+    }
+    assertThat(budget.open("greedy").mayWait(4)).isFalse();
+    MemoryBudget.Reservation modest = budget.open("modest");
+    assertThat(modest.mayWait(4)).isTrue();
+    CompletableFuture<Void> granted = modest.exchange(2 * SMALL);
+    assertThat(budget.open("third").mayWait(4)).isFalse();
+
+    running.close();
+
+    assertThat(granted).isCompleted();
   }
 
   @Test

@@ -107,7 +107,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
       HttpHandler handler, int bodyBytesMax, MemoryBudget requests, Consumer<Object> onDecoded) {
 
     this.onDecoded = onDecoded;
-    this.memory = requests.open();
+    this.memory = requests.open(this);
     this.handler = handler;
     this.bodyBytesMax = bodyBytesMax;
   }

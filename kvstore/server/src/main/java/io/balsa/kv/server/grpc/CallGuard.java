@@ -37,6 +37,7 @@ final class CallGuard extends Http2FrameListenerDecorator {
   private final RequestGate requests;
   private final ResponseMonitor responses;
   private final HttpStreams http;
+  private final ReceiveWindows.Window window;
 
   /** Is told of each decoded frame. Rare frames needn't be reported, because the next frame resets its count. */
   private final IncompleteHeaders incomplete;
@@ -56,8 +57,10 @@ final class CallGuard extends Http2FrameListenerDecorator {
       Http2FrameListener grpc,
       ClientLimits limits,
       OpenCalls calls,
+      ReceiveWindows windows,
       HttpStreams.Service service) {
     super(grpc);
+    this.window = windows.open();
     this.handler = handler;
     this.connection = handler.connection();
     this.limits = limits;
@@ -72,9 +75,10 @@ final class CallGuard extends Http2FrameListenerDecorator {
       Http2ConnectionHandler handler,
       ClientLimits limits,
       OpenCalls calls,
+      ReceiveWindows windows,
       HttpStreams.Service service) {
     CallGuard guard =
-        new CallGuard(handler, handler.decoder().frameListener(), limits, calls, service);
+        new CallGuard(handler, handler.decoder().frameListener(), limits, calls, windows, service);
     handler.decoder().frameListener(guard);
     handler
         .connection()
@@ -182,6 +186,10 @@ final class CallGuard extends Http2FrameListenerDecorator {
       ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean endOfStream)
       throws Http2Exception {
     incomplete.onDecoded();
+    int growth = window.onData(data.readableBytes());
+    if (growth != 0) {
+      handler.decoder().flowController().incrementWindowSize(connection.connectionStream(), growth);
+    }
     Http2Stream stream = connection.stream(streamId);
     if (stream == null) {
       return listener.onDataRead(ctx, streamId, data, padding, endOfStream);

@@ -30,12 +30,6 @@ public final class ClientPort implements AutoCloseable {
    */
   private static final int JSON_FACTOR = 2;
 
-  /**
-   * The size of the socket's send buffer. Netty writes at most twice this size per system call, so Linux's small
-   * default would split a large response into many system calls.
-   */
-  private static final int SEND_BUFFER_BYTES = 512 << 10;
-
   /** HTTP/2 passes at most this much to the socket at once. The default of 64 KB would need many more system calls. */
   private static final WriteBufferWaterMark WATER_MARK =
       new WriteBufferWaterMark(128 << 10, 256 << 10);
@@ -116,10 +110,9 @@ public final class ClientPort implements AutoCloseable {
             // Handlers run on the event loops: they never block, and passing a call to another
             // thread would take ten times as long as the call itself.
             .directExecutor()
-            // Netty would warn about each connection to a Unix socket. TlsInstaller sets the
+            // Netty would warn about each connection to a Unix socket. SocketInitializer sets the
             // option.
             .withChildOption(ChannelOption.SO_KEEPALIVE, null)
-            .withChildOption(ChannelOption.SO_SNDBUF, SEND_BUFFER_BYTES)
             .withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WATER_MARK)
             .protocolNegotiator(
                 new PortMultiplexer(http, settings.jsonBytesMax(), limits, calls, gate))

@@ -5,7 +5,7 @@ import io.netty.buffer.ByteBuf;
 /** Reads the lengths of the gRPC messages in a stream's data, before the messages are complete. Not thread-safe. */
 final class MessageLengths {
   /** The compression flag and the length. */
-  private static final int PREFIX_BYTES = 5;
+  static final int PREFIX_BYTES = 5;
 
   private long missingBytes;
   private long prefix;

@@ -15,7 +15,7 @@ import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 
 /**
- * Lets gRPC and HTTP share a port, with and without TLS. Adds a {@link TlsInstaller} and a {@link PrefaceDetector}
+ * Lets gRPC and HTTP share a port, with and without TLS. Adds a {@link SocketInitializer} and a {@link PrefaceDetector}
  * to the pipeline, in front of gRPC's negotiation. Thread-safe.
  */
 final class PortMultiplexer implements InternalProtocolNegotiator.ProtocolNegotiator {
@@ -26,6 +26,7 @@ final class PortMultiplexer implements InternalProtocolNegotiator.ProtocolNegoti
   private final HttpStreams.Service http2;
   private final ClientLimits limits;
   private final OpenCalls calls;
+  private final ReceiveWindows windows;
   private final ConnectionGate gate;
 
   PortMultiplexer(
@@ -42,6 +43,7 @@ final class PortMultiplexer implements InternalProtocolNegotiator.ProtocolNegoti
             new Semaphore(limits.waitingRequestsMax()));
     this.limits = limits;
     this.calls = calls;
+    this.windows = new ReceiveWindows(requests.bytesMax(), System::nanoTime);
     this.gate = gate;
   }
 
@@ -52,8 +54,11 @@ final class PortMultiplexer implements InternalProtocolNegotiator.ProtocolNegoti
 
   @Override
   public ChannelHandler newHandler(GrpcHttp2ConnectionHandler handler) {
-    CallGuard.install(handler, limits, calls, http2);
-    return new TlsInstaller(handshakes, new PrefaceDetector(grpc.newHandler(handler), http1, gate));
+    CallGuard.install(handler, limits, calls, windows, http2);
+    return new SocketInitializer(
+        handshakes,
+        limits.unsentBytesMax(),
+        new PrefaceDetector(grpc.newHandler(handler), http1, gate));
   }
 
   @Override

@@ -13,6 +13,7 @@ import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListener;
+import io.netty.handler.codec.http2.Http2LocalFlowController;
 import io.netty.handler.codec.http2.Http2Stream;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -24,8 +25,8 @@ final class RequestGate {
   /*
    * A gRPC message begins with its length. The gate reserves memory for a large message when it sees the length, before
    * it passes the data to gRPC. If too little memory is available, the gate buffers the data instead of passing it on.
-   * HTTP/2's flow control then stops the client after one window (ClientLimits.FLOW_CONTROL_WINDOW_BYTES). The memory is
-   * released when the call has ended.
+   * HTTP/2's flow control then stops the client after one window (ClientLimits.FLOW_CONTROL_WINDOW_BYTES). Once the
+   * memory is reserved, the client may send the whole message. The memory is released when the call has ended.
    */
 
   /** Input that a handler hasn't asked for yet reserves no memory up to this size, which is that of one frame. */
@@ -117,7 +118,7 @@ final class RequestGate {
   private final class Inbound {
     private final ChannelHandlerContext ctx;
     private final Http2Stream stream;
-    private final MemoryBudget.Reservation memory = budget.open();
+    private final MemoryBudget.Reservation memory = budget.open(connection);
     private final MessageLengths lengths = new MessageLengths();
 
     /** Data that waits for memory. Only the first element has been scanned for message lengths. */
@@ -127,6 +128,9 @@ final class RequestGate {
     private boolean hasReserved;
 
     private long receivedBytes;
+
+    /** The length of the largest message that begins in the last scanned data; 0 if it needs no reservation. */
+    private long largeMessageBytes;
 
     /** Whether the call has failed, so that its further data is dropped. */
     private boolean isRefused;
@@ -185,14 +189,29 @@ final class RequestGate {
           || (call != null && call.acceptsLargeInput());
     }
 
+    /** Lets the client send a whole reserved message at once, instead of one window in each round trip. */
+    private void openWindow() throws Http2Exception {
+      int bytes = (int) largeMessageBytes + MessageLengths.PREFIX_BYTES;
+      if (bytes > ClientLimits.FLOW_CONTROL_WINDOW_BYTES) {
+        Http2LocalFlowController flow = connection.decoder().flowController();
+        flow.incrementWindowSize(stream, bytes); // Sends an update, because the window doubles.
+        flow.incrementWindowSize(stream, -bytes); // Later updates restore only the usual size.
+      }
+    }
+
     private int forward(Data data) throws Http2Exception {
+      openWindow();
       return grpc.onDataRead(ctx, stream.id(), data.bytes(), data.padding(), data.endOfStream());
     }
 
     /** Reserves the memory that the data needs. Returns false if the data must wait for memory. */
     private boolean isAdmitted(Data data) {
       receivedBytes += data.bytes().readableBytes();
-      long needed = neededBytes(lengths.scan(data.bytes()));
+      long message = lengths.scan(data.bytes());
+      // gRPC rejects a message that exceeds the limit without reading it.
+      largeMessageBytes =
+          message > UNCOUNTED_BYTES && message <= limits.messageBytesMax() ? message : 0;
+      long needed = neededBytes(largeMessageBytes);
       if (needed == 0) {
         return true;
       }
@@ -204,17 +223,15 @@ final class RequestGate {
       if (memory.tryExtend(needed)) {
         return true;
       }
-      mayFillWindow = budget.waiting() < limits.waitingRequestsMax();
+      mayFillWindow = memory.mayWait(limits.waitingRequestsMax());
       var unused = memory.exchange(needed).thenRun(() -> ctx.executor().execute(this::forwardHeld));
       return false;
     }
 
     /** Returns the memory to reserve: for a message of this length or for all unread data, whichever is more. */
     private long neededBytes(long message) {
-      // gRPC rejects a message that exceeds the limit without reading it.
-      boolean isLarge = message > UNCOUNTED_BYTES && message <= limits.messageBytesMax();
       long unread = connection.decoder().flowController().unconsumedBytes(stream);
-      return Math.max(isLarge ? COPIES * message : 0, unread > 2 * UNREAD_BYTES ? unread : 0);
+      return Math.max(COPIES * message, unread > 2 * UNREAD_BYTES ? unread : 0);
     }
 
     private void forwardHeld() {

@@ -29,7 +29,7 @@ public record ClientLimits(
     int cancellationsMax,
     Duration progressInterval) {
   /**
-   * The amount of data that a client may send for a call before the member has processed it. Each large request that
+   * The amount of data that a client may send for a call before the member has reserved memory. Each large request that
    * waits for memory already occupies up to this amount.
    */
   public static final int FLOW_CONTROL_WINDOW_BYTES = 128 << 10;
@@ -90,6 +90,11 @@ public record ClientLimits(
   /** The maximum size of a call's headers over HTTP/2: etcd's 16 MiB if the heap is large. They are decoded before they are counted. */
   public int headerBytesMax() {
     return (int) Math.max(32 << 10, Math.min(16 << 20, memory.headers().bytesMax() / 4));
+  }
+
+  /** The most that a socket buffers besides the data in flight, and so the kernel memory of a client that doesn't read. */
+  public int unsentBytesMax() {
+    return (int) Math.max(64 << 10, Math.min(512 << 10, memory.responses().bytesMax() / 128));
   }
 
   /** The maximum number of large requests that wait for memory. Each may buffer a full flow-control window. */

@@ -379,6 +379,27 @@ final class ClientLimitsTest {
   }
 
   @Test
+  void windowOpensForAWholeRequestOnceItHasMemory() throws Exception {
+    MemoryBudget.Reservation other = requests.open();
+    other.set(6 * MIB);
+    try (RawHttp2Client client = new RawHttp2Client(socket.address())) {
+      client.startCall(1, PUT);
+      client.send(RawHttp2Client.DATA, 0, 1, new byte[] {0, 0, 0x10, 0, 0}); // 1 MiB follows.
+      ping(client, 1); // Would skip an early update.
+      other.close();
+
+      assertThat(client.nextWindowUpdate(1)).isEqualTo(MIB + 5);
+      for (int sent = 0; sent < MIB; sent += MIB / 64) {
+        client.send(RawHttp2Client.DATA, 0, 1, new byte[MIB / 64]);
+      }
+      client.flush();
+      for (int granted = 0; granted < 3 * MIB / 2; ) {
+        granted += client.nextWindowUpdate(0); // The connection's window has grown, too.
+      }
+    }
+  }
+
+  @Test
   void callWithSlowRequestIsCancelledWhileOthersWait() throws Exception {
     MemoryBudget.Reservation waiting = requests.open();
     try (RawHttp2Client client = new RawHttp2Client(socket.address())) {

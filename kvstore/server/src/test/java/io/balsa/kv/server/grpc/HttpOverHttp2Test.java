@@ -4,6 +4,7 @@ import static io.balsa.kv.server.grpc.RawHttp2Client.DATA;
 import static io.balsa.kv.server.grpc.RawHttp2Client.END_STREAM;
 import static io.balsa.kv.server.grpc.RawHttp2Client.HEADERS;
 import static io.balsa.kv.server.grpc.RawHttp2Client.RST_STREAM;
+import static io.balsa.kv.server.grpc.RawHttp2Client.WINDOW_UPDATE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.kv.call.EncodedRequest;
@@ -46,7 +47,7 @@ import org.junit.jupiter.api.Timeout;
 /** Plain HTTP requests on a connection that also carries gRPC calls. */
 @Timeout(60)
 final class HttpOverHttp2Test {
-  private static final int WINDOW_UPDATE = 8;
+
   private static final int FRAME_BYTES = 16 << 10;
 
   /** Allows one request to wait. */
@@ -203,8 +204,7 @@ final class HttpOverHttp2Test {
         all.close();
       }
       while (window < at + FRAME_BYTES) {
-        RawHttp2Client.Frame update = client.next(WINDOW_UPDATE);
-        window += update.stream() == 1 ? ByteBuffer.wrap(update.payload()).getInt() : 0;
+        window += client.nextWindowUpdate(1);
       }
       int end = at + FRAME_BYTES;
       client.send(DATA, end == body.length ? END_STREAM : 0, 1, Arrays.copyOfRange(body, at, end));

@@ -6,6 +6,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /** An HTTP/2 client that sends single frames, also those that a well-behaved client never sends. Not thread-safe. */
@@ -16,6 +17,7 @@ final class RawHttp2Client implements AutoCloseable {
   static final int SETTINGS = 4;
   static final int PING = 6;
   static final int GOAWAY = 7;
+  static final int WINDOW_UPDATE = 8;
 
   static final int END_STREAM = 1;
   static final int END_HEADERS = 4;
@@ -99,6 +101,14 @@ final class RawHttp2Client implements AutoCloseable {
         return new Frame(found, flags, stream, payload);
       }
     }
+  }
+
+  /** Returns the increment of a stream's next window update, and skips all other frames. Stream 0 is the connection. */
+  int nextWindowUpdate(int stream) throws IOException {
+    Frame update = next(WINDOW_UPDATE);
+    return update.stream() == stream
+        ? ByteBuffer.wrap(update.payload()).getInt()
+        : nextWindowUpdate(stream);
   }
 
   @Override
