@@ -131,16 +131,17 @@ func (c *cluster) throttle(to model) {
 }
 
 // dial opens one connection from a site to a member, with grpc-go's defaults, as etcd's client does.
-func (c *cluster) dial(from, to int) *stubs {
-	connection := must(grpc.NewClient("passthrough:///"+c.endpoint(to), grpc.WithTransportCredentials(c.security.credentials),
-		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(1<<30)),
+func (c *cluster) dial(from, to int, more ...grpc.DialOption) *stubs {
+	options := []grpc.DialOption{grpc.WithTransportCredentials(c.security.credentials),
+		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(1 << 30)),
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff: backoff.Config{BaseDelay: 100 * ms, MaxDelay: 100 * ms, Multiplier: 1}, MinConnectTimeout: seconds(20),
 		}),
 		grpc.WithContextDialer(func(_ context.Context, address string) (socket net.Conn, err error) {
 			c.sites[from].inside(func() { socket, err = net.DialTimeout("tcp4", address, seconds(3)) })
 			return
-		})))
+		})}
+	connection := must(grpc.NewClient("passthrough:///"+c.endpoint(to), append(options, more...)...))
 	return &stubs{pb.NewKVClient(connection), pb.NewWatchClient(connection), pb.NewLeaseClient(connection),
 		pb.NewClusterClient(connection), pb.NewMaintenanceClient(connection)}
 }

@@ -27,8 +27,9 @@ type target struct {
 
 var scenarios = []scenario{
 	{"round-trips", "the round trips of each call, with members in three regions", roundTrips, nil},
-	{"far-upload", "writes from another region", farUpload, nil},
-	{"far-download", "lists, a watch and a snapshot from another region", farDownload, nil},
+	{"far-upload", "writes from another region", farUpload, &target{farUploadRow, 1}},
+	{"far-download", "lists, a watch and a snapshot from another region", farDownload, &target{farDownloadRow, 1}},
+	{"greedy-clients", "a member of 128 MiB must survive far uploads and stalled downloads; use --only balsa", greedyClients, nil},
 	{"thin-link", "small calls while large values fill the links", thinLink, nil},
 	{"join", "a learner catches up in another region", join, nil},
 	{"far-member", "who leads if one member is far away", farMember, nil},

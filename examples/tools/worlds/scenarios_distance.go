@@ -51,7 +51,9 @@ func farUpload(c *cluster) {
 	loop(4, far.puts(1e6)).end(4) // The windows open.
 	report("put of 1 MB: round trips", "%.1f", loop(1, far.puts(1e6)).end(3).p(50)/p.rttMs)
 	gets := steady(10, far.gets)
-	report("100 kB, 32 in flight: MB/s", "%.1f", loop(32, far.puts(1e5)).end(4).rate()/10)
+	mbPerSecond := loop(32, far.puts(1e5)).end(4).rate() / 10
+	report("100 kB, 32 in flight: MB/s", "%.1f", mbPerSecond)
+	report(farUploadRow, "%.0f", 1e3/mbPerSecond)
 	gets.end(0).report("reads on that connection")
 	report("best round trip: MB", "%.2f", c.sites[clientSite].to[0].mostMB())
 	report("4 kB, 256 in flight: puts/s", "%.0f", loop(256, far.puts(4000)).end(4).rate())
@@ -64,6 +66,7 @@ func farDownload(c *cluster) {
 	c.m[0].fill(10000, 4000)
 	c.spread(pathOf(80, 1000))
 	far := c.dial(clientSite, 0)
+	began := time.Now()
 	for _, name := range []string{"first", "second"} {
 		report(name+" list of 40 MB: s", "%.1f", timed(func() { far.list(0, 10000) }))
 	}
@@ -78,10 +81,12 @@ func farDownload(c *cluster) {
 			events += len(must(stream.Recv()).Events)
 		}
 	}))
+	reading := time.Since(began).Seconds()
 	var size float64
 	took := timed(func() { size = far.saveSnapshot() })
 	report("best round trip: MB", "%.2f", c.sites[0].to[clientSite].mostMB())
 	report("snapshot save: MB/s", "%.1f", size/1e6/took)
+	report(farDownloadRow, "%.1f", reading+took*40e6/size)
 }
 
 // thinLink fills the links between the members with large values, while others read and write.
