@@ -130,8 +130,9 @@ final class MemberTraining {
     }
     try (KvServer restarted = alone.get()) {
       restarted.ready().get(1, TimeUnit.MINUTES);
-      openHttp(plain + "/health", "").close();
-      openHttp(plain + "/metrics", "").close();
+      for (String page : List.of("/health", "/livez", "/readyz", "/metrics")) {
+        openHttp(plain + page, "").close();
+      }
       openHttp(plain + "/v3/kv/put", "{\"key\":\"YQ==\",\"value\":\"YQ==\"}").close();
       openHttp(plain + "/v3/kv/range", "{\"key\":\"YQ==\"}").close();
     }
@@ -150,7 +151,11 @@ final class MemberTraining {
     flags.add("--initial-advertise-peer-urls=" + peerUrl);
     flags.add("--socket-reuse-port=" + ports.isShared());
     flags.add("--election-timeout=2000"); // Prevents timeouts on a busy build machine.
-    return KvServer.start(ServerConfig.of(Flags.parse(flags, new TreeMap<>())));
+    Flags parsed = Flags.parse(flags, new TreeMap<>());
+    ServerConfig config = ServerConfig.of(parsed);
+    // The program logs these at each start.
+    var unused = List.of(parsed.withoutEffect(), parsed.warnings(), config.warnings());
+    return KvServer.start(config);
   }
 
   private static Process startClient(Class<?> main, ProcessBuilder client) throws IOException {
