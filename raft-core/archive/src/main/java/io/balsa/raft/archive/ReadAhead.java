@@ -17,8 +17,14 @@ final class ReadAhead {
   static final int OBJECTS_MAX = 16;
   private static final long BYTES_MAX = 16 << 20;
 
+  /** The objects in flight share the link, so they must all arrive well within the timeout of one call. */
+  private static final double WINDOW_NANOS = 10e9;
+
   private final Archive archive;
   private final Map<String, CompletableFuture<Optional<Bytes>>> fetched = new HashMap<>();
+
+  /** What arrives in {@link #WINDOW_NANOS} at the rate of the latest fetch. Written by any fetching thread. */
+  private volatile long windowBytes;
 
   /** The threads that all readers of an archive share. The pool is never shut down, because it has no threads while idle. */
   record Threads(RaftRuntime runtime, RaftRuntime.Pool pool) {}
@@ -39,7 +45,7 @@ final class ReadAhead {
     long bytes = 0;
     for (Wanted object : next) {
       bytes += object.sizeBytes();
-      if (bytes <= BYTES_MAX && !fetched.containsKey(object.name())) {
+      if (bytes <= windowBytes && !fetched.containsKey(object.name())) {
         fetched.put(
             object.name(),
             CompletableFuture.supplyAsync(() -> tryGet(object.name()), threads.pool()));
@@ -47,9 +53,19 @@ final class ReadAhead {
     }
   }
 
+  private Optional<Bytes> download(String name) throws IOException {
+    RaftRuntime runtime = archive.readAhead.orElseThrow().runtime();
+    long start = runtime.nanoTime();
+    Optional<Bytes> object = archive.store.get(name);
+    long nanos = Math.max(1, runtime.nanoTime() - start);
+    windowBytes =
+        Math.min(BYTES_MAX, (long) (object.map(Bytes::size).orElse(0) * WINDOW_NANOS / nanos));
+    return object;
+  }
+
   private Optional<Bytes> tryGet(String name) {
     try {
-      return archive.store.get(name);
+      return download(name);
     } catch (IOException | RuntimeException e) {
       return Optional.empty(); // get() repeats the call and reports its failure.
     }
@@ -57,11 +73,13 @@ final class ReadAhead {
 
   /** Like {@link Archive#get}. */
   <T> T get(String name, Function<ByteBuffer, T> decoder) throws IOException {
+    if (archive.readAhead.isEmpty()) {
+      return archive.get(name, decoder);
+    }
     Optional<Bytes> early =
-        Optional.ofNullable(fetched.remove(name))
-            .flatMap(fetch -> archive.readAhead.orElseThrow().runtime().join(fetch));
-    return early.isPresent()
-        ? archive.decode(name, early.get(), decoder)
-        : archive.get(name, decoder);
+        Optional.ofNullable(fetched.remove(name)).flatMap(archive.readAhead.get().runtime()::join);
+    Optional<Bytes> object = early.isPresent() ? early : download(name);
+    return archive.decode(
+        name, object.orElseThrow(() -> new ArchiveException(name, "is missing")), decoder);
   }
 }

@@ -35,7 +35,8 @@ final class ArchiveReads {
 
   ArchiveReads(RaftRuntime runtime) {
     this.runtime = runtime;
-    this.pool = runtime.pool("balsa-archive-read", 16);
+    // Twice the calls of a restore that reads ahead, because waiting counts towards a timeout.
+    this.pool = runtime.pool("balsa-archive-read", 32);
   }
 
   /** Returns a read-only view of a store. */

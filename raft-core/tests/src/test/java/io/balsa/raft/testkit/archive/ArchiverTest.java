@@ -341,11 +341,11 @@ final class ArchiverTest {
   @Test
   void partsOfASnapshotShareTheirRoundTrips() throws IOException {
     Set<Long> putTimes = new HashSet<>();
-    store.beforePut = name -> travel(name, putTimes);
+    store.beforePut = name -> travel(name, 100, putTimes);
     ArchivedGroup group = start(1);
     group.flush();
     Set<Long> getTimes = new HashSet<>();
-    store.beforeGet = name -> travel(name, getTimes);
+    store.beforeGet = name -> travel(name, 100, getTimes);
 
     group.restore(archive.withReadAhead(runtime).readLatest(), LogPoint.LATEST);
 
@@ -353,10 +353,22 @@ final class ArchiverTest {
     assertThat(getTimes).as("the first of three parts shows the size of the others").hasSize(2);
   }
 
-  private void travel(String name, Set<Long> startTimes) {
+  @Test
+  void partsDoNotCompeteForASlowLink() throws IOException {
+    ArchivedGroup group = start(1);
+    group.flush();
+    Set<Long> getTimes = new HashSet<>();
+    store.beforeGet = name -> travel(name, 15_000, getTimes);
+
+    group.restore(archive.withReadAhead(runtime).readLatest(), LogPoint.LATEST);
+
+    assertThat(getTimes).hasSize(3);
+  }
+
+  private void travel(String name, long millis, Set<Long> startTimes) {
     if (name.startsWith("parts/")) {
       startTimes.add(runtime.nanoTime());
-      runtime.advance(Duration.ofMillis(100));
+      runtime.advance(Duration.ofMillis(millis));
     }
   }
 
