@@ -132,10 +132,12 @@ public final class MemoryBudget {
      * Returns whether fewer than {@code waitingMax} reservations wait. Another quarter of that number is for the first
      * large reservation of each owner, so that one owner can't take all places.
      */
-    public boolean mayWait(int waitingMax) {
+    public boolean mayWait(long total, int waitingMax) {
       synchronized (MemoryBudget.this) {
         return waiting() < waitingMax
-            || (!waitingLarge.hasOwner(owner) && waitingLarge.owners() <= waitingMax / 4);
+            || (!isSmall(total)
+                && !waitingLarge.hasOwner(owner)
+                && waitingLarge.owners() <= waitingMax / 4);
       }
     }
 

@@ -1,10 +1,10 @@
 package io.balsa.kv.rpc;
 
-import java.util.stream.IntStream;
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** A budget of 16 small reservations, of which large ones can use 12. */
@@ -73,11 +73,12 @@ final class MemoryBudgetTest {
     for (int i = 0; i < 4; i++) {
       assertThat(budget.open("greedy").exchange(12 * SMALL)).isNotDone();
     }
-    assertThat(budget.open("greedy").mayWait(4)).isFalse();
+    assertThat(budget.open("greedy").mayWait(2 * SMALL, 4)).isFalse();
     MemoryBudget.Reservation modest = budget.open("modest");
-    assertThat(modest.mayWait(4)).isTrue();
+    assertThat(modest.mayWait(SMALL, 4)).as("small ones would take no place").isFalse();
+    assertThat(modest.mayWait(2 * SMALL, 4)).isTrue();
     CompletableFuture<Void> granted = modest.exchange(2 * SMALL);
-    assertThat(budget.open("third").mayWait(4)).isFalse();
+    assertThat(budget.open("third").mayWait(2 * SMALL, 4)).isFalse();
 
     running.close();
 

@@ -223,15 +223,24 @@ final class RequestGate {
       if (memory.tryExtend(needed)) {
         return true;
       }
-      mayFillWindow = memory.mayWait(limits.waitingRequestsMax());
+      // A waiting request gives up its reservation, which still covers an unread earlier message.
+      if (unreadBytes() > ClientLimits.FLOW_CONTROL_WINDOW_BYTES) {
+        refuse(Reason.TOO_MANY_LARGE_REQUESTS);
+        return false;
+      }
+      mayFillWindow = memory.mayWait(needed, limits.waitingRequestsMax());
       var unused = memory.exchange(needed).thenRun(() -> ctx.executor().execute(this::forwardHeld));
       return false;
     }
 
     /** Returns the memory to reserve: for a message of this length or for all unread data, whichever is more. */
     private long neededBytes(long message) {
-      long unread = connection.decoder().flowController().unconsumedBytes(stream);
+      long unread = unreadBytes();
       return Math.max(COPIES * message, unread > 2 * UNREAD_BYTES ? unread : 0);
+    }
+
+    private int unreadBytes() {
+      return connection.decoder().flowController().unconsumedBytes(stream);
     }
 
     private void forwardHeld() {

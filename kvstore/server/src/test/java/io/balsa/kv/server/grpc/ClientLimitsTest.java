@@ -17,6 +17,7 @@ import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.PutResponse;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RangeResponse;
+import io.balsa.kv.proto.WatchGrpc;
 import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.rpc.ClientRejections;
 import io.balsa.kv.rpc.ClientRejections.Reason;
@@ -29,6 +30,8 @@ import io.balsa.kv.server.port.ListenerTls;
 import io.balsa.kv.server.port.ReservedPort;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
 import io.grpc.ManagedChannel;
+import io.grpc.ServerCall;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
@@ -115,7 +118,7 @@ final class ClientLimitsTest {
         List.of(listener),
         new ClientPort.Settings(
             2 * MIB, 100, keepAliveMinTime, Duration.ofHours(2), Duration.ofSeconds(20)),
-        List.of(new Kv().bindService()),
+        List.of(new Kv().bindService(), deafWatches()),
         new HttpRoutes(),
         limits,
         new ConnectionGate());
@@ -400,6 +403,23 @@ final class ClientLimitsTest {
   }
 
   @Test
+  void streamWithAnUnreadLargeMessageMayNotWaitForMoreMemory() throws Exception {
+    requests.open().set(4 * MIB);
+    try (RawHttp2Client client = new RawHttp2Client(socket.address())) {
+      client.startCall(1, "/etcdserverpb.Watch/Watch");
+      client.send(RawHttp2Client.DATA, 0, 1, new byte[] {0, 0, 4, 0, 0}); // 256 KiB follow.
+      for (int i = 0; i < 16; i++) {
+        client.send(RawHttp2Client.DATA, 0, 1, new byte[16 << 10]);
+      }
+      client.send(RawHttp2Client.DATA, 0, 1, new byte[] {0, 0, 0x10, 0, 0});
+      client.flush();
+
+      assertThat(client.next(RawHttp2Client.RST_STREAM).errorCode()).isEqualTo(REFUSED_STREAM);
+    }
+    assertThat(rejected(Reason.TOO_MANY_LARGE_REQUESTS)).isEqualTo(1);
+  }
+
+  @Test
   void callWithSlowRequestIsCancelledWhileOthersWait() throws Exception {
     MemoryBudget.Reservation waiting = requests.open();
     try (RawHttp2Client client = new RawHttp2Client(socket.address())) {
@@ -474,6 +494,13 @@ final class ClientLimitsTest {
     }
     assertThat(rejected(Reason.SLOW_RESPONSE)).isEqualTo(1);
     assertOthersAreServed();
+  }
+
+  /** A service that never asks for a request. */
+  private static ServerServiceDefinition deafWatches() {
+    return ServerServiceDefinition.builder(WatchGrpc.SERVICE_NAME)
+        .addMethod(WatchGrpc.getWatchMethod(), (call, headers) -> new ServerCall.Listener<>() {})
+        .build();
   }
 
   /** Responds with 256 KiB to a range request, and with the size of the value to a put. */
