@@ -27,8 +27,9 @@ type target struct {
 
 var scenarios = []scenario{
 	{"round-trips", "the round trips of each call, with members in three regions", roundTrips, nil},
-	{"far-upload", "writes from another region", farUpload, nil},
-	{"far-download", "lists, a watch and a snapshot from another region", farDownload, nil},
+	{"far-upload", "writes from another region", farUpload, &target{farUploadRow, 1}},
+	{"far-download", "lists, a watch and a snapshot from another region", farDownload, &target{farDownloadRow, 1}},
+	{"greedy-clients", "a member of 128 MiB must survive far uploads and stalled downloads; use --only balsa", greedyClients, nil},
 	{"thin-link", "small calls while large values fill the links", thinLink, nil},
 	{"join", "a learner catches up in another region", join, &target{joinRow, 1.05}},
 	{"catch-up", "a far follower returns, while writes take half of its link", catchUp, &target{catchUpRow, 1.05}},
@@ -123,6 +124,7 @@ func shell(c *cluster) {
 	c.throttle(modelOf("gp3"))
 	p := exec.Command("bash", "-c", textSetting("run", "bash"))
 	p.Env = append(os.Environ(), "ETCDCTL_ENDPOINTS="+strings.Join(c.endpoints(), ","), "VOLUMES="+c.Scratch)
+	p.Env = append(p.Env, c.security.environment...)
 	// The sandbox's own input and output carry messages, so launch passes the user's input as file 3.
 	p.Stdin, p.Stdout, p.Stderr = os.NewFile(3, "input"), os.Stderr, os.Stderr
 	p.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
