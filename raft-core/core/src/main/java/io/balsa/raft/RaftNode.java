@@ -220,10 +220,14 @@ public final class RaftNode<R> implements AutoCloseable {
   /**
    * Transfers leadership to another voter. The future completes when this node has become a follower of the new leader.
    *
+   * <p>The target is then <em>pinned</em>: it leads even if another voter has a higher priority or is nearer to a majority. The pin
+   * ends with the target's term, or when the priority of a member changes. A pinned leader still hands over if it stops,
+   * stalls, or has the only slow disk. If the target is this node, the call only pins it.
+   *
    * <p>A transfer takes at most an election timeout, plus the time of four flushes on this node.
    * Meanwhile, the leader rejects proposals with
    * {@link io.balsa.raft.model.RejectReason#LEADERSHIP_TRANSFER}. The future fails with an
-   * {@link IllegalStateException} if this node isn't the leader, if the target is this node or isn't a voter, if a
+   * {@link IllegalStateException} if this node isn't the leader, if the target isn't a voter, if a
    * transfer is already in progress, or if the target doesn't become the leader in time.
    */
   public CompletableFuture<Void> transferLeadership(NodeId target) {
@@ -233,21 +237,22 @@ public final class RaftNode<R> implements AutoCloseable {
   /**
    * Transfers leadership to the most suitable voter. {@link #close} does the same; call this method earlier if your
    * application stops serving requests before it closes the node. A voter that is restoring a snapshot or is far behind
-   * in applying commands is chosen only if no other voter is ready.
+   * in applying commands is chosen only if no other voter is ready. The successor isn't pinned.
    *
    * <p>The future completes when another voter leads, or at once if this node isn't the leader or if no voter can replace
    * it. It fails with an {@link IllegalStateException} if the transfer doesn't succeed in time.
    */
   public CompletableFuture<Void> transferLeadership() {
-    return driver.transferLeadership(voter -> true);
+    return driver.transferLeadership(voter -> true, false);
   }
 
   /**
    * Like {@link #transferLeadership()}, but chooses only among these voters. Use it if your application knows more than
-   * the library, such as which members have free disk space. A transfer that is already in progress keeps its target.
+   * the library, such as which members have free disk space. The successor is {@linkplain #transferLeadership(NodeId) pinned},
+   * so that it doesn't hand the leadership back. A transfer that is already in progress keeps its target.
    */
   public CompletableFuture<Void> transferLeadership(Set<NodeId> candidates) {
-    return driver.transferLeadership(Set.copyOf(candidates)::contains);
+    return driver.transferLeadership(Set.copyOf(candidates)::contains, true);
   }
 
   /**

@@ -67,7 +67,7 @@ final class PeerMessages {
           new Message.HeartbeatRequest(5, ID, 6, Optional.empty(), false, true, -8, 9),
           new Message.HeartbeatResponse(5, 6, true, false, Message.HeartbeatResponse.NO_VERSION, 0),
           new Message.HeartbeatResponse(5, 6, false, true, 7, 0),
-          new Message.TimeoutNow(5, 100),
+          new Message.TimeoutNow(5, 100, true),
           new Message.Contradiction(5),
           new Message.Outvoted(5, -6, List.copyOf(MEMBERS.voters())),
           new Message.ProposeRequest(5, 6, List.of(PAYLOAD, Bytes.EMPTY)),
@@ -79,6 +79,8 @@ final class PeerMessages {
           new Message.InstallSnapshotRequest(5, SNAPSHOT, 6, 7, Bytes.EMPTY, false, 8, 900),
           new Message.InstallSnapshotResponse(5, 6, 7, PAYLOAD),
           new Message.HostHeartbeat(-5, true),
+          new Message.Ping(-5),
+          new Message.Pong(-5, -6, true, new TreeMap<>(Map.of(MEMBERS.voters().first(), 7L))),
           new Message.Introduction(PAYLOAD));
 
   static final List<GroupMessage> ALL =

@@ -197,18 +197,18 @@ public final class GroupDriver<R> {
   public CompletableFuture<Void> transferLeadership(NodeId target) {
     CompletableFuture<Void> future = new NodeFuture<>(this);
     put(
-        loop -> eventHandler.transferLeadership(target, future, loop.now()),
+        loop -> eventHandler.transferLeadership(target, true, future, loop.now()),
         future::completeExceptionally);
     return future;
   }
 
   /** Transfers leadership to the most suitable voter, if this node leads and another voter can replace it. */
-  public CompletableFuture<Void> transferLeadership(Predicate<NodeId> isCandidate) {
+  public CompletableFuture<Void> transferLeadership(Predicate<NodeId> isCandidate, boolean pins) {
     CompletableFuture<Void> future = new NodeFuture<>(this);
     put(
         loop -> {
           if (loop.owns(eventHandler)) {
-            eventHandler.transferLeadership(isCandidate, future, loop.now());
+            eventHandler.transferLeadership(isCandidate, pins, future, loop.now());
           } else {
             future.complete(null);
           }

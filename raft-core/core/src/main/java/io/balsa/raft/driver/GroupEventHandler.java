@@ -260,28 +260,33 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     (byLease ? leaseReads : reads).add(read);
   }
 
-  void transferLeadership(NodeId target, CompletableFuture<Void> future, long now) {
+  void transferLeadership(NodeId target, boolean pins, CompletableFuture<Void> future, long now) {
     Optional<String> rejection =
         PendingTransfers.rejectionReason(target, core.status(), core.transferTarget());
     if (rejection.isPresent()) {
       future.completeExceptionally(new IllegalStateException(rejection.get()));
       return;
     }
-    transfers.add(target, future, now + core.transferTimeoutNanos());
-    step(new Input.TransferLeadership(target), now);
+    if (target.equals(context.host().self())) {
+      future.complete(null);
+    } else {
+      transfers.add(target, future, now + core.transferTimeoutNanos());
+    }
+    step(new Input.TransferLeadership(target, pins), now);
   }
 
   /**
    * Transfers leadership to the most suitable voter. The future completes at once if this node isn't the leader, or if no
    * other voter could replace it.
    */
-  void transferLeadership(Predicate<NodeId> isCandidate, CompletableFuture<Void> future, long now) {
+  void transferLeadership(
+      Predicate<NodeId> isCandidate, boolean pins, CompletableFuture<Void> future, long now) {
     Optional<NodeId> current = core.transferTarget();
     Optional<NodeId> successor = core.successor(isCandidate);
     if (current.isPresent()) {
       transfers.add(current.get(), future, now + core.transferTimeoutNanos());
     } else if (successor.isPresent()) {
-      transferLeadership(successor.get(), future, now);
+      transferLeadership(successor.get(), pins, future, now);
     } else {
       future.complete(null);
     }
@@ -395,7 +400,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
           .ifPresent(
               target ->
                   log.info(
-                      "{}/{}: transferring the leadership to {}, which is faster or has a higher priority; a write of this node's log takes up to {} ms",
+                      "{}/{}: transferring the leadership to {}, which is faster, is nearer to a majority, or has a higher priority; a write of this node's log takes up to {} ms",
                       context.host().self(),
                       group(),
                       target,
@@ -486,6 +491,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     // see a status that includes the request.
     updatePeers(status);
     publishedStatus.publish(status, now);
+    context.host().peers().pingVoters(status, now, outbox);
     process(ready, outbox);
     if (ready.install().isPresent()) {
       resetPersistId = submittedPersistId;

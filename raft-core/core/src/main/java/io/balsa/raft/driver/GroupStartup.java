@@ -139,6 +139,7 @@ final class GroupStartup<R> {
             now);
     Lineage lineage = recovery.lineage(host.logStore(), group);
     core.restoreFromEntries(recovery.timeAt(host.logStore(), group, log.lastIndex()), lineage);
+    core.setDistances(host.peers().roundTrips());
     host.observer().onRestored(group, core);
     Consumer<Input> inbox = input -> host.inbox().put(new InboxItems.Completion(group, input));
     EntryCache cache = new EntryCache(host.memory().cachedBytes(), log.lastIndex());

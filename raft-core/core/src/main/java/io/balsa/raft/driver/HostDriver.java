@@ -16,6 +16,7 @@ import io.balsa.raft.model.Role;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.protocol.CoreObserver;
 import io.balsa.raft.protocol.CoreStatus;
+import io.balsa.raft.protocol.distance.RoundTrips;
 import io.balsa.raft.protocol.liveness.HostFailureDetector;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.RaftRuntime;
@@ -115,7 +116,14 @@ public final class HostDriver implements AutoCloseable {
     HostFailureDetector failureDetector =
         new HostFailureDetector(
             startId, config.heartbeatIntervalNanos(), config.electionTimeoutNanos());
-    HostPeers peers = new HostPeers(self, peerSender);
+    RoundTrips roundTrips =
+        new RoundTrips(
+            self,
+            startId,
+            config.electionTimeoutNanos(),
+            peerSender::trafficBytes,
+            clock.getAsLong());
+    HostPeers peers = new HostPeers(self, peerSender, roundTrips);
     HostMemory memory = new HostMemory(config);
     this.eventHandler =
         new HostEventHandler(clock, memory, peerSender, peers, failureDetector, this::fail);
@@ -348,7 +356,7 @@ public final class HostDriver implements AutoCloseable {
   private void transferLeadership(Collection<GroupDriver<?>> stopping) {
     CompletableFuture<?>[] transfers =
         stopping.stream()
-            .map(group -> group.transferLeadership(voter -> true))
+            .map(group -> group.transferLeadership(voter -> true, false))
             .toArray(CompletableFuture<?>[]::new);
     awaitBriefly(CompletableFuture.allOf(transfers), "all leadership transfers");
     List<GroupId> led = new ArrayList<>();
@@ -530,9 +538,10 @@ public final class HostDriver implements AutoCloseable {
       // The messages are split into small items, so that a full inbox doesn't drop a whole burst.
       for (int i = 0; i < messages.size(); i += MESSAGES_PER_ITEM) {
         int end = Math.min(messages.size(), i + MESSAGES_PER_ITEM);
-        List<GroupMessage> part = messages.subList(i, end);
+        InboxItems.Messages part = InboxItems.Messages.of(from, messages.subList(i, end));
+        context.peerSender().countTraffic(part.bytes());
         // Messages that don't fit into the inbox are dropped. Raft tolerates lost messages.
-        var unused = context.inbox().offer(InboxItems.Messages.of(from, part));
+        var unused = context.inbox().offer(part);
       }
     }
 

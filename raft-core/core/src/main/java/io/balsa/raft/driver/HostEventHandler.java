@@ -1,6 +1,7 @@
 package io.balsa.raft.driver;
 
 import io.balsa.raft.invariant.Invariant;
+import io.balsa.raft.message.Message;
 import io.balsa.raft.message.Message.HostHeartbeat;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.NodeId;
@@ -160,8 +161,19 @@ final class HostEventHandler implements EventLoop.Handler {
     }
   }
 
+  /** Handles a message that belongs to no group. */
+  void onHostMessage(NodeId from, Message message) {
+    if (message instanceof HostHeartbeat heartbeat) {
+      onHostHeartbeat(from, heartbeat);
+    } else if (message instanceof Message.Ping ping) {
+      outbox.add(from, GroupId.HOST, peers.roundTrips().responseTo(ping, now));
+    } else if (message instanceof Message.Pong pong) {
+      peers.roundTrips().onPong(from, pong, now);
+    }
+  }
+
   /** A restart also wakes leaders that still have a quorum: if the peer has lost its disk, it doesn't know whom to ask. */
-  void onHostHeartbeat(NodeId from, HostHeartbeat heartbeat) {
+  private void onHostHeartbeat(NodeId from, HostHeartbeat heartbeat) {
     if (failureDetector.onHeartbeat(from, heartbeat, now)) {
       for (GroupEventHandler<?> group : groups.values()) {
         if (group.monitoredPeers().contains(from)) {

@@ -3,22 +3,46 @@ package io.balsa.raft.driver;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.protocol.CoreStatus;
+import io.balsa.raft.protocol.distance.RoundTrips;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Tells the transport which hosts are members of this host's groups. Used only on the event loop. */
+/** Tells the transport which hosts are members of this host's groups, and measures their distances. Used only on the event loop. */
 final class HostPeers {
   private final NodeId self;
   private final PeerSender sender;
+  private final RoundTrips roundTrips;
 
   /** The groups of which each peer is a member. */
   private final Map<NodeId, Set<GroupId>> groupsByPeer = new TreeMap<>();
 
-  HostPeers(NodeId self, PeerSender sender) {
+  HostPeers(NodeId self, PeerSender sender, RoundTrips roundTrips) {
     this.self = self;
     this.sender = sender;
+    this.roundTrips = roundTrips;
+  }
+
+  RoundTrips roundTrips() {
+    return roundTrips;
+  }
+
+  /** Sends the pings that are due between the voters of an active group. Two voters are always equally far from their quorum. */
+  void pingVoters(CoreStatus group, long now, OutboundBatch outbox) {
+    Set<NodeId> voters = group.membership().membership().voters();
+    if (group.quiescent()
+        || group.leader().isEmpty()
+        || voters.size() <= 2
+        || !voters.contains(self)) {
+      return;
+    }
+    for (NodeId voter : voters) {
+      if (!voter.equals(self)) {
+        roundTrips.takePing(voter, now).ifPresent(ping -> outbox.add(voter, GroupId.HOST, ping));
+      }
+    }
   }
 
   /** Connects to the new members of a group, and to members whose endpoints have changed. */
@@ -51,6 +75,7 @@ final class HostPeers {
                       && entry.getValue().isEmpty();
               if (wasLast) {
                 sender.releasePeer(entry.getKey());
+                roundTrips.remove(entry.getKey());
               }
               return wasLast;
             });

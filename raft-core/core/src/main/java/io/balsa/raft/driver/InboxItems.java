@@ -1,7 +1,6 @@
 package io.balsa.raft.driver;
 
 import io.balsa.raft.message.GroupMessage;
-import io.balsa.raft.message.Message.HostHeartbeat;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.NodeStoppedException;
@@ -64,8 +63,8 @@ final class InboxItems {
     @Override
     public void onLoop(HostEventHandler loop) {
       for (GroupMessage message : messages) {
-        if (message.message() instanceof HostHeartbeat heartbeat) {
-          loop.onHostHeartbeat(from, heartbeat);
+        if (message.group().equals(GroupId.HOST)) {
+          loop.onHostMessage(from, message.message());
           continue;
         }
         GroupEventHandler<?> group = loop.group(message.group());

@@ -7,10 +7,12 @@ import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.spi.Transport;
 import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
 
 /** Sends messages to peers until the host stops. All messages pass through this class. Thread-safe. */
 final class PeerSender {
   private final Transport transport;
+  private final LongAdder trafficBytes = new LongAdder();
   private volatile boolean open = true;
   private volatile HostIdentity identity = HostIdentity.NONE;
 
@@ -20,6 +22,7 @@ final class PeerSender {
 
   void send(NodeId to, List<GroupMessage> messages) {
     if (open) {
+      messages.forEach(each -> countTraffic(each.message().sizeBytes()));
       transport.send(to, messages);
     }
   }
@@ -31,6 +34,15 @@ final class PeerSender {
   /** Adds this host's identity to a message. */
   GroupMessage wrap(GroupId group, Message message) {
     return new GroupMessage(group, message, identity);
+  }
+
+  void countTraffic(long bytes) {
+    trafficBytes.add(bytes);
+  }
+
+  /** Returns the size of all messages that this host has sent and received. */
+  long trafficBytes() {
+    return trafficBytes.sum();
   }
 
   HostIdentity identity() {

@@ -26,9 +26,6 @@ final class PendingTransfers {
       String leader = status.leader().map(NodeId::value).orElse("unknown");
       return Optional.of("this node isn't the leader; the leader is " + leader);
     }
-    if (target.equals(status.self())) {
-      return Optional.of(target + " is already the leader");
-    }
     Membership membership = status.membership().membership();
     if (!membership.voters().contains(target)) {
       String problem =

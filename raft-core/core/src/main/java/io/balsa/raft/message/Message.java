@@ -6,11 +6,14 @@ import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.SnapshotMeta;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
- * A message between two members of a group or, in the case of {@link HostHeartbeat} and {@link Introduction}, between two hosts. The protocol
+ * A message between two members of a group or, if it belongs to no group, between two hosts. The protocol
  * tolerates lost, delayed, duplicated and reordered messages.
  */
 public sealed interface Message {
@@ -184,8 +187,13 @@ public sealed interface Message {
    * Asks the receiver to start an election immediately (thesis §3.10).
    *
    * @param lastIndex the end of the leader's log. A later entry shows that the leader has given up the transfer
+   * @param pins whether the application has chosen the receiver, which then leads regardless of priorities and distances
    */
-  record TimeoutNow(long term, long lastIndex) implements Message {}
+  record TimeoutNow(long term, long lastIndex, boolean pins) implements Message {
+    public TimeoutNow(long term, long lastIndex) {
+      this(term, lastIndex, false);
+    }
+  }
 
   /**
    * Proposals that a follower forwards to the leader of {@code term}. Their ids are consecutive. The follower never
@@ -264,6 +272,37 @@ public sealed interface Message {
    * @param expectsHeartbeats whether the sender has quiescent groups that depend on the receiver
    */
   record HostHeartbeat(long startId, boolean expectsHeartbeats) implements Message {
+    /** Returns 0, because this message belongs to no group. */
+    @Override
+    public long term() {
+      return 0;
+    }
+  }
+
+  /** Measures the round trip to another host, which responds with a {@link Pong} at once. */
+  record Ping(long id) implements Message {
+    /** Returns 0, because this message belongs to no group. */
+    @Override
+    public long term() {
+      return 0;
+    }
+  }
+
+  /**
+   * The response to the {@link Ping} with this id.
+   *
+   * @param startId a random number that changes each time the host starts
+   * @param busy whether the sender's own traffic may have delayed the ping or this response
+   * @param roundTripNanos the sender's round trips to its nearest peers, at most {@link #PEERS_MAX}
+   */
+  record Pong(long id, long startId, boolean busy, SortedMap<NodeId, Long> roundTripNanos)
+      implements Message {
+    public static final int PEERS_MAX = 64;
+
+    public Pong {
+      roundTripNanos = Collections.unmodifiableSortedMap(new TreeMap<>(roundTripNanos));
+    }
+
     /** Returns 0, because this message belongs to no group. */
     @Override
     public long term() {

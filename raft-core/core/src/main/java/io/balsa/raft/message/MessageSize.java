@@ -35,6 +35,12 @@ final class MessageSize {
     if (message instanceof Message.PreVoteResponse response) {
       return (long) OVERHEAD_BYTES + response.lineage().size();
     }
+    if (message instanceof Message.Pong pong) {
+      return OVERHEAD_BYTES
+          + pong.roundTripNanos().keySet().stream()
+              .mapToLong(peer -> peer.value().length() + 2L * Long.BYTES)
+              .sum();
+    }
     return OVERHEAD_BYTES; // no other message has a payload
   }
 

@@ -14,6 +14,7 @@ import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.Role.Stall;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.protocol.distance.Distances;
 import io.balsa.raft.protocol.election.ElectionTimer;
 import io.balsa.raft.protocol.election.LeaderStickiness;
 import io.balsa.raft.protocol.log.ApplyLag;
@@ -103,6 +104,12 @@ final class CoreState {
 
   /** Whether the leader has forbidden log compaction, because a member is recovering from a snapshot. */
   boolean mustRetainLog;
+
+  /** See {@link RaftCore#setDistances}. */
+  Distances distances = Distances.NONE;
+
+  /** The term for which the application has chosen this node as the leader; -1 if there is none. */
+  private long pinnedTerm = -1;
 
   /** See {@link RaftCore#setLogBacklogFull}. */
   boolean isLogBacklogFull;
@@ -258,10 +265,26 @@ final class CoreState {
     return storesNoCommands || membership().isWitness(self());
   }
 
-  /** Returns whether a voter that can lead has a higher election priority than this node. */
+  /** Lets this node lead regardless of priorities and distances, until the term ends or the priority of a member changes. */
+  void pin() {
+    pinnedTerm = term;
+  }
+
+  boolean isPinned() {
+    return pinnedTerm == term;
+  }
+
+  private void unpinIfPrioritiesDiffer(Membership before) {
+    if (membership().members().stream()
+        .anyMatch(member -> membership().priority(member) != before.priority(member))) {
+      pinnedTerm = -1;
+    }
+  }
+
+  /** Returns whether a voter that can lead has a higher election priority than this node, which isn't pinned. */
   boolean prefersOtherLeader() {
     Membership membership = membership();
-    if (membership.priorities().isEmpty()) {
+    if (membership.priorities().isEmpty() || isPinned()) {
       return false;
     }
     int ownPriority = membership.priority(self());
@@ -415,7 +438,9 @@ final class CoreState {
     outbox.persist(entry);
     forwardedProposals.onAppended(entry);
     if (entry.kind() == Entry.Kind.MEMBERSHIP) {
+      Membership before = membership();
       memberships.append(new MembershipEntry(entry.id(), Membership.decode(entry.payload())));
+      unpinIfPrioritiesDiffer(before);
       quorum = new JointQuorum(membership());
     }
   }

@@ -204,6 +204,9 @@ final class ElectionRules {
     }
     if (fromOwnLeader && mayLead && !state.health.isHung(state.now)) {
       roles.becomeCandidate(true);
+      if (request.pins()) {
+        state.pin();
+      }
     }
   }
 

@@ -44,8 +44,16 @@ public sealed interface Input {
    */
   record ReadBarrier(long readId, boolean byLease) implements Input {}
 
-  /** Transfers leadership to {@code target}, if this node is the leader; see {@code LeadershipTransfer}. */
-  record TransferLeadership(NodeId target) implements Input {}
+  /**
+   * Transfers leadership to {@code target}, if this node is the leader; see {@code LeadershipTransfer}.
+   *
+   * @param pins whether the application has chosen the target, which then leads regardless of priorities and distances
+   */
+  record TransferLeadership(NodeId target, boolean pins) implements Input {
+    public TransferLeadership(NodeId target) {
+      this(target, false);
+    }
+  }
 
   /** Reports that all batches through {@code persistId} are durable. */
   record Persisted(long persistId) implements Input {}

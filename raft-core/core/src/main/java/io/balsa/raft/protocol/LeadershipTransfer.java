@@ -31,18 +31,20 @@ final class LeadershipTransfer {
 
   /**
    * Brings the target up to date, then asks it to start an election (thesis §3.10). The request is ignored if the
-   * target is this node or isn't a voter, or if a transfer is already in progress; the driver has already reported the
+   * target isn't a voter, or if a transfer is already in progress; the driver has already reported the
    * reason to the client. The transfer expires one heartbeat interval before {@link #timeoutNanos}, so that a client
-   * that retries after this time doesn't find the old transfer still in progress.
+   * that retries after this time doesn't find the old transfer still in progress. If the target is this node, it is only pinned.
    */
-  void onTransferLeadership(LeaderState leader, NodeId target) {
-    if (leader.transfer.isEmpty() && new Successors(state, leader).isEligible(target)) {
+  void onTransferLeadership(LeaderState leader, NodeId target, boolean pins) {
+    if (pins && target.equals(state.self())) {
+      state.pin();
+    } else if (leader.transfer.isEmpty() && new Successors(state, leader).isEligible(target)) {
       // Proposals wait meanwhile, so a fast target gets no extra time for this node's slow disk.
       long targetWriteNanos = Objects.requireNonNull(leader.progress.get(target)).writeNanos();
       long timeout =
           Math.min(timeoutNanos(), state.config.electionTimeoutNanos() + WRITES * targetWriteNanos);
       long deadline = state.now + timeout - state.config.heartbeatIntervalNanos();
-      leader.transfer = Optional.of(new Transfer(target, deadline, false));
+      leader.transfer = Optional.of(new Transfer(target, pins, deadline, false));
     }
   }
 
@@ -61,9 +63,11 @@ final class LeadershipTransfer {
         || !new Successors(state, leader).isEligible(transfer.target())) {
       leader.transfer = Optional.empty();
     } else if (!transfer.timeoutNowSent() && isUpToDate(leader, transfer.target())) {
-      state.outbox.send(transfer.target(), new TimeoutNow(state.term(), state.log.lastIndex()));
+      state.outbox.send(
+          transfer.target(), new TimeoutNow(state.term(), state.log.lastIndex(), transfer.pins()));
       leader.lease.revoke();
-      leader.transfer = Optional.of(new Transfer(transfer.target(), transfer.deadline(), true));
+      leader.transfer =
+          Optional.of(new Transfer(transfer.target(), transfer.pins(), transfer.deadline(), true));
       if (state.health.isLogHung(state.now)) {
         roles.becomeFollower(state.term(), Optional.empty()); // Any voter is better (trap L16).
       }
@@ -88,7 +92,7 @@ final class LeadershipTransfer {
         return;
       }
     }
-    dueTarget(leader, successors).ifPresent(voter -> onTransferLeadership(leader, voter));
+    dueTarget(leader, successors).ifPresent(voter -> onTransferLeadership(leader, voter, false));
   }
 
   private Optional<NodeId> dueTarget(LeaderState leader, Successors successors) {

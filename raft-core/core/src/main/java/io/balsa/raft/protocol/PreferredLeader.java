@@ -6,13 +6,17 @@ import java.util.Optional;
 
 /**
  * Decides when a working leader hands over to a better voter: one with a clearly faster disk, or else one with a higher
- * election priority.
+ * election priority, or else one that is clearly nearer to a quorum.
  *
- * <p>Neither influences who may win an election, so they never delay one. The leader hands over once the reason has
- * held for {@link #STABLE_TIMEOUTS} election timeouts. If transfers keep failing, the pauses between them grow.
+ * <p>None of these influences who may win an election, so they never delay one. The leader hands over once the reason has
+ * held for some election timeouts. If transfers keep failing, the pauses between them grow.
  */
 final class PreferredLeader {
   private static final int STABLE_TIMEOUTS = 5;
+
+  /** Long enough for about twenty pings in each direction, of which a single fast one refutes the distance. */
+  private static final int FAR_TIMEOUTS = 10;
+
   private static final int PAUSE_TIMEOUTS_MIN = 10;
   private static final int PAUSE_TIMEOUTS_MAX = 1_000;
 
@@ -24,6 +28,8 @@ final class PreferredLeader {
   private record SlowDisk(long term) implements Reason {}
 
   private record HigherPriority(long term, NodeId voter) implements Reason {}
+
+  private record NearerVoter(long term) implements Reason {}
 
   private Optional<Reason> reason = Optional.empty();
 
@@ -43,24 +49,17 @@ final class PreferredLeader {
     Successors successors = new Successors(state, leader);
     Optional<NodeId> faster = successors.ofSlowLeader();
     Optional<NodeId> preferred = faster.or(successors::byPriority);
-    Optional<Reason> current =
-        preferred.map(
-            voter ->
-                faster.isPresent()
-                    ? new SlowDisk(state.term())
-                    : new HigherPriority(state.term(), voter));
-    if (!current.equals(reason)) {
-      reason = current;
-      reasonSince = state.now;
+    if (preferred.isEmpty()) {
+      return takeNearer(leader, successors);
     }
+    observe(
+        Optional.of(
+            faster.isPresent()
+                ? new SlowDisk(state.term())
+                : new HigherPriority(state.term(), preferred.get())));
     // Only a write shows that the disk is still slow.
     long confirmedAt = faster.isPresent() ? state.writes.times().lastCompletedAt() : state.now;
-    boolean isDue =
-        preferred.isPresent()
-            && confirmedAt - reasonSince >= stableNanos()
-            && state.now - pausedUntil >= 0
-            && leader.transfer.isEmpty();
-    if (!isDue) {
+    if (confirmedAt - reasonSince < stableNanos() || !mayTransfer(leader)) {
       return Optional.empty();
     }
     if (successors.isSlowerThanLeader(preferred.get())) {
@@ -69,6 +68,34 @@ final class PreferredLeader {
     }
     extendPause();
     return preferred;
+  }
+
+  /** Only the distance must be stable. Flushes are noisy, so a slow one postpones the transfer, but doesn't restart the wait. */
+  private Optional<NodeId> takeNearer(LeaderState leader, Successors successors) {
+    observe(
+        successors.hasNearerVoter()
+            ? Optional.of(new NearerVoter(state.term()))
+            : Optional.empty());
+    boolean isDue =
+        reason.isPresent()
+            && state.now - reasonSince >= FAR_TIMEOUTS * state.config.electionTimeoutNanos()
+            && mayTransfer(leader);
+    Optional<NodeId> nearer = isDue ? successors.ofFarLeader() : Optional.empty();
+    if (nearer.isPresent()) {
+      extendPause();
+    }
+    return nearer;
+  }
+
+  private void observe(Optional<Reason> current) {
+    if (!current.equals(reason)) {
+      reason = current;
+      reasonSince = state.now;
+    }
+  }
+
+  private boolean mayTransfer(LeaderState leader) {
+    return state.now - pausedUntil >= 0 && leader.transfer.isEmpty();
   }
 
   private long stableNanos() {

@@ -53,7 +53,7 @@ public final class ProtocolPrinter {
     } else if (input instanceof Input.ReadBarrier read) {
       return "read " + read.readId() + (read.byLease() ? " by lease" : "");
     } else if (input instanceof Input.TransferLeadership transfer) {
-      return "transfer to " + transfer.target();
+      return "transfer to " + transfer.target() + (transfer.pins() ? " and pin" : "");
     } else if (input instanceof Input.Persisted persisted) {
       return "persisted #" + persisted.persistId();
     } else if (input instanceof Input.Applied applied) {
@@ -149,7 +149,7 @@ public final class ProtocolPrinter {
           + (response.quiescent() ? " quiescent" : "")
           + (response.lagging() ? " lagging" : "");
     } else if (message instanceof Message.TimeoutNow request) {
-      return "TimeoutNow t" + request.term();
+      return "TimeoutNow t" + request.term() + (request.pins() ? " pins" : "");
     } else if (message instanceof Message.Contradiction report) {
       return "Contradiction t" + report.term();
     } else if (message instanceof Message.Outvoted verdict) {

@@ -75,6 +75,7 @@ final class Quiescence {
         && state.isVoter()
         && !state.isStalled()
         && !state.prefersOtherLeader()
+        && new Successors(state, leader).ofFarLeader().isEmpty()
         && isSettled()
         && leader.progress.values().stream().allMatch(this::isUpToDate);
   }

@@ -29,6 +29,7 @@ import io.balsa.raft.model.Role.Stall;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.protocol.RoleState.FollowerState;
 import io.balsa.raft.protocol.RoleState.LeaderState;
+import io.balsa.raft.protocol.distance.Distances;
 import io.balsa.raft.protocol.log.Lineage;
 import io.balsa.raft.protocol.membership.Epochs;
 import java.time.Duration;
@@ -143,6 +144,11 @@ public final class RaftCore {
   public void restoreFromEntries(long lastTimeMillis, Lineage lineage) {
     state.lastTimeMillis = lastTimeMillis;
     state.lineage = lineage;
+  }
+
+  /** Sets the host's view of the round trips, which may change between inputs. They only influence the choice of a successor. */
+  public void setDistances(Distances distances) {
+    state.distances = distances;
   }
 
   /** Sets the milliseconds since 1970, which may jump. They are only copied into new entries, and decide nothing. */
@@ -355,7 +361,7 @@ public final class RaftCore {
     } else if (input instanceof Input.ChangeMembership change) {
       membershipChanger.onChangeMembership(leader, change);
     } else if (input instanceof Input.TransferLeadership transfer) {
-      leadershipTransfer.onTransferLeadership(leader, transfer.target());
+      leadershipTransfer.onTransferLeadership(leader, transfer.target(), transfer.pins());
     } else if (input instanceof Input.SnapshotSent sent) {
       leaderRules.onSnapshotSent(leader, sent);
     } else if (input instanceof Input.SnapshotFailed failed) {

@@ -185,5 +185,5 @@ sealed interface RoleState {
   record Removal(long throughIndex, long deadline, boolean isWitness) {}
 
   /** A requested leadership transfer. */
-  record Transfer(NodeId target, long deadline, boolean timeoutNowSent) {}
+  record Transfer(NodeId target, boolean pins, long deadline, boolean timeoutNowSent) {}
 }

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Chooses the voter that replaces a leader, with one method for each reason (decision 83). A leader that could stay
+ * Chooses the voter that replaces a leader, with one method for each reason (decisions 83 and 94). A leader that could stay
  * gets a successor only if that voter is clearly better: where all disks are slow, an election only adds an outage.
  */
 final class Successors {
@@ -24,23 +24,25 @@ final class Successors {
 
   private final CoreState state;
   private final LeaderState leader;
+  private final CommitTimes times;
 
   Successors(CoreState state, LeaderState leader) {
     this.state = state;
     this.leader = leader;
+    this.times = new CommitTimes(state, this::isActive, this::writeNanos);
   }
 
   // ---- Reasons
 
   /**
-   * Returns the candidate that can take over soonest, if possible one that hasn't just restarted. Voters that are
+   * Returns the candidate that can take over soonest, if possible one that is near a quorum and hasn't just restarted. Voters that are
    * unreachable or receive a snapshot aren't considered.
    */
   Optional<NodeId> onRequest(Predicate<NodeId> isCandidate) {
     Predicate<NodeId> isReady =
         isCandidate.and(
             voter -> isActive(voter) && progress(voter).mode() == Progress.Mode.REPLICATE);
-    List<NodeId> ready = shortlist(isReady);
+    List<NodeId> ready = withoutFar(shortlist(isReady));
     Optional<NodeId> soonest = ready.stream().max(byLogAndPriority());
     int priority = soonest.map(this::priority).orElse(0);
     return ready.stream()
@@ -88,12 +90,16 @@ final class Successors {
             canServe(voter) && commitsClearlyFaster(voter, state.health.stalledNanos(state.now)));
   }
 
-  /** Returns a voter that would commit clearly faster than the leader writes its own log. */
+  /** Returns a voter that would commit clearly faster than the leader writes its own log, unless distance costs more. */
   Optional<NodeId> ofSlowLeader() {
     long ownNanos = state.writes.times().fastestNanos();
     return isClearlyFaster(0, ownNanos)
         ? onRequest(
-            voter -> isMeasured(voter) && canServe(voter) && commitsClearlyFaster(voter, ownNanos))
+            voter ->
+                isMeasured(voter)
+                    && canServe(voter)
+                    && commitsClearlyFaster(voter, ownNanos)
+                    && !times.commitsSooner(state.self(), voter))
         : Optional.empty();
   }
 
@@ -105,6 +111,25 @@ final class Successors {
     return state.membership().voters().stream()
         .filter(voter -> priority(voter) > priority(state.self()) && canServe(voter))
         .max(Comparator.comparingInt(this::priority));
+  }
+
+  /** Returns whether a voter is clearly nearer to a quorum than the leader, and no priority or pin keeps it from leading. */
+  boolean hasNearerVoter() {
+    return !state.isPinned()
+        && times.isFar(state.self())
+        && leader.progress.keySet().stream().anyMatch(this::isNearer);
+  }
+
+  /** Returns a {@linkplain #hasNearerVoter nearer voter} that can serve, unless slow flushes use up the gain. */
+  Optional<NodeId> ofFarLeader() {
+    return hasNearerVoter()
+        ? onRequest(
+            voter ->
+                isNearer(voter)
+                    && canServe(voter)
+                    && times.commitsSooner(voter, state.self())
+                    && !isSlowerThanLeader(voter))
+        : Optional.empty();
   }
 
   // ---- Ranking
@@ -131,6 +156,25 @@ final class Successors {
             && isClearlyFaster(writeNanos(rival), writeNanos(voter))
             && progress(rival).matchIndex() >= progress(voter).matchIndex();
     return canServe(rival) && (progress(voter).isLagging() || hasBetterDisk);
+  }
+
+  /** A leader that stops still counts towards the quorums, because it usually returns. */
+  private List<NodeId> withoutFar(List<NodeId> candidates) {
+    return candidates.stream()
+        .filter(
+            voter ->
+                candidates.stream()
+                    .noneMatch(rival -> canServe(rival) && isBetterPlaced(rival, voter)))
+        .toList();
+  }
+
+  private boolean isNearer(NodeId follower) {
+    return isEligible(follower) && isActive(follower) && isBetterPlaced(follower, state.self());
+  }
+
+  /** A voter with a lower priority would hand the leadership back. */
+  private boolean isBetterPlaced(NodeId voter, NodeId rival) {
+    return priority(voter) >= priority(rival) && times.isClearlyNearer(voter, rival);
   }
 
   private Comparator<NodeId> byLogAndPriority() {

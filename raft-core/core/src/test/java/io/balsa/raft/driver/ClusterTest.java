@@ -355,8 +355,7 @@ final class ClusterTest {
       Member leader = cluster.leader();
       Member closed = cluster.except(leader).get(0);
       Member other = cluster.except(leader).get(1);
-      assertThatThrownBy(() -> leader.node.transferLeadership(leader.id).join())
-          .hasMessageContaining("is already the leader");
+      leader.node.transferLeadership(leader.id).join(); // only pins the leader
       assertThatThrownBy(() -> leader.node.transferLeadership(NodeId.of("n9")).join())
           .hasMessageContaining("isn't a member");
 

@@ -27,7 +27,7 @@ import java.util.stream.IntStream;
 /** Generates valid messages of every kind. The same seed generates the same messages. Not thread-safe. */
 public final class RandomMessages {
   /** The number of message kinds. */
-  public static final int KINDS = 22;
+  public static final int KINDS = 24;
 
   private static final int PAYLOAD_BYTES_MAX = 200;
   private static final int LIST_SIZE_MAX = 6;
@@ -91,8 +91,16 @@ public final class RandomMessages {
       case 19 -> new Message.Contradiction(number());
       case 20 -> new Message.Outvoted(number(), random.nextLong(), List.copyOf(nodes("voter-")));
       case 21 -> abridgedAppend();
+      case 22 -> new Message.Ping(random.nextLong());
+      case 23 -> pong();
       default -> throw new AssertionError("there is no kind " + kind);
     };
+  }
+
+  private Message pong() {
+    SortedMap<NodeId, Long> roundTrips = new TreeMap<>();
+    nodes("host-").forEach(peer -> roundTrips.put(peer, number()));
+    return new Message.Pong(random.nextLong(), random.nextLong(), random.nextBoolean(), roundTrips);
   }
 
   private Message.PreVoteResponse preVoteResponse() {

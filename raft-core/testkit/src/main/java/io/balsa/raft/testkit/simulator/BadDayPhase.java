@@ -1,5 +1,6 @@
 package io.balsa.raft.testkit.simulator;
 
+import io.balsa.raft.model.Membership;
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.testkit.invariant.PropertyViolation;
 import io.balsa.raft.testkit.world.World;
@@ -26,6 +27,7 @@ final class BadDayPhase<S extends StateMachine<?>> {
   enum Kind {
     SLOW_DISKS,
     SLOW_LEADER,
+    FAR_LEADER,
     LATE_FOLLOWERS,
     OVERLOAD;
 
@@ -52,6 +54,7 @@ final class BadDayPhase<S extends StateMachine<?>> {
         switch (kind) {
           case SLOW_DISKS -> this::slowDisks;
           case SLOW_LEADER -> this::slowLeader;
+          case FAR_LEADER -> this::farLeader;
           case LATE_FOLLOWERS -> this::lateFollowers;
           case OVERLOAD -> this::overload;
         };
@@ -91,6 +94,36 @@ final class BadDayPhase<S extends StateMachine<?>> {
     if (leader.isLeader()) {
       throw new PropertyViolation(
           "SlowLeaderHandsOver", leader.id() + " leads although only its disk is slow");
+    }
+  }
+
+  /** A leader that is far from all others must hand over once, unless the application has chosen it. */
+  private void farLeader(SimNode<S> leader) {
+    if (!isReplaceable()) {
+      return;
+    }
+    boolean isPinned = simulation.mayBePinned(leader) || random.nextInt(3) == 0;
+    begin(isPinned ? Coverage.PINNED_LEADER_FAR : Coverage.LEADER_FAR);
+    if (isPinned) {
+      leader.transferLeadership(leader.id());
+    }
+    Membership members = simulation.membership().membership();
+    boolean hasRival = false;
+    for (SimNode<S> other : simulation.nodes()) {
+      simulation.network().delay(leader.linkTo(other), election / 8, World.FOREVER);
+      simulation.network().delay(other.linkTo(leader), election / 8, World.FOREVER);
+      hasRival |= other != leader && members.priority(other.id()) >= members.priority(leader.id());
+    }
+    boolean mustMove = hasRival && !isPinned;
+    long lastTerm = simulation.highestTerm() + (mustMove ? 1 : 0);
+    for (int i = 0; i < 2; i++) { // Old round trips count for up to twenty election timeouts.
+      demandProgress(
+          () -> write(1), 2 * FAST_GAP_ELECTIONS, (int) (lastTerm - simulation.highestTerm()));
+    }
+    if (mustMove && leader.isLeader()) {
+      throw new PropertyViolation(
+          "FarLeaderHandsOver",
+          leader.id() + " leads although all other voters are near each other");
     }
   }
 

@@ -310,10 +310,16 @@ final class Run<S extends StateMachine<?>> {
             .max()
             .orElse(0);
     BooleanSupplier leads =
-        () ->
-            simulation.nodes().stream()
-                .anyMatch(
-                    node -> isStableLeader(node) && membership.priority(node.id()) == highest);
+        () -> {
+          for (SimNode<S> node : simulation.nodes()) {
+            if (isStableLeader(node) && membership.priority(node.id()) == highest) {
+              return true;
+            } else if (node.isLeader() && simulation.mayBePinned(node)) {
+              var unused = node.raftNode().transferLeadership(); // ends the pin
+            }
+          }
+          return false;
+        };
     if (!simulation.await(leads, PRIORITY_ELECTIONS * electionNanos())) {
       throw new PropertyViolation(
           "Priority", "the voter with the highest priority doesn't become the leader");

@@ -417,6 +417,7 @@ final class SimNode<S extends StateMachine<?>> implements NodeView {
 
   void transferLeadership(NodeId target) {
     if (isRunning() && !isWitness()) {
+      simulation.onNamedAsLeader(target);
       var unused = raftNode().transferLeadership(target);
     }
   }

@@ -13,6 +13,7 @@ import io.balsa.raft.testkit.world.SimNetwork;
 import io.balsa.raft.testkit.world.World;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -48,6 +49,9 @@ final class Simulation<S extends StateMachine<?>> implements ClusterView {
 
   /** The random values of optional features. Runs without these features don't use them. */
   private final SplittableRandom features;
+
+  /** The highest term at the latest request to make each node the leader. */
+  private final Map<NodeId, Long> namedInTerm = new TreeMap<>();
 
   private long lastNumber;
 
@@ -205,6 +209,16 @@ final class Simulation<S extends StateMachine<?>> implements ClusterView {
   /** Returns the newest committed membership. */
   MembershipEntry membership() {
     return invariants.committed().membership().orElse(new MembershipEntry(EntryId.ZERO, initial));
+  }
+
+  void onNamedAsLeader(NodeId target) {
+    namedInTerm.put(target, highestTerm());
+  }
+
+  /** Returns whether the node may owe its present term to a request, which priorities and distances don't undo. */
+  boolean mayBePinned(SimNode<S> node) {
+    Long term = namedInTerm.get(node.id());
+    return term != null && node.status().term() <= term + 1;
   }
 
   long highestTerm() {

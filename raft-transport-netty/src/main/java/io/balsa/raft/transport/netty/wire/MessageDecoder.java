@@ -25,6 +25,7 @@ import io.balsa.raft.transport.netty.wire.proto.WireHostHeartbeat;
 import io.balsa.raft.transport.netty.wire.proto.WireInstallSnapshotRequest;
 import io.balsa.raft.transport.netty.wire.proto.WireInstallSnapshotResponse;
 import io.balsa.raft.transport.netty.wire.proto.WireOutvoted;
+import io.balsa.raft.transport.netty.wire.proto.WirePong;
 import io.balsa.raft.transport.netty.wire.proto.WirePreVoteRequest;
 import io.balsa.raft.transport.netty.wire.proto.WirePreVoteResponse;
 import io.balsa.raft.transport.netty.wire.proto.WireProposeAccepted;
@@ -33,6 +34,7 @@ import io.balsa.raft.transport.netty.wire.proto.WireProposeRequest;
 import io.balsa.raft.transport.netty.wire.proto.WireReadIndexRequest;
 import io.balsa.raft.transport.netty.wire.proto.WireReadIndexResponse;
 import io.balsa.raft.transport.netty.wire.proto.WireRejectReason;
+import io.balsa.raft.transport.netty.wire.proto.WireRoundTrip;
 import io.balsa.raft.transport.netty.wire.proto.WireSnapshotMeta;
 import io.balsa.raft.transport.netty.wire.proto.WireTimeoutNow;
 import io.balsa.raft.transport.netty.wire.proto.WireVoteRequest;
@@ -40,6 +42,8 @@ import io.balsa.raft.transport.netty.wire.proto.WireVoteResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * Decodes a message and validates everything that the protocol core assumes about it. Throws only
@@ -77,6 +81,8 @@ final class MessageDecoder {
       case INSTALL_SNAPSHOT_REQUEST -> installSnapshotRequest(wire.getInstallSnapshotRequest());
       case INSTALL_SNAPSHOT_RESPONSE -> installSnapshotResponse(wire.getInstallSnapshotResponse());
       case HOST_HEARTBEAT -> hostHeartbeat(wire.getHostHeartbeat());
+      case PING -> new Message.Ping(wire.getPing());
+      case PONG -> pong(wire.getPong());
       case INTRODUCTION -> new Message.Introduction(PayloadBytes.fromWire(wire.getIntroduction()));
       case BODY_NOT_SET -> throw new WireFormatException("a message has an unknown type");
     };
@@ -203,7 +209,8 @@ final class MessageDecoder {
   }
 
   private static Message timeoutNow(WireTimeoutNow w) throws WireFormatException {
-    return new Message.TimeoutNow(term(w.getTerm()), atLeast0(w.getLastIndex(), "last index"));
+    return new Message.TimeoutNow(
+        term(w.getTerm()), atLeast0(w.getLastIndex(), "last index"), w.getPins());
   }
 
   private static Message proposeRequest(WireProposeRequest w) throws WireFormatException {
@@ -259,6 +266,21 @@ final class MessageDecoder {
         w.getTransferId(),
         nextOffset(w.getNextOffset()),
         PayloadBytes.fromWire(w.getFingerprints()));
+  }
+
+  private static Message pong(WirePong w) throws WireFormatException {
+    if (w.getRoundTripsCount() > Message.Pong.PEERS_MAX) {
+      throw new WireFormatException("a pong has " + w.getRoundTripsCount() + " round trips");
+    }
+    SortedMap<NodeId, Long> roundTrips = new TreeMap<>();
+    try {
+      for (WireRoundTrip each : w.getRoundTripsList()) {
+        roundTrips.put(NodeId.of(each.getPeer()), atLeast0(each.getNanos(), "round trip"));
+      }
+    } catch (IllegalArgumentException e) {
+      throw new WireFormatException("a pong has an invalid node id", e);
+    }
+    return new Message.Pong(w.getId(), w.getStartId(), w.getBusy(), roundTrips);
   }
 
   private static Message hostHeartbeat(WireHostHeartbeat w) {

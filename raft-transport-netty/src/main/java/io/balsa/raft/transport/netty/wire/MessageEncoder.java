@@ -21,6 +21,7 @@ import io.balsa.raft.transport.netty.wire.proto.WireHostHeartbeat;
 import io.balsa.raft.transport.netty.wire.proto.WireInstallSnapshotRequest;
 import io.balsa.raft.transport.netty.wire.proto.WireInstallSnapshotResponse;
 import io.balsa.raft.transport.netty.wire.proto.WireOutvoted;
+import io.balsa.raft.transport.netty.wire.proto.WirePong;
 import io.balsa.raft.transport.netty.wire.proto.WirePreVoteRequest;
 import io.balsa.raft.transport.netty.wire.proto.WirePreVoteResponse;
 import io.balsa.raft.transport.netty.wire.proto.WireProposeAccepted;
@@ -29,6 +30,7 @@ import io.balsa.raft.transport.netty.wire.proto.WireProposeRequest;
 import io.balsa.raft.transport.netty.wire.proto.WireReadIndexRequest;
 import io.balsa.raft.transport.netty.wire.proto.WireReadIndexResponse;
 import io.balsa.raft.transport.netty.wire.proto.WireRejectReason;
+import io.balsa.raft.transport.netty.wire.proto.WireRoundTrip;
 import io.balsa.raft.transport.netty.wire.proto.WireSnapshotMeta;
 import io.balsa.raft.transport.netty.wire.proto.WireTimeoutNow;
 import io.balsa.raft.transport.netty.wire.proto.WireVoteRequest;
@@ -69,15 +71,16 @@ final class MessageEncoder {
       return wire.setHeartbeatRequest(heartbeat(m));
     } else if (message instanceof Message.HeartbeatResponse m) {
       return wire.setHeartbeatResponse(heartbeatResponse(m));
-    } else if (message instanceof Message.Introduction m) {
-      return wire.setIntroduction(PayloadBytes.toWire(m.state()));
     } else if (message instanceof Message.Contradiction m) {
       return wire.setContradiction(WireContradiction.newBuilder().setTerm(m.term()));
     } else if (message instanceof Message.Outvoted m) {
       return wire.setOutvoted(outvoted(m));
     } else if (message instanceof Message.TimeoutNow m) {
       return wire.setTimeoutNow(
-          WireTimeoutNow.newBuilder().setTerm(m.term()).setLastIndex(m.lastIndex()));
+          WireTimeoutNow.newBuilder()
+              .setTerm(m.term())
+              .setLastIndex(m.lastIndex())
+              .setPins(m.pins()));
     } else if (message instanceof Message.ProposeRequest m) {
       return wire.setProposeRequest(proposal(m));
     } else if (message instanceof Message.ProposeAccepted m) {
@@ -97,6 +100,18 @@ final class MessageEncoder {
       return wire.setInstallSnapshotRequest(chunk(m));
     } else if (message instanceof Message.InstallSnapshotResponse m) {
       return wire.setInstallSnapshotResponse(chunkResponse(m));
+    }
+    return withHostMessage(wire, message);
+  }
+
+  private static WireGroupMessage.Builder withHostMessage(
+      WireGroupMessage.Builder wire, Message message) {
+    if (message instanceof Message.Introduction m) {
+      return wire.setIntroduction(PayloadBytes.toWire(m.state()));
+    } else if (message instanceof Message.Ping m) {
+      return wire.setPing(m.id());
+    } else if (message instanceof Message.Pong m) {
+      return wire.setPong(pong(m));
     } else if (message instanceof Message.HostHeartbeat m) {
       return wire.setHostHeartbeat(
           WireHostHeartbeat.newBuilder()
@@ -115,6 +130,17 @@ final class MessageEncoder {
             .setGranted(m.granted());
     m.excludedBy().ifPresent(by -> response.setExcludedBy(id(by)));
     return response;
+  }
+
+  private static WirePong.Builder pong(Message.Pong m) {
+    WirePong.Builder pong =
+        WirePong.newBuilder().setId(m.id()).setStartId(m.startId()).setBusy(m.busy());
+    m.roundTripNanos()
+        .forEach(
+            (peer, nanos) ->
+                pong.addRoundTrips(
+                    WireRoundTrip.newBuilder().setPeer(peer.value()).setNanos(nanos)));
+    return pong;
   }
 
   private static WireOutvoted.Builder outvoted(Message.Outvoted m) {

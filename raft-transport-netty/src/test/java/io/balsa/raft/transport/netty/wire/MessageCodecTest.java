@@ -75,6 +75,7 @@ final class MessageCodecTest {
                 GroupId.of(1),
                 new Message.AppendRejected(2, 9, EntryId.ZERO, 7),
                 HostIdentity.NONE),
+            new GroupMessage(GroupId.of(1), new Message.TimeoutNow(2, 9, true), HostIdentity.NONE),
             new GroupMessage(
                 GroupId.HOST, new Message.HostHeartbeat(Long.MAX_VALUE, true), HostIdentity.NONE));
     assertThat(MessageCodec.decode(body(sent))).isEqualTo(sent);

@@ -1,0 +1,79 @@
+package io.balsa.raft.protocol;
+
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.protocol.distance.Distances;
+import java.time.Duration;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
+
+/** Estimates how long a commit would take under each leader, from round trips and flushes (decision 94). */
+final class CommitTimes {
+  /** A smaller gain isn't worth an election. The zones of one region differ by less. */
+  private static final long GAIN_NANOS_MIN = Duration.ofMillis(5).toNanos();
+
+  private final CoreState state;
+  private final Predicate<NodeId> isActive;
+  private final ToLongFunction<NodeId> writeNanos;
+
+  /** @param isActive whether a follower is in contact with this node, which leads */
+  CommitTimes(CoreState state, Predicate<NodeId> isActive, ToLongFunction<NodeId> writeNanos) {
+    this.state = state;
+    this.isActive = isActive;
+    this.writeNanos = writeNanos;
+  }
+
+  /** Returns whether any voter could be {@linkplain #isClearlyNearer clearly nearer} than this one. */
+  boolean isFar(NodeId voter) {
+    return isClearlyShorter(0, atLeast(voter, any -> 0));
+  }
+
+  /** Returns whether the voter's round trip to a quorum is shorter than its rival's by a third, and by 5 ms. */
+  boolean isClearlyNearer(NodeId voter, NodeId rival) {
+    return isClearlyShorter(atMost(voter, any -> 0), atLeast(rival, any -> 0));
+  }
+
+  /** Returns whether the voter is known to commit clearly sooner than its rival, including the flushes. */
+  boolean commitsSooner(NodeId voter, NodeId rival) {
+    return isClearlyShorter(atMost(voter, writeNanos), atLeast(rival, writeNanos));
+  }
+
+  private static boolean isClearlyShorter(long nanos, long thanNanos) {
+    return thanNanos - nanos >= Math.max(thanNanos / 3, GAIN_NANOS_MIN);
+  }
+
+  private long atLeast(NodeId leader, ToLongFunction<NodeId> flushNanos) {
+    long nanos = commitNanos(leader, flushNanos, 0);
+    return nanos < Distances.UNKNOWN ? nanos : 0;
+  }
+
+  private long atMost(NodeId leader, ToLongFunction<NodeId> flushNanos) {
+    return commitNanos(leader, flushNanos, Distances.UNKNOWN);
+  }
+
+  /**
+   * Returns the time until a quorum has acknowledged an entry, and the leader has flushed it too.
+   *
+   * @param assumedNanos replaces the round trips that aren't known
+   */
+  private long commitNanos(NodeId leader, ToLongFunction<NodeId> flushNanos, long assumedNanos) {
+    ToLongFunction<NodeId> acknowledgedAfter =
+        voter -> {
+          if (!acknowledgesAtOnce(voter)) {
+            return Distances.UNKNOWN;
+          }
+          long roundTrip = voter.equals(leader) ? 0 : state.distances.roundTripNanos(leader, voter);
+          return (roundTrip < Distances.UNKNOWN ? roundTrip : assumedNanos)
+              + flushNanos.applyAsLong(voter);
+        };
+    // The highest negated time that a quorum reaches is the time by which a quorum has responded.
+    long quorumNanos =
+        -state.quorum().highestReached(voter -> -acknowledgedAfter.applyAsLong(voter));
+    return Math.max(quorumNanos, flushNanos.applyAsLong(leader));
+  }
+
+  /** A near witness speeds nothing up, because it receives an entry only after the other voters; see {@link WitnessReplication}. */
+  private boolean acknowledgesAtOnce(NodeId voter) {
+    return (voter.equals(state.self()) || isActive.test(voter))
+        && !state.membership().isWitness(voter);
+  }
+}

@@ -1,0 +1,8 @@
+/**
+ * Measures the round trips between hosts, on behalf of all their groups (decision 94). Runs on the event loop, and depends
+ * only on messages and the model.
+ */
+@NullMarked
+package io.balsa.raft.protocol.distance;
+
+import org.jspecify.annotations.NullMarked;
