@@ -47,7 +47,7 @@ func (t target) judge(etcd, balsa []row) (ratio float64, passed bool) {
 		return math.NaN()
 	}
 	ratio = number(balsa) / number(etcd)
-	return ratio, ratio <= t.ratioMax
+	return ratio, ratio <= t.ratioMax || number(balsa) == 0 && t.ratioMax == 0
 }
 
 func cell(column []row, name string) string {

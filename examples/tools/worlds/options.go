@@ -32,6 +32,7 @@ Drawn worlds:
 Scenarios, which have their own defaults:
   --only SYSTEM     runs only etcd or balsa
   --limit DURATION  the time for each system (default: 5m)
+  --seconds S       the duration of equal-members, which must be below --limit, or of a row of three-sites
   --members N       1, 3 or 5
   --rtt MS, --mbit N, --loss PERCENT, --tcp cubic|bbr
                     the links
@@ -49,7 +50,7 @@ Exits with 0 if Balsa has passed, with 1 if it has lost a world or missed a scen
 var (
 	commonOptions  = []string{"list", "out", "json", "warm"}
 	worldOptions   = []string{"seeds", "first", "seed", "rounds", "fresh"}
-	numberSettings = []string{"members", "rtt", "mbit", "loss", "mb", "puts", "writers", "compressible", "warm"}
+	numberSettings = []string{"members", "rtt", "mbit", "loss", "mb", "puts", "writers", "compressible", "seconds", "warm"}
 	textSettings   = []string{"tcp", "disk", "flags", "run"}
 	choices        = map[string][]string{
 		"members": {"1", "3", "5"}, "tcp": {"cubic", "bbr"}, "disk": {"gp3", "azure", "hdd", "sd", "fast"}, "only": {"etcd", "balsa"},

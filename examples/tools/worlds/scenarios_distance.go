@@ -1,8 +1,6 @@
 package main
 
 import (
-	"fmt"
-	"syscall"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -146,33 +144,6 @@ func join(c *cluster) {
 	sampler.end(0)
 	report("snapshot, best round trip: MB", "%.2f", window)
 	report("elections", "%d", leader.status().GetRaftTerm()-term)
-}
-
-// farMember has two members and all clients in one region, and member 2 in another.
-func farMember(c *cluster) {
-	c.up(3, inMemory)
-	c.place(2, pathOf(100, 1000))
-	loop(1, c.m[1].puts(256)).end(3).report("puts, near leader")
-	c.lead(2)
-	loop(1, c.m[1].puts(256)).end(10).report("puts, far leader")
-	leader, _ := c.leader()
-	report("the far member still leads after 10 s", "%v", leader == 2)
-	for _, signal := range []syscall.Signal{syscall.SIGTERM, syscall.SIGKILL} {
-		var successors []string
-		for n := range 4 { // The near members stop in turn, as in a rolling restart.
-			i := n % 2
-			c.lead(i)
-			puts := steady(20, c.m[1-i].puts(256))
-			time.Sleep(1500 * ms)
-			puts.ended.Store(true)
-			c.m[i].stop(signal)
-			until(15, func() bool { leader, _ = c.leader(); return leader >= 0 })
-			successors = append(successors, map[int]string{-1: "none", 1 - i: "near", 2: "far"}[leader])
-			c.start(i)
-			c.await(i)
-		}
-		report(fmt.Sprint("successors of a near leader that is ", signal), "%v", successors)
-	}
 }
 
 // oneWay drops the packets of some directions for 7 s, while a client writes at member 1.
