@@ -51,6 +51,10 @@ record Pair(Row balsa, Row etcd) {
                   + count(balsa, "clients")
                   + " in flight";
         };
+    return withErrors(label);
+  }
+
+  String withErrors(String label) {
     String errors = count(balsa, "errors") + " and " + count(etcd, "errors");
     return errors.equals("0 and 0") ? label : label + " (" + errors + " errors)";
   }
@@ -88,9 +92,13 @@ record Pair(Row balsa, Row etcd) {
     return balsa.ratio(etcd, figure.field);
   }
 
-  /** A ratio that is printed as 1.00 is no loss. */
   boolean isLoss(Figure figure) {
-    return figure == Figure.RATE ? ratio(figure) < 0.995 : ratio(figure) >= 1.005;
+    return isLoss(ratio(figure), figure == Figure.RATE);
+  }
+
+  /** A ratio that is printed as 1.00 is no loss. */
+  static boolean isLoss(double ratio, boolean isRate) {
+    return isRate ? ratio < 0.995 : ratio >= 1.005;
   }
 
   String ratioText(Figure figure) {

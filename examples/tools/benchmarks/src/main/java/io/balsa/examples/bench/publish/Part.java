@@ -13,6 +13,7 @@ enum Part {
   KV("kv --only put,range,watch --clients 1,100", 3, "--warm-up 4 --seconds 1.5"),
   WARM("fresh --only warm", 1, "--warm-up 40"),
   FAILOVER("failover --faults kill,stop --warm-up 15", 3, ""),
+  SITES("sites --warm-up 30 --seconds 3", 1, ""),
   SIZE("size", 1, ""),
   GROWTH("size --bytes 4000 --keys 250000,1250000,4500000 --only memory,put,restart", 1, ""),
   LIBRARY(

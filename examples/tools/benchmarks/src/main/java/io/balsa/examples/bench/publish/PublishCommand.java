@@ -28,7 +28,7 @@ import picocli.CommandLine.Spec;
     name = "publish",
     mixinStandardHelpOptions = true,
     description =
-        "Compares the package with a Java runtime in kvstore/target/packages with etcd, and rewrites the figures of README.md and docs/reference/benchmarks.md after each part. A part that fails keeps its earlier results. Needs etcd, kube-apiserver, git, tar and taskset on the PATH, and 40 GB of free disk.")
+        "Compares the package with a Java runtime in kvstore/target/packages with etcd, and rewrites the figures of README.md and docs/reference/benchmarks.md after each part. A part that fails keeps its earlier results. Needs etcd, kube-apiserver, git, tar and taskset on the PATH, and 40 GB of free disk. The part sites needs root.")
 public final class PublishCommand implements Callable<Integer> {
   @Spec private CommandSpec command = CommandSpec.create();
 

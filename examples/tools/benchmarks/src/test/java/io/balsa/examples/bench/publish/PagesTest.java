@@ -8,7 +8,9 @@ import io.balsa.examples.bench.report.Row;
 import io.balsa.kv.testkit.process.Trees;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** The documents show what was measured, including losses and errors. */
@@ -36,6 +38,20 @@ class PagesTest {
         .filteredOn(new Pair(slow, fast)::isLoss)
         .containsExactly(Figure.RATE, Figure.CPU);
     assertThat(Figure.values()).noneMatch(new Pair(fast, slow)::isLoss);
+  }
+
+  @Test
+  void rowsOfSitesShowTheLimitAndMarkLossesByTheirUnit() {
+    Row etcd = new Row().with("result", 8);
+    List<Pair> cases =
+        Stream.of("put, ms", "puts/s")
+            .map(
+                name ->
+                    new Pair(new Row().with("case", name).with("result", 4).with("limit", 2), etcd))
+            .toList();
+    assertThat(Pages.sitesTable(cases))
+        .contains(
+            "| put, ms | 2.0 | 4.0 | 8.0 | 0.50 × |", "| puts/s | 2.0 | 4.0 | 8.0 | **0.50 ×** |");
   }
 
   @Test
