@@ -188,16 +188,17 @@ public final class Engine {
     AutoCompactor.start(context, config.autoCompaction());
   }
 
-  /** Publishes this member's name and URLs, and compares its state with the others', with retries. Afterwards, it is {@link #ready}. */
-  public void publish(Member self, boolean hasMoved) {
+  /** Publishes this member's name, priority and URLs, and compares its state with the others', with retries. Afterwards, it is {@link #ready}. */
+  public void publish(Member self, int priority, boolean hasMoved) {
     var unused =
         membership
-            .publish(self, hasMoved)
+            .publish(self, priority, hasMoved)
             .thenCompose(published -> maintenance.confirmState())
-            .whenComplete((done, failure) -> onPublished(self, hasMoved, failure));
+            .whenComplete((done, failure) -> onPublished(self, priority, hasMoved, failure));
   }
 
-  private void onPublished(Member self, boolean hasMoved, @Nullable Throwable failure) {
+  private void onPublished(
+      Member self, int priority, boolean hasMoved, @Nullable Throwable failure) {
     if (failure == null) {
       features.forEach(Feature::onReady);
       ready.complete(null);
@@ -210,7 +211,7 @@ public final class Engine {
           "can't become ready yet ({}), retrying; {}",
           KvException.unwrap(failure).getMessage(),
           context.fitness().problem().orElse("not ready"));
-      context.timers().schedule(PUBLISH_RETRY, () -> publish(self, hasMoved));
+      context.timers().schedule(PUBLISH_RETRY, () -> publish(self, priority, hasMoved));
     }
   }
 

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Transfers leadership to a member that an operator has chosen. Doesn't block. */
+/** Transfers leadership to a member that an operator has chosen, and pins it there for its term. Doesn't block. */
 public final class LeadershipMover {
   private static final Logger log = LoggerFactory.getLogger(LeadershipMover.class);
 
@@ -47,9 +47,6 @@ public final class LeadershipMover {
     }
     if (!status.membership().voters().contains(node)) {
       return CompletableFuture.failedFuture(KvError.BAD_LEADER_TRANSFEREE.exception());
-    }
-    if (node.equals(status.self())) {
-      return CompletableFuture.completedFuture(MoveLeaderResponse.getDefaultInstance());
     }
     return replica
         .transferLeadership(node)

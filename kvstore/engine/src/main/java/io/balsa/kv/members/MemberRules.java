@@ -97,13 +97,13 @@ final class MemberRules {
   }
 
   /**
-   * Stores the name and the client URLs of a member; empty if the list has them already. A pending voter must wait for
+   * Stores the name, the client URLs and the election priority of a member; empty if the list has them already. A pending voter must wait for
    * its promotion, so that a ready voter always counts for the quorum.
    *
    * @param self also contains peer URLs, in case {@code --force-new-cluster} found none
    * @param hasMoved whether these peer URLs replace the listed ones. Another member may still be listed with them, if it has moved too
    */
-  Optional<MembershipChange> publish(Member self, boolean hasMoved) {
+  Optional<MembershipChange> publish(Member self, int priority, boolean hasMoved) {
     MemberId id = new MemberId(self.getID());
     refuseIf(list.isPendingVoter(id), KvError.LEARNER_NOT_READY);
     Member listed = member(id);
@@ -111,6 +111,10 @@ final class MemberRules {
         hasMoved || listed.getPeerURLsCount() == 0
             ? self
             : self.toBuilder().clearPeerURLs().addAllPeerURLs(listed.getPeerURLsList()).build();
+    NodeId node = id.toNodeId();
+    if (priority != membership.priority(node)) {
+      return Optional.of(storing(unchanged(), published).withPriorities(Map.of(node, priority)));
+    }
     return MemberList.encode(published).equals(MemberList.encode(listed))
         ? Optional.empty()
         : Optional.of(storing(unchanged(), published));

@@ -35,9 +35,9 @@ public final class MembershipFeature implements Feature {
     this.service = new ClusterService(context, members, changer);
   }
 
-  /** Stores this member's name and client URLs, and its peer URLs if it has moved. Completes only after a read barrier. */
-  public CompletableFuture<Void> publish(Member self, boolean hasMoved) {
-    return changer.change(rules -> rules.publish(self, hasMoved));
+  /** Stores this member's name, priority and client URLs, and its peer URLs if it has moved. Completes only after a read barrier. */
+  public CompletableFuture<Void> publish(Member self, int priority, boolean hasMoved) {
+    return changer.change(rules -> rules.publish(self, priority, hasMoved));
   }
 
   /** Adds or removes at most one member, so that the list approaches one for each pod. Fails if this would endanger the quorum. */

@@ -144,7 +144,7 @@ final class MemberRulesTest {
   @Test
   void voterIsStartedOnlyAfterItsPromotion() {
     MemberRules rules = rules(membership("AP"), false);
-    assertThat(refusal(() -> rules.publish(member('P').toBuilder().setName("p").build(), false)))
+    assertThat(refusal(() -> rules.publish(member('P').toBuilder().setName("p").build(), 0, false)))
         .contains(KvError.LEARNER_NOT_READY);
     assertThat(refusal(() -> rules.promote(id('P')))).contains(KvError.MEMBER_NOT_LEARNER);
   }
@@ -153,10 +153,10 @@ final class MemberRulesTest {
   void publicationKeepsThePeerUrlsAndIsSkippedIfNothingChanges() {
     Membership before = membership("AB");
     Member flags = member(NEW.value()).toBuilder().setID('A').setName("A").build();
-    assertThat(rules(before, true).publish(flags, false)).isEmpty();
+    assertThat(rules(before, true).publish(flags, 0, false)).isEmpty();
     MembershipChange change =
         rules(before, true)
-            .publish(flags.toBuilder().setName("renamed").build(), false)
+            .publish(flags.toBuilder().setName("renamed").build(), 0, false)
             .orElseThrow();
     assertThat(new MemberList(MembershipRules.firstStep(before, change)).member(id('A')))
         .contains(member('A').toBuilder().setName("renamed").build());

@@ -404,7 +404,7 @@ public final class LocalMember {
             .addAllPeerURLs(addresses.ownUrls())
             .addAllClientURLs(MemberUrls.texts(config.urls().advertiseClient()))
             .build();
-    engine.publish(published, addresses.hasMoved());
+    engine.publish(published, config.leaderPriority(), addresses.hasMoved());
   }
 
   public Engine engine() {

@@ -28,6 +28,7 @@ import io.balsa.kv.state.history.CompactionConfig;
 import io.balsa.kv.watch.WatchConfig;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.RaftConfig.BootstrapQuorum;
 import java.net.URI;
@@ -66,6 +67,7 @@ public record ServerConfig(
     int txnOpsMax,
     QuotaConfig quota,
     boolean selfRepair,
+    int leaderPriority,
     ClusterService.Rules memberRules,
     WatchConfig watch,
     CompactionConfig compaction,
@@ -167,6 +169,7 @@ public record ServerConfig(
         (int) flags.number("max-txn-ops", 1, Integer.MAX_VALUE),
         new QuotaConfig(quota(flags), flags.isOn("balsa-manual-nospace-disarm")),
         flags.isOn("balsa-self-repair"),
+        (int) flags.number("balsa-leader-priority", 0, Membership.PRIORITY_MAX),
         new ClusterService.Rules(
             flags.isOn("strict-reconfig-check"),
             (int) flags.number("max-learners", 1, LEARNERS_MAX)),
