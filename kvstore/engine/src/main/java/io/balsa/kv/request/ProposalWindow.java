@@ -1,5 +1,6 @@
 package io.balsa.kv.request;
 
+import io.balsa.kv.rpc.ReservationQueue;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,6 +38,11 @@ final class ProposalWindow {
       this.bytes = bytes;
       this.onAdmitted = onAdmitted;
     }
+
+    /** The waiting commands of each power of two in size get an equal share of the bytes. */
+    private int sizeClass() {
+      return Integer.highestOneBit(bytes);
+    }
   }
 
   /** The smallest window. With fewer bytes in flight, a commit shows the time without load. */
@@ -45,7 +51,7 @@ final class ProposalWindow {
   private final LongSupplier clock;
   private final Executor executor;
 
-  private final FairQueue<Ticket> waiting = new FairQueue<>(ticket -> ticket.bytes);
+  private final ReservationQueue<Ticket> waiting = new ReservationQueue<>();
 
   private long windowBytes = Long.MAX_VALUE;
   private long inFlightBytes;
@@ -71,13 +77,13 @@ final class ProposalWindow {
       admit(ticket);
       return true;
     }
-    waiting.add(ticket);
+    waiting.add(ticket.sizeClass(), ticket, ticket.bytes);
     return false;
   }
 
   /** Ends the wait of a command. Returns false if it doesn't wait. */
   synchronized boolean withdraw(Ticket ticket) {
-    return waiting.remove(ticket);
+    return waiting.remove(ticket.sizeClass(), ticket);
   }
 
   /** Reports the outcome of an admitted command. */
@@ -124,7 +130,8 @@ final class ProposalWindow {
   private void admitWaiting() {
     List<Runnable> admitted = new ArrayList<>();
     while (inFlightBytes < windowBytes && !waiting.isEmpty()) {
-      Ticket next = waiting.take();
+      Ticket next = waiting.first();
+      waiting.removeFirst();
       admit(next);
       admitted.add(next.onAdmitted);
     }

@@ -12,7 +12,7 @@ import java.util.TreeSet;
  * by virtual finish times). Unlike {@link FairQueue}, it knows each size in advance, so a small element overtakes the
  * large ones of a crowd. Not thread-safe.
  */
-final class ReservationQueue<T> {
+public final class ReservationQueue<T> {
   private final Map<Object, Flow> flows = new HashMap<>();
   private final NavigableSet<Flow> order =
       new TreeSet<>(
@@ -42,7 +42,7 @@ final class ReservationQueue<T> {
   }
 
   /** Adds an element. One that is already queued keeps its place. */
-  void add(Object owner, T element, long bytes) {
+  public void add(Object owner, T element, long bytes) {
     Flow flow = flows.computeIfAbsent(owner, Flow::new);
     if (flow.elements.put(element, bytes) != null) {
       return;
@@ -54,22 +54,22 @@ final class ReservationQueue<T> {
   }
 
   /** Returns the next element of a queue that isn't empty. */
-  T first() {
+  public T first() {
     return order.first().first().getKey();
   }
 
   /** Removes the next element, and counts it as served. */
-  void removeFirst() {
+  public void removeFirst() {
     Flow flow = order.first();
     virtualTime += 1 + flow.first().getValue() / flows.size();
     remove(flow.owner, first());
   }
 
-  /** Withdraws an element, if it is queued. */
-  void remove(Object owner, T element) {
+  /** Withdraws an element, and returns whether it was queued. */
+  public boolean remove(Object owner, T element) {
     Flow flow = flows.get(owner);
     if (flow == null || !flow.elements.containsKey(element)) {
-      return;
+      return false;
     }
     boolean isFirst = flow.first().getKey().equals(element);
     flow.elements.remove(element);
@@ -84,6 +84,7 @@ final class ReservationQueue<T> {
         schedule(flow);
       }
     }
+    return true;
   }
 
   private void schedule(Flow flow) {
@@ -92,7 +93,7 @@ final class ReservationQueue<T> {
     order.add(flow);
   }
 
-  boolean isEmpty() {
+  public boolean isEmpty() {
     return size == 0;
   }
 
