@@ -221,7 +221,7 @@ public final class RaftNode<R> implements AutoCloseable {
    * Transfers leadership to another voter. The future completes when this node has become a follower of the new leader.
    *
    * <p>The target is then <em>pinned</em>: it leads even if another voter has a higher priority or is nearer to a majority. The pin
-   * ends with the target's term, or when the priority of a member changes. A pinned leader still hands over if it stops,
+   * ends with the target's term, or when new priorities prefer other voters. A pinned leader still hands over if it stops,
    * stalls, or has the only slow disk. If the target is this node, the call only pins it.
    *
    * <p>A transfer takes at most an election timeout, plus the time of four flushes on this node.

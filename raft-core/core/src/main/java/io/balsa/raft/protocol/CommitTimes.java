@@ -27,9 +27,11 @@ final class CommitTimes {
     return isClearlyShorter(0, atLeast(voter, any -> 0));
   }
 
-  /** Returns whether the voter's round trip to a quorum is shorter than its rival's by a third, and by 5 ms. */
+  /** Returns whether the voter's round trip to a quorum is at most half of its rival's. Heavy jitter can feign a smaller gain. */
   boolean isClearlyNearer(NodeId voter, NodeId rival) {
-    return isClearlyShorter(atMost(voter, any -> 0), atLeast(rival, any -> 0));
+    long nanos = atMost(voter, any -> 0);
+    long rivalNanos = atLeast(rival, any -> 0);
+    return nanos <= rivalNanos / 2 && isClearlyShorter(nanos, rivalNanos);
   }
 
   /** Returns whether the voter is known to commit clearly sooner than its rival, including the flushes. */

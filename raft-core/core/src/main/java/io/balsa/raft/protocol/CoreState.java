@@ -29,6 +29,7 @@ import io.balsa.raft.protocol.proposal.ForwardedProposals;
 import io.balsa.raft.protocol.proposal.ProposalDeduplicator;
 import io.balsa.raft.protocol.quorum.JointQuorum;
 import io.balsa.raft.protocol.replication.InflightWindow;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -265,7 +266,7 @@ final class CoreState {
     return storesNoCommands || membership().isWitness(self());
   }
 
-  /** Lets this node lead regardless of priorities and distances, until the term ends or the priority of a member changes. */
+  /** Lets this node lead regardless of priorities and distances, until the term ends or new priorities prefer other voters. */
   void pin() {
     pinnedTerm = term;
   }
@@ -274,11 +275,12 @@ final class CoreState {
     return pinnedTerm == term;
   }
 
-  private void unpinIfPrioritiesDiffer(Membership before) {
-    if (membership().members().stream()
-        .anyMatch(member -> membership().priority(member) != before.priority(member))) {
-      pinnedTerm = -1;
-    }
+  /** Returns the present voters to which the given membership assigns the highest priority. */
+  private List<NodeId> votersPreferredBy(Membership priorities) {
+    int highest = membership().voters().stream().mapToInt(priorities::priority).max().orElse(0);
+    return membership().voters().stream()
+        .filter(voter -> priorities.priority(voter) == highest)
+        .toList();
   }
 
   /** Returns whether a voter that can lead has a higher election priority than this node, which isn't pinned. */
@@ -440,7 +442,9 @@ final class CoreState {
     if (entry.kind() == Entry.Kind.MEMBERSHIP) {
       Membership before = membership();
       memberships.append(new MembershipEntry(entry.id(), Membership.decode(entry.payload())));
-      unpinIfPrioritiesDiffer(before);
+      if (!votersPreferredBy(before).equals(votersPreferredBy(membership()))) {
+        pinnedTerm = -1;
+      }
       quorum = new JointQuorum(membership());
     }
   }

@@ -29,12 +29,15 @@ final class PreferredLeader {
 
   private record HigherPriority(long term, NodeId voter) implements Reason {}
 
-  private record NearerVoter(long term) implements Reason {}
-
   private Optional<Reason> reason = Optional.empty();
 
   /** Since when {@link #reason} has held without interruption. */
   private long reasonSince;
+
+  /** The term in which a voter has been nearer than this leader since {@link #farSince}; -1 if none is. */
+  private long farInTerm = -1;
+
+  private long farSince;
 
   private long pauseNanos;
   private long pausedUntil;
@@ -47,51 +50,53 @@ final class PreferredLeader {
   /** Returns the voter that must become the leader now, if there is one. Called at least once per heartbeat interval. */
   Optional<NodeId> takeDue(LeaderState leader) {
     Successors successors = new Successors(state, leader);
-    Optional<NodeId> faster = successors.ofSlowLeader();
-    Optional<NodeId> preferred = faster.or(successors::byPriority);
-    if (preferred.isEmpty()) {
-      return takeNearer(leader, successors);
+    boolean isFar = hasStayedFar(successors);
+    Optional<NodeId> due = byDiskOrPriority(leader, successors);
+    if (due.isEmpty() && isFar && mayTransfer(leader)) {
+      due = successors.ofFarLeader();
     }
-    observe(
-        Optional.of(
-            faster.isPresent()
-                ? new SlowDisk(state.term())
-                : new HigherPriority(state.term(), preferred.get())));
-    // Only a write shows that the disk is still slow.
-    long confirmedAt = faster.isPresent() ? state.writes.times().lastCompletedAt() : state.now;
-    if (confirmedAt - reasonSince < stableNanos() || !mayTransfer(leader)) {
-      return Optional.empty();
-    }
-    if (successors.isSlowerThanLeader(preferred.get())) {
-      measureAgainIfIdle();
-      return Optional.empty();
-    }
-    extendPause();
-    return preferred;
-  }
-
-  /** Only the distance must be stable. Flushes are noisy, so a slow one postpones the transfer, but doesn't restart the wait. */
-  private Optional<NodeId> takeNearer(LeaderState leader, Successors successors) {
-    observe(
-        successors.hasNearerVoter()
-            ? Optional.of(new NearerVoter(state.term()))
-            : Optional.empty());
-    boolean isDue =
-        reason.isPresent()
-            && state.now - reasonSince >= FAR_TIMEOUTS * state.config.electionTimeoutNanos()
-            && mayTransfer(leader);
-    Optional<NodeId> nearer = isDue ? successors.ofFarLeader() : Optional.empty();
-    if (nearer.isPresent()) {
+    if (due.isPresent()) {
       extendPause();
     }
-    return nearer;
+    return due;
   }
 
-  private void observe(Optional<Reason> current) {
+  private Optional<NodeId> byDiskOrPriority(LeaderState leader, Successors successors) {
+    Optional<NodeId> faster = successors.ofSlowLeader();
+    Optional<NodeId> preferred = faster.or(() -> successors.byPriority(voter -> true));
+    Optional<Reason> current =
+        preferred.map(
+            voter ->
+                faster.isPresent()
+                    ? new SlowDisk(state.term())
+                    : new HigherPriority(state.term(), voter));
     if (!current.equals(reason)) {
       reason = current;
       reasonSince = state.now;
     }
+    // Only a write shows that the disk is still slow.
+    long confirmedAt = faster.isPresent() ? state.writes.times().lastCompletedAt() : state.now;
+    if (preferred.isEmpty() || confirmedAt - reasonSince < stableNanos() || !mayTransfer(leader)) {
+      return Optional.empty();
+    }
+    if (successors.isSlowerThanLeader(preferred.get())) {
+      measureAgainIfIdle();
+      return successors.byPriority(voter -> !successors.isSlowerThanLeader(voter));
+    }
+    return preferred;
+  }
+
+  /** Only the distance must be stable. Flushes are noisy, so a slow one postpones the transfer, but doesn't restart the wait. */
+  private boolean hasStayedFar(Successors successors) {
+    if (!successors.hasNearerVoter()) {
+      farInTerm = -1;
+      return false;
+    }
+    if (farInTerm != state.term()) {
+      farInTerm = state.term();
+      farSince = state.now;
+    }
+    return state.now - farSince >= FAR_TIMEOUTS * state.config.electionTimeoutNanos();
   }
 
   private boolean mayTransfer(LeaderState leader) {

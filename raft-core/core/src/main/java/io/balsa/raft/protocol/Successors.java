@@ -104,12 +104,13 @@ final class Successors {
   }
 
   /** Returns the voter with the highest election priority among those that could lead now and outrank the leader. */
-  Optional<NodeId> byPriority() {
+  Optional<NodeId> byPriority(Predicate<NodeId> isCandidate) {
     if (!state.prefersOtherLeader()) {
       return Optional.empty();
     }
     return state.membership().voters().stream()
         .filter(voter -> priority(voter) > priority(state.self()) && canServe(voter))
+        .filter(isCandidate)
         .max(Comparator.comparingInt(this::priority));
   }
 

@@ -93,17 +93,33 @@ final class LeaderPlacementTest {
   }
 
   @Test
-  void namedLeaderStaysUntilAPriorityChanges() {
+  void namedLeaderStaysUntilPrioritiesPreferAnotherVoter() {
     try (Sites sites = new Sites(1, MILLI)) {
       Host preferred = sites.leader();
       Host far = sites.followers().get(0);
       sites.setPriority(preferred, 1);
       sites.moveAway(far);
       sites.world.join(preferred.node.transferLeadership(far.id));
-      sites.assertLeaderStays(() -> sites.write(60));
+      sites.write(1);
       sites.setPriority(preferred, 2);
+      sites.assertLeaderStays(() -> sites.write(60));
+      Host third =
+          sites.followers().stream().filter(host -> host != preferred).findFirst().orElseThrow();
+      sites.setPriority(third, 3);
       sites.write(10);
-      assertThat(sites.leader()).isSameAs(preferred);
+      assertThat(sites.leader()).isSameAs(third);
+    }
+  }
+
+  @Test
+  void secondPriorityLeadsWhileThePreferredDiskIsSlow() {
+    try (Sites sites = new Sites(1, MILLI)) {
+      List<Host> followers = sites.followers();
+      followers.get(0).disk.slowDown(90 * MILLI, 90 * MILLI);
+      sites.setPriority(followers.get(0), 2);
+      sites.setPriority(followers.get(1), 1);
+      sites.write(20);
+      assertThat(sites.leader()).isSameAs(followers.get(1));
     }
   }
 
