@@ -46,6 +46,7 @@ final class QueryTimeoutTest {
               1,
               1,
               false,
+              Compression.NEVER,
               HttpResponder.NONE),
           SocketTypes.NIO,
           InetAddress::getByName,
