@@ -30,7 +30,7 @@ var scenarios = []scenario{
 	{"far-upload", "writes from another region", farUpload, &target{farUploadRow, 1}},
 	{"far-download", "lists, a watch and a snapshot from another region", farDownload, &target{farDownloadRow, 1}},
 	{"greedy-clients", "a member of 128 MiB must survive far uploads and stalled downloads; use --only balsa", greedyClients, nil},
-	{"thin-link", "small calls while large values fill the links", thinLink, nil},
+	{"thin-link", "small calls while large values fill the links", thinLink, &target{thinLinkRow, 1}},
 	{"join", "a learner catches up in another region", join, &target{joinRow, 1.05}},
 	{"catch-up", "a far follower returns, while writes take half of its link", catchUp, &target{catchUpRow, 1.05}},
 	{"peer-bytes", "the bytes between members for each put", peerBytes, &target{peerBytesRow, 1.05}},

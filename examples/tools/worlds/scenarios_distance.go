@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -92,12 +93,13 @@ func thinLink(c *cluster) {
 	c.up(3, inMemory)
 	c.spread(pathOf(60, 20))
 	loop(1, c.m[1].puts(256)).end(2)
+	var slowestMedian float64
 	for i, role := range roles {
 		c.lead(0)
 		elections := c.elections()
 		c.used()
 		gets, puts := steady(10, c.m[0].gets), steady(10, c.m[0].puts(256))
-		lease := must(c.m[0].LeaseGrant(within(10), &pb.LeaseGrantRequest{TTL: 60}))
+		lease := must(c.m[0].LeaseGrant(within(10), &pb.LeaseGrantRequest{TTL: 5}))
 		renewals := steady(3, func() error { return c.m[0].renew(lease.ID) })
 		bulk := loop(int(setting("writers", 80)), c.dial(i, i).puts(1e5)).end(10)
 		report("100 kB at "+role+": MB/s, failures, elections", "%.1f %d %d", bulk.rate()/10, bulk.failures, elections())
@@ -105,8 +107,15 @@ func thinLink(c *cluster) {
 		gets.end(0).report("100 kB at " + role + ", reads at leader")
 		renewals.end(0).report("100 kB at " + role + ", renewals at leader")
 		puts.end(0).report("100 kB at " + role + ", small puts")
+		if must(c.m[0].LeaseTimeToLive(within(10), &pb.LeaseTimeToLiveRequest{ID: lease.ID})).TTL < 0 {
+			check(errors.New("a lease of 5 s has ended although it was renewed"))
+		}
+		slowestMedian = max(slowestMedian, gets.p(50))
 	}
+	report(thinLinkRow, "%.0f", slowestMedian)
 }
+
+const thinLinkRow = "median read on a full link: ms"
 
 // join adds a learner in another region under steady writes.
 func join(c *cluster) {
