@@ -389,7 +389,11 @@ final class NettyTransportTest {
     int before = heard.received().size();
     await(
         () -> {
-          a.send(B, List.of(ofBytes(1)));
+          a.send(
+              B,
+              List.of(
+                  new GroupMessage(
+                      GroupId.DEFAULT, new Message.TimeoutNow(1, 0), HostIdentity.NONE)));
           return heard.received().size() > before;
         },
         a);
