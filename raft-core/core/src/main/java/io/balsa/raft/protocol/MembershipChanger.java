@@ -171,7 +171,8 @@ final class MembershipChanger {
     SortedSet<NodeId> voters = new TreeSet<>(current.voters());
     boolean isSilentVoter = voters.remove(node) && !isInContact(leader, node);
     boolean staysAvailable =
-        new JointQuorum(Membership.ofVoters(voters)).isMetBy(voter -> isInContact(leader, voter));
+        new JointQuorum(Membership.ofVoters(voters))
+            .isMetBy(voter -> isInContact(leader, voter) && hasOutlasted(leader, voter, node));
     if (!isSilentVoter || !staysAvailable) {
       return;
     }
@@ -184,6 +185,15 @@ final class MembershipChanger {
     if (rejectReason(leader, change).isEmpty()) {
       append(leader, MembershipRules.firstStep(current, change));
     }
+  }
+
+  /** Returns whether the voter has responded well after the lost one. Otherwise, both may have failed together. */
+  private boolean hasOutlasted(LeaderState leader, NodeId voter, NodeId lost) {
+    Progress own = leader.progress.get(voter);
+    Progress other = leader.progress.get(lost);
+    return own == null
+        || other == null
+        || own.lastContactAt() - other.lastContactAt() >= state.config.electionTimeoutNanos() / 2;
   }
 
   /** Returns whether the node has responded to this leader within an election timeout. */
