@@ -33,17 +33,18 @@ final class DeletedGroupsTest {
   void silentHostThatCanStillServeADeletedGroupStaysUntilItIsNamedAsLost() {
     servers.settings = (host, builder) -> builder.replicas(1);
     servers.install();
-    List<String> groups = groupsOn("n2");
-    servers.crash("n2");
+    String host = hostOfOnlyOrdinaryGroups();
+    List<String> groups = groupsOn(host);
+    servers.crash(host);
     groups.forEach(servers.admin()::deleteGroup);
-    servers.admin().removeHost("n2");
+    servers.admin().removeHost(host);
 
     assertThatThrownBy(() -> servers.admin().createGroup(groups.get(0)))
-        .hasMessageContaining("[n2] haven't confirmed");
+        .hasMessageContaining("[" + host + "] haven't confirmed");
     assertThat(servers.admin().status().pending())
         .anyMatch(line -> line.contains("name it as lost"));
 
-    assertThat(servers.admin().recover(List.of("n2"))).isEmpty();
+    assertThat(servers.admin().recover(List.of(host))).isEmpty();
     servers.admin().createGroup(groups.get(0));
     servers.awaitReady();
   }
@@ -73,12 +74,13 @@ final class DeletedGroupsTest {
   void emptyDirectoryDoesNotReleaseTheName() {
     servers.settings = (host, builder) -> builder.replicas(1);
     servers.install();
-    List<String> groups = groupsOn("n2");
-    servers.wipe("n2");
+    String host = hostOfOnlyOrdinaryGroups();
+    List<String> groups = groupsOn(host);
+    servers.wipe(host);
     groups.forEach(servers.admin()::deleteGroup);
 
     servers.awaitReady();
-    assertNameIsBlockedBy("n2", groups.get(0));
+    assertNameIsBlockedBy(host, groups.get(0));
   }
 
   /** The metadata still shows three voters, of which the survivor would be a minority. */
@@ -262,6 +264,14 @@ final class DeletedGroupsTest {
     world.await(() -> servers.server("n4").whyNotReady().isEmpty(), 60 * World.SECOND);
     servers.admin().removeHost("n3");
     servers.awaitReady();
+  }
+
+  /** The places follow the groups' random ids, and the cluster's own groups have further rules. */
+  private String hostOfOnlyOrdinaryGroups() {
+    return Servers.FIRST.stream()
+        .filter(host -> groupsOn(host).stream().noneMatch(group -> group.startsWith("balsa.")))
+        .findFirst()
+        .orElseThrow();
   }
 
   private List<String> groupsOn(String host) {
