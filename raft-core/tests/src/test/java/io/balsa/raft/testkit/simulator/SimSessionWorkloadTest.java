@@ -210,7 +210,8 @@ final class SimSessionWorkloadTest {
         .startsWith("seed ")
         .contains(": the check of the state has failed: ")
         // The session that still has a room is among the ended ones.
-        .containsPattern("(?s)element\\(s\\): \\[(\\d+)L.*ended sessions   \\[(\\d+, )*\\1[,\\]]")
+        .containsPattern(
+            "(?s)\\A(?=.*element\\(s\\):\\s+\\[(\\d+)L).*ended sessions   \\[(\\d+, )*\\1[,\\]]")
         .containsPattern("\n  ended sessions   \\[\\d+(, \\d+)*]\n  state before     \\{");
   }
 
