@@ -18,6 +18,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -88,11 +89,22 @@ final class PeerAddresses {
   /** Tells the transport where these members are. */
   void connect(Transport transport, MemberList list) {
     for (Member member : list.members()) {
-      List<URI> urls = urlsOf(member);
+      List<URI> urls =
+          isConfined && urlsOf(member).isEmpty() ? urlsOfUnknownNames(list) : urlsOf(member);
       if (!urls.isEmpty()) {
         transport.setEndpoint(MemberList.node(member), MemberUrls.endpoint(urls));
       }
     }
+  }
+
+  /** A member may have moved and taken one of these names since the end of this member's log. The handshake checks its id. */
+  private List<URI> urlsOfUnknownNames(MemberList list) {
+    Set<String> names = new TreeSet<>(config.initialCluster().peerUrls().keySet());
+    names.remove(config.name());
+    list.members().forEach(member -> names.remove(member.getName()));
+    return names.stream()
+        .flatMap(name -> config.initialCluster().peerUrlsOf(name).stream())
+        .toList();
   }
 
   /** Returns the transport for Raft. After a move, {@link #follow} sets its endpoints instead of Raft. */

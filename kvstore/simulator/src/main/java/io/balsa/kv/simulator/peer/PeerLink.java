@@ -70,6 +70,9 @@ final class PeerLink {
   private long readySinceNanos;
   private int silentTicks;
 
+  /** Selects one of several URLs. Every other failure may be that of the claimed endpoint. */
+  private int failures;
+
   PeerLink(PeerTransport owner, NodeId peer, String endpoint) {
     this.owner = owner;
     this.process = owner.process;
@@ -205,9 +208,9 @@ final class PeerLink {
       return;
     }
     state = State.CONNECTING;
-    HostAndPort address =
-        HostAndPort.of(
-            URI.create(usesClaimed && claimedEndpoint != null ? claimedEndpoint : endpoint));
+    String[] urls =
+        (usesClaimed && claimedEndpoint != null ? claimedEndpoint : endpoint).split(",", -1);
+    HostAndPort address = HostAndPort.of(URI.create(urls[failures / 2 % urls.length]));
     PeerTransport server = owner.ports.dial(process, address);
     if (server == null && !owner.ports.isSilent(process.host(), address.host())) {
       process.io().schedule(owner.ports.roundTrip(), unlessObsolete(this::onConnectionRefused));
@@ -297,6 +300,7 @@ final class PeerLink {
 
   private void backOff() {
     disconnect(State.BACKING_OFF);
+    failures++;
     usesClaimed = !usesClaimed && claimedEndpoint != null;
     long delayNanos = process.random().nextLong(backoffNanos / 2, backoffNanos);
     backoffNanos = Math.min(BACKOFF_NANOS_MAX, 2 * backoffNanos);

@@ -75,6 +75,27 @@ final class MovedMemberTest {
     assertListedAtItsMachine(b);
   }
 
+  /** The first to move knows only the other's former URL, and the second knows the first only by a name that its log lacks. */
+  @Test
+  void memberFindsAPeerThatHasMovedUnderANewName() {
+    bootstrap(a, b, c);
+    SimMember renamed = machines.create("renamed");
+    renamed.copyDiskFrom(b);
+    target.copyDiskFrom(a);
+    List.of(a, b, c).forEach(SimMember::crash);
+    renamed.start(
+        List.of(
+            SimMembers.initialCluster(List.of(a, renamed, c)),
+            "--balsa-moved-from=" + b.peerUrl()));
+    target.start(
+        List.of(
+            SimMembers.initialCluster(List.of(target, renamed, c)),
+            "--balsa-moved-from=" + a.peerUrl()));
+
+    assertListedAtItsMachine(target);
+    assertListedAtItsMachine(renamed);
+  }
+
   @Test
   void emptiedMemberMovesWhileItsPeersAreDown() {
     bootstrap(a, b, c);
