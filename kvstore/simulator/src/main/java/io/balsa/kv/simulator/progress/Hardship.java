@@ -24,7 +24,7 @@ interface Hardship {
     }
   }
 
-  /** Most followers receive the leader's messages late, or apply them late. */
+  /** Most followers receive messages late, or apply entries late. */
   static void lateFollowers(StoreRun run, SplittableRandom random, long nanos) {
     SimMember leader = run.cluster().leader().orElseThrow();
     long election = run.electionNanos();
@@ -35,7 +35,11 @@ interface Hardship {
       if (random.nextBoolean()) {
         // After a longer sudden delay, any Raft may elect another leader.
         long delay = random.nextLong(election / 8, election / 2);
-        run.machines().network().delay(new Link(leader.name(), follower.name()), delay, nanos);
+        // All members' messages are late. Otherwise, the leader would be the far one, and rightly
+        // hand over.
+        for (SimMember sender : run.cluster().running()) {
+          run.machines().network().delay(new Link(sender.name(), follower.name()), delay, nanos);
+        }
       } else {
         SimProcess process = follower.process().orElseThrow().runtime();
         long lag = random.nextLong(election / 2, 2 * election);
