@@ -20,8 +20,15 @@ final class Answers {
     this.excuses = excuses;
   }
 
-  Map<String, String> acknowledged() {
-    return new TreeMap<>(latest);
+  /** Returns what was acknowledged in this machine's histories. During a split, that may not be the history of the latest answer. */
+  Map<String, String> acknowledged(Machine machine) {
+    Map<String, String> acknowledged = new TreeMap<>(latest);
+    acknowledged.replaceAll(
+        (group, known) -> {
+          String own = machine.applied(group);
+          return own.startsWith(known) || known.startsWith(own) ? known : own;
+        });
+    return acknowledged;
   }
 
   void inherit(Answers original) {

@@ -29,6 +29,10 @@ final class Journal implements StateMachine<Bytes> {
     node = opened;
   }
 
+  String history() {
+    return history;
+  }
+
   boolean isRunning() {
     return node != null && !node.stopped().isDone();
   }

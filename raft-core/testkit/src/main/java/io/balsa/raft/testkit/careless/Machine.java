@@ -101,6 +101,11 @@ final class Machine {
     return member().isPresent() && startedAt <= time && !hasFormerSeeds();
   }
 
+  /** Returns what the latest replica of the group has applied in this process. */
+  String applied(String group) {
+    return Optional.ofNullable(replicas.get(group)).map(Journal::history).orElse("");
+  }
+
   void stop() {
     Optional.ofNullable(process).ifPresent(SimProcess::crash);
     server = null;

@@ -76,7 +76,7 @@ final class Mistakes {
                     machine.own.copy(),
                     site.cluster,
                     lab.world.now(),
-                    site.answers.acknowledged()));
+                    site.answers.acknowledged(machine)));
       }
     }
   }
