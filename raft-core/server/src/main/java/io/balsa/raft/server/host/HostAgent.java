@@ -93,8 +93,23 @@ final class HostAgent {
   private void followMetadata() {
     replicas.open.values().forEach(replica -> replica.catchUp(this::wake));
     Replica metadata = replicas.open.get(Metadata.GROUP);
-    if (metadata != null && metadata.isRunning() && metadata.hasCaughtUp()) {
+    if (server.transport().abstentions().isSplitOff()) {
+      closeOnlyVoters();
+    } else if (metadata != null && metadata.isRunning() && metadata.hasCaughtUp()) {
       reconcile(replicas.metadataNode().orElseThrow());
+    }
+  }
+
+  /** Stops the replicas that would serve without any message. They keep their data, and open again once the metadata has a leader. */
+  private void closeOnlyVoters() {
+    for (Replica replica : List.copyOf(replicas.open.values())) {
+      NodeStatus status = replica.status();
+      if (replica.id().value() != Metadata.GROUP
+          && replica.isRunning()
+          && status.isLeader()
+          && status.membership().voters().size() == 1) {
+        replicas.closeThen(replica.id().value(), () -> {});
+      }
     }
   }
 

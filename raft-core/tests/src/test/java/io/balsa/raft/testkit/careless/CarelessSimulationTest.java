@@ -14,9 +14,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class CarelessSimulationTest {
   private final SeedRunner runner = new CarelessSeeds();
 
-  /** In seed 7999, a host has moved before it has any metadata, so it calls no other host. */
+  /** In seed 7999, a host has moved before it has any metadata, so it calls no other host. In 9719, a split-off host is a group's only voter. */
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4, 5, 7999})
+  @ValueSource(longs = {1, 2, 3, 4, 5, 7999, 9719})
   void seedPasses(long seed) {
     assertThat(runner.run(seed, RunScope.FULL).map(SeedRunner.Finding::story)).isEmpty();
   }
