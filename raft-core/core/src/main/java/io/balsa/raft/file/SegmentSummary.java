@@ -35,6 +35,9 @@ final class SegmentSummary {
 
   private static final int BYTES_MAX = 4 << 20;
 
+  /** Room for a run of small records before the large ones. */
+  private static final int TRIAL_BYTES = 64 << 10;
+
   private final Segment segment;
   private final int bytesMax;
   private ByteBuffer out = ByteBuffer.allocate(0);
@@ -51,6 +54,11 @@ final class SegmentSummary {
 
   /** Adds the segment's next record, which must be valid. */
   void add(SegmentScan.Body body) {
+    // Gives up early on small entries, instead of filling the heap up to the limit first.
+    if (out.position() > TRIAL_BYTES + 2 * body.offset() / SIZE_DIVISOR) {
+      isTooLarge = true;
+      out = ByteBuffer.allocate(0);
+    }
     if (isTooLarge) {
       return;
     }
