@@ -25,6 +25,8 @@ import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.spi.Transport;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryType;
 import java.lang.ref.Reference;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -256,7 +258,13 @@ final class IdleGroupsTest {
     long used = Long.MAX_VALUE;
     for (int i = 0; i < 4; i++) {
       System.gc();
-      used = Math.min(used, Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory());
+      // The present usage would include the megabytes that running threads have reserved since.
+      long collected =
+          ManagementFactory.getMemoryPoolMXBeans().stream()
+              .filter(pool -> pool.getType() == MemoryType.HEAP)
+              .mapToLong(pool -> pool.getCollectionUsage().getUsed())
+              .sum();
+      used = Math.min(used, collected);
     }
     Reference.reachabilityFence(hosts);
     return used;
