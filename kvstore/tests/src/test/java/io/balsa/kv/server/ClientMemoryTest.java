@@ -41,6 +41,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -288,7 +289,9 @@ final class ClientMemoryTest {
     PutRequest huge =
         LARGE_PUT.toBuilder().setValue(ByteString.copyFrom(new byte[(60 << 20) - 100])).build();
 
-    assertThat(connect().kv().put(huge).getHeader().getRevision()).isEqualTo(2);
+    // The usual deadline is for small calls. The member's own timeout still limits the replication.
+    var kv = connect().kv().withDeadlineAfter(60, TimeUnit.SECONDS);
+    assertThat(kv.put(huge).getHeader().getRevision()).isEqualTo(2);
   }
 
   @Test
