@@ -41,7 +41,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -289,9 +288,7 @@ final class ClientMemoryTest {
     PutRequest huge =
         LARGE_PUT.toBuilder().setValue(ByteString.copyFrom(new byte[(60 << 20) - 100])).build();
 
-    // The usual deadline is for small calls. The member's own timeout still limits the replication.
-    var kv = connect().kv().withDeadlineAfter(60, TimeUnit.SECONDS);
-    assertThat(kv.put(huge).getHeader().getRevision()).isEqualTo(2);
+    assertThat(connect().kv().put(huge).getHeader().getRevision()).isEqualTo(2);
   }
 
   @Test
