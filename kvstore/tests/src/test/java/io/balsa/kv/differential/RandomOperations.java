@@ -140,7 +140,7 @@ final class RandomOperations {
   }
 
   /**
-   * Grants a lease with the minimum TTL and revokes it before it expires, because the time of expiry may differ between servers.
+   * Grants a lease with the minimum TTL and revokes it at once, because the time of expiry may differ between servers.
    */
   private List<Operation> shortLease() {
     long id = random.oneIn(2) ? newLease() : 77;

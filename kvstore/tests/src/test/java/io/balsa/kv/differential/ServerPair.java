@@ -54,6 +54,7 @@ final class ServerPair implements AutoCloseable {
           .map(m -> (Map<Long, Long>) m)
           .toList();
   private final Map<String, Integer> coverage = new TreeMap<>();
+  private final LeaseDeadlines deadlines = new LeaseDeadlines();
   private long newest = 1;
   private long compacted = -1;
   private long probes = WatchTranscript.FIRST_PROBE;
@@ -122,7 +123,10 @@ final class ServerPair implements AutoCloseable {
   private Optional<Difference> execute(int step, Operation operation) {
     Operation sent =
         operation.withRequest(Symbols.resolve(operation.request(), newest, compacted, Map.of()));
+    long sentNanos = System.nanoTime();
     CallResult etcdResponse = etcd.execute(operation, newest, compacted);
+    deadlines.record(operation.request(), etcdResponse, sentNanos);
+
     CallResult balsaResponse = balsa.execute(operation, newest, compacted);
     if (operation.call() == Rpc.COMPACT && etcdResponse.isOk()) {
       compacted = ((CompactionRequest) sent.request()).getRevision();
@@ -135,6 +139,11 @@ final class ServerPair implements AutoCloseable {
           operation.call() + (etcds.isOk() ? " succeeded" : " failed: " + etcds.text()),
           1,
           Integer::sum);
+      return Optional.empty();
+    }
+    if (deadlines.isExpiry(operation.request(), etcds)
+        || deadlines.isExpiry(operation.request(), balsas)) {
+      coverage.merge(operation.call() + " met the lease's expiry", 1, Integer::sum);
       return Optional.empty();
     }
     return acceptKnown(
