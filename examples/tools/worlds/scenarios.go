@@ -110,7 +110,7 @@ const inMemory, onVolumes = 0, usualVolumeBytes
 
 // up starts a scenario's cluster and warms it up. Member 0 leads.
 func (c *cluster) up(size float64, volumeBytes int64) {
-	c.volumeBytes, c.flags = volumeBytes, strings.Fields(textSetting("flags", ""))
+	c.volumeBytes, c.flags = volumeBytes, append(c.flags, strings.Fields(textSetting("flags", ""))...)
 	c.bootstrap(int(setting("members", size)))
 	loop(8, func() error {
 		m := c.m[rand.IntN(len(c.m))]

@@ -161,6 +161,8 @@ func (c *cluster) changeColdKeys(bytes, usualRate float64) (delayMax float64) {
 
 // manyKeys times the operations that may grow with the number of keys.
 func manyKeys(c *cluster) {
+	const perTxn = 2500
+	c.flags = []string{fmt.Sprint("--max-txn-ops=", perTxn), fmt.Sprint("--quota-backend-bytes=", 8<<30)}
 	c.up(1, onVolumes)
 	m, keys := c.m[0], int(setting("keys", 2e6))
 	step := func(name string, work func()) {
@@ -171,7 +173,11 @@ func manyKeys(c *cluster) {
 		status := must(os.ReadFile(fmt.Sprint("/proc/", m.process.Load().Pid, "/status")))
 		report(name+": peak resident kB", "%s", regexp.MustCompile(`VmHWM:\s*(\d+)`).FindSubmatch(status)[1])
 	}
-	step("fill", func() { m.fill(keys, 16) })
+	ascending := make([]int, keys)
+	for i := range ascending {
+		ascending[i] = i
+	}
+	step("import in key order", func() { m.write(ascending, perTxn, 16) })
 	report("size: MB", "%d", m.status().GetDbSize()/1e6)
 	c.reboot(0)
 	step("1,000 reads", func() {
@@ -179,6 +185,7 @@ func manyKeys(c *cluster) {
 			check(m.get(key(rand.IntN(keys))))
 		}
 	})
+	step("100,000 random updates", func() { m.write(rand.Perm(keys)[:min(keys, 1e5)], 125, 16) })
 	for i, name := range []string{"first page", "second page"} {
 		step(name+" with its count", func() {
 			must(m.Range(within(3600), &pb.RangeRequest{Key: []byte(key(500 * i)), RangeEnd: []byte(key(keys)), Limit: 500}))

@@ -82,7 +82,12 @@ func (c *stubs) saveSnapshot() (size float64) {
 
 // fill writes the keys 0 to count-1 in random order.
 func (c *stubs) fill(count, size int) {
-	batches := slices.Collect(slices.Chunk(rand.Perm(count), min(125, 500000/size)))
+	c.write(rand.Perm(count), min(125, 500000/size), size)
+}
+
+// write puts the keys with these numbers, in transactions of the given length.
+func (c *stubs) write(keys []int, perTxn, size int) {
+	batches := slices.Collect(slices.Chunk(keys, perTxn))
 	var next atomic.Int64
 	var failed atomic.Bool
 	var writers sync.WaitGroup
