@@ -7,6 +7,10 @@ import io.balsa.kv.testkit.process.FreePorts;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.server.RaftAdmin;
 import io.balsa.raft.server.RaftServer;
+import io.balsa.raft.transport.netty.NettyNetwork;
+import io.balsa.raft.transport.netty.PeerIdentity;
+import io.balsa.raft.transport.netty.tls.ReloadingTls;
+import io.balsa.raft.transport.netty.tls.TlsSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,9 +22,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Over TCP, a host returns to the time when it was alone. Neither its directory nor its seeds name the others. */
 @Timeout(120)
@@ -32,14 +37,18 @@ class RolledBackHostTest {
   private final List<RaftServer> servers = new ArrayList<>();
 
   @TempDir private Path dir;
+  private boolean usesTls;
 
   @AfterEach
   void closeAll() {
     servers.parallelStream().forEach(RaftServer::close);
   }
 
-  @Test
-  void yieldsToTheHostsThatWereAddedLater() throws IOException {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void yieldsToTheHostsThatWereAddedLater(boolean tls) throws Exception {
+    usesTls = tls;
+    Certificates.write(dir, "n1", "n2", "n3");
     try (RaftServer alone = start(1, "n1")) {
       alone.admin().bootstrap();
       alone.admin().setReplicas(1);
@@ -86,10 +95,20 @@ class RolledBackHostTest {
                     .electionTimeout(Duration.ofMillis(300))
                     .heartbeatInterval(Duration.ofMillis(30))
                     .build())
+            .network(usesTls ? tlsOf("n" + host) : new NettyNetwork())
             .refillEmptyDirectory()
             .start();
     servers.add(server);
     return server;
+  }
+
+  private NettyNetwork tlsOf(String name) {
+    TlsSettings files =
+        TlsSettings.builder()
+            .certificate(dir.resolve(name + ".pem"), dir.resolve(name + ".key"))
+            .trustedAuthorities(dir.resolve("ca.pem"))
+            .build();
+    return NettyNetwork.tls(ReloadingTls.load(files), PeerIdentity.commonName());
   }
 
   private String endpoint(int host) {

@@ -7,10 +7,7 @@ import io.balsa.kv.testkit.process.FreePorts;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.NodeId;
-import io.netty.pkitesting.CertificateBuilder;
-import io.netty.pkitesting.X509Bundle;
 import java.net.InetSocketAddress;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -27,23 +24,7 @@ final class TlsExampleTest {
 
   @Test
   void encryptedCounterReplicates(@TempDir Path dir) throws Exception {
-    X509Bundle authority =
-        new CertificateBuilder()
-            .ecp256()
-            .subject("CN=CA")
-            .setIsCertificateAuthority(true)
-            .buildSelfSigned();
-    Files.writeString(dir.resolve("ca.pem"), authority.getCertificatePEM());
-    for (NodeId node : List.of(N1, N2)) {
-      X509Bundle certificate =
-          new CertificateBuilder()
-              .ecp256()
-              .subject("CN=" + node)
-              .addSanIpAddress("127.0.0.1")
-              .buildIssuedBy(authority);
-      Files.writeString(dir.resolve(node + ".pem"), certificate.getCertificatePEM());
-      Files.writeString(dir.resolve(node + ".key"), certificate.getPrivateKeyPEM());
-    }
+    Certificates.write(dir, "n1", "n2");
     List<Integer> ports = FreePorts.take(2);
     Map<NodeId, InetSocketAddress> addresses =
         Map.of(

@@ -173,7 +173,7 @@ final class SelfRepair {
       UnknownPeerHandler callers =
           new UnknownPeerHandler() {
             @Override
-            public boolean admits(NodeId node) {
+            public boolean admits(NodeId node, boolean isOfThisCluster) {
               return true;
             }
           };

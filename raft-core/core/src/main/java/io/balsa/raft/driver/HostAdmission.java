@@ -54,6 +54,7 @@ public final class HostAdmission {
   private final Map<NodeId, GroupMessage> received = new ConcurrentHashMap<>();
 
   private volatile long cluster;
+  private volatile Bytes secret = Bytes.EMPTY;
 
   // The following fields are used only on the lane, after the start.
   private final Map<NodeId, Long> warnedAt = new HashMap<>();
@@ -133,6 +134,11 @@ public final class HostAdmission {
 
   public HostIdentity identity() {
     return host.peerSender().identity();
+  }
+
+  /** Returns the secret of the cluster, which is empty until this host belongs to one. */
+  Bytes clusterSecret() {
+    return secret;
   }
 
   /** Returns a future that completes when this host belongs to a cluster. */
@@ -253,6 +259,7 @@ public final class HostAdmission {
 
   /** The groups must know the founders before they receive the first message. */
   private void publish() {
+    secret = state.cluster().map(Cluster::secret).orElse(Bytes.EMPTY);
     host.peerSender().setIdentity(state.identity());
     Input.Identified now =
         new Input.Identified(

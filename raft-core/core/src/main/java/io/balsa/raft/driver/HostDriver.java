@@ -3,6 +3,7 @@ package io.balsa.raft.driver;
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.message.Message.ProposeRejected;
 import io.balsa.raft.message.Message.ProposeRequest;
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.InvalidConfigException;
@@ -525,6 +526,11 @@ public final class HostDriver implements AutoCloseable {
     @Override
     public HostIdentity identity() {
       return admission.identity();
+    }
+
+    @Override
+    public Bytes clusterSecret() {
+      return admission.clusterSecret();
     }
 
     @Override

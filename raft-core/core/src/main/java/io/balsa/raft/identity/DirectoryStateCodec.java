@@ -47,6 +47,7 @@ public final class DirectoryStateCodec {
         out.writeUTF(host.value());
         out.writeLong(state.proposal().map(cluster -> cluster.founders().get(host)).orElse(0L));
       }
+      out.write(state.proposal().map(Cluster::secret).orElse(Bytes.EMPTY).toByteArray());
     } catch (IOException e) {
       throw new AssertionError("writing to memory can't fail", e);
     }
@@ -75,12 +76,18 @@ public final class DirectoryStateCodec {
       SortedSet<NodeId> hosts = new TreeSet<>(founders.keySet());
       founders.values().removeIf(absent -> absent == 0);
       Optional<Cluster> proposal =
-          id == 0 ? Optional.empty() : Optional.of(new Cluster(id, founders));
+          id == 0 ? Optional.empty() : Optional.of(new Cluster(id, readSecret(in), founders));
       return new DirectoryState(
           node, directory, origin, hosts, promised, accepted, proposal, isDecided);
     } catch (IOException e) {
       throw new IllegalArgumentException("the identity is truncated", e);
     }
+  }
+
+  private static Bytes readSecret(DataInputStream in) throws IOException {
+    byte[] secret = new byte[Cluster.SECRET_BYTES];
+    in.readFully(secret);
+    return Bytes.wrap(secret);
   }
 
   /** Like {@link #decode}, for the bytes of a log. Throws a {@link StorageException} instead. */

@@ -175,6 +175,14 @@ public interface Transport extends AutoCloseable {
     }
 
     /**
+     * Returns 32 random bytes that all hosts of the cluster share and that no client receives, or none before the bootstrap.
+     * With them, a transport can recognize a host that its own data doesn't name (decision 85). Never log them.
+     */
+    default Bytes clusterSecret() {
+      return Bytes.EMPTY;
+    }
+
+    /**
      * Reports that a connection to the peer was closed and that the peer refused a new one. The peer has probably
      * stopped, but may still be running.
      */

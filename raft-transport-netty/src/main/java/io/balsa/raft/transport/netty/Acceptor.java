@@ -2,6 +2,7 @@ package io.balsa.raft.transport.netty;
 
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.transport.netty.Handshake.Caller;
+import io.balsa.raft.transport.netty.wire.proto.Hello;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import java.net.InetAddress;
@@ -30,9 +31,6 @@ final class Acceptor {
 
   /** A host with this many peers admits no further node that its peers don't know. */
   private static final int INTRODUCED_PEERS_MAX = 256;
-
-  /** Stands in if the application has set no handler. */
-  record NoHandler() implements UnknownPeerHandler {}
 
   private final ConnectionSettings settings;
   private final Map<NodeId, Peer> peers;
@@ -75,7 +73,7 @@ final class Acceptor {
    * Returns whether the node is a peer, or becomes one: because the other peers know it as a member, or because it
    * may introduce itself.
    */
-  boolean isKnown(NodeId node, String claimedEndpoint, long claimedCluster) {
+  boolean isKnown(NodeId node, Hello hello, Channel channel) {
     if (peers.containsKey(node)) {
       return true;
     }
@@ -90,9 +88,11 @@ final class Acceptor {
       addPeer.accept(node, endpoint.get());
       return true;
     }
+    String claimedEndpoint = hello.getEndpoint();
     if (Endpoint.find(claimedEndpoint).isEmpty()
         || peers.size() >= INTRODUCED_PEERS_MAX
-        || !mayIntroduceItself(node, claimedCluster)) {
+        || settings.security().checkIdentity(channel, node).isPresent()
+        || !mayIntroduceItself(node, hello)) {
       return false;
     }
     log.info("{}: accepting {} at {}, which may be a new member", self, node, claimedEndpoint);
@@ -101,19 +101,18 @@ final class Acceptor {
     return true;
   }
 
-  /**
-   * This host may have been rolled back to before the node was added, and only the node's messages can show this (decision 85).
-   * Without a {@link PeerIdentity}, each caller can already act as any member. With one, an unknown name may be that of a client,
-   * even if this host doesn't serve clients yet.
-   */
-  private boolean mayIntroduceItself(NodeId node, long claimedCluster) {
-    if (!(settings.unknownPeers() instanceof NoHandler)) {
-      return clients.handler().isEmpty() && settings.unknownPeers().admits(node);
-    }
-    return settings.security().identity().isEmpty()
-        && claimedCluster != 0
-        && claimedCluster == settings.handshake().cluster().getAsLong()
-        && !removed.contains(node);
+  /** This host may have been rolled back to before the node was added, and only the node's messages can show this (decision 85). */
+  private boolean mayIntroduceItself(NodeId node, Hello hello) {
+    boolean isHost = !removed.contains(node) && isHostOfThisCluster(hello);
+    return (isHost || clients.handler().isEmpty()) && settings.unknownPeers().admits(node, isHost);
+  }
+
+  /** Without a {@link PeerIdentity}, each caller can already act as any member. With one, an unknown name may be that of a client. */
+  private boolean isHostOfThisCluster(Hello hello) {
+    return hello.getCluster() != 0
+        && hello.getCluster() == settings.deliveries().cluster()
+        && (settings.security().identity().isEmpty()
+            || HostProof.isValid(hello, settings.deliveries().clusterSecret()));
   }
 
   /**

@@ -198,7 +198,7 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
             .handshake()
             .checkHello(
                 hello,
-                node -> acceptor.isKnown(node, hello.getEndpoint(), hello.getCluster()),
+                node -> acceptor.isKnown(node, hello, context.channel()),
                 settings.unknownPeers()::wasRemoved);
     if (refusal.isPresent()) {
       refuse(context, hello, refusal.get());

@@ -58,6 +58,11 @@ final class InboundDelivery {
     return host == null ? 0 : host.identity().cluster();
   }
 
+  Bytes clusterSecret() {
+    Inbound host = inbound;
+    return host == null ? Bytes.EMPTY : host.clusterSecret();
+  }
+
   void peerUnreachable(NodeId peer) {
     deliver(host -> host.onPeerUnreachable(peer), "the failure of", peer);
   }

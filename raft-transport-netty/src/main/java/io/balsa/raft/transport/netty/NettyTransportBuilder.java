@@ -31,7 +31,7 @@ public final class NettyTransportBuilder {
   private Compression compression = Compression.AUTO;
   private SocketTypes sockets = SocketTypes.best();
   private HostResolver resolver = InetAddress::getByName;
-  private UnknownPeerHandler unknownPeers = new Acceptor.NoHandler();
+  private UnknownPeerHandler unknownPeers = new UnknownPeerHandler() {};
   private @Nullable TlsContexts tls;
   private TlsMode tlsMode = TlsMode.REQUIRE;
   private @Nullable PeerIdentity identity;

@@ -48,10 +48,12 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter {
     String endpoint = settings.endpoints().get(settings.config().self());
     var hello =
         settings.handshake().hello(owner.peer(), owner.purpose(), endpoint).toBuilder()
-            .setLivenessTimeoutMillis((int) settings.config().livenessTimeout().toMillis())
-            .build();
+            .setLivenessTimeoutMillis((int) settings.config().livenessTimeout().toMillis());
+    if (settings.security().tls().isPresent()) {
+      hello.setHostProof(HostProof.of(settings.deliveries().clusterSecret(), hello.getSender()));
+    }
     context
-        .writeAndFlush(FrameLayout.frame(context.alloc(), FrameType.HELLO, hello))
+        .writeAndFlush(FrameLayout.frame(context.alloc(), FrameType.HELLO, hello.build()))
         .addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
     Duration timeout = settings.config().handshakeTimeout();
     deadline =

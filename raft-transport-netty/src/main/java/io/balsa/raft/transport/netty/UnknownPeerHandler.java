@@ -22,13 +22,13 @@ public interface UnknownPeerHandler {
   /**
    * Returns whether to accept a node of the same cluster id that neither this host nor its peers know. This host reaches
    * it at the endpoint from the node's own membership. A host that has missed a change of the membership can then
-   * follow a leader that was added meanwhile, even if it reaches none of the members that it knows. Not called while the
-   * transport serves clients.
+   * follow a leader that was added meanwhile, and a host that was rolled back learns this.
    *
-   * <p>A transport without a handler accepts the nodes whose directories belong to its cluster, unless it has a {@link PeerIdentity}.
+   * @param isOfThisCluster whether the node's directory belongs to the same cluster as this host's; false while either is blank. With a
+   *     {@link PeerIdentity}, the node has proved this. A transport that serves clients refuses all other nodes without this call
    */
-  default boolean admits(NodeId node) {
-    return false;
+  default boolean admits(NodeId node, boolean isOfThisCluster) {
+    return isOfThisCluster;
   }
 
   /** Called each time a peer refuses this host because this host was removed from the cluster permanently. */

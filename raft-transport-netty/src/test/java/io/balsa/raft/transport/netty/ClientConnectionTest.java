@@ -3,6 +3,7 @@ package io.balsa.raft.transport.netty;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.NodeId;
@@ -27,6 +28,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Connections of clients: what they can do, and their limits. */
 @Timeout(60)
@@ -187,7 +190,7 @@ final class ClientConnectionTest {
     builder.unknownPeerHandler(
         new UnknownPeerHandler() {
           @Override
-          public boolean admits(NodeId node) {
+          public boolean admits(NodeId node, boolean isOfThisCluster) {
             return true;
           }
         });
@@ -207,28 +210,53 @@ final class ClientConnectionTest {
     assertThat(refusalOf("b", 7)).contains("isn't a member");
   }
 
-  @Test
-  void certificateOfClientMakesNoPeerEvenBeforeClientsAreServed(@TempDir Path directory)
+  @ParameterizedTest
+  @CsvSource({
+    "secret, secret, b, true",
+    "secret, guess, b, false",
+    "secret, '', b, false",
+    "'', '', b, false",
+    "secret, secret, app, false"
+  })
+  void withPeerIdentityStrangerNeedsTheSecretAndItsOwnCertificate(
+      String secret,
+      String strangersSecret,
+      String certificate,
+      boolean isAdmitted,
+      @TempDir Path directory)
       throws Exception {
     TestAuthority ca = new TestAuthority(directory, "ca");
     builder
         .tls(ReloadingTls.load(ca.settings(ca.issue("a")).build()))
         .peerIdentity(PeerIdentity.commonName());
-    inbound.setIdentity(new HostIdentity(7, 7));
-    InetSocketAddress address = start().localAddress().orElseThrow();
-    NodeId name = NodeId.of("app");
-    try (NettyTransport app =
+    host = builder.build();
+    host.start(new HostWithSecret(Bytes.utf8(secret)));
+    NodeId name = NodeId.of("b");
+    try (NettyTransport stranger =
         NettyTransport.builder(name)
             .bind(new InetSocketAddress("127.0.0.1", 0))
-            .tls(ReloadingTls.load(ca.settings(ca.issue("app")).build()))
+            .tls(ReloadingTls.load(ca.settings(ca.issue(certificate)).build()))
             .build()) {
-      app.setEndpoint(name, "127.0.0.1:9");
-      app.setPeer(A, address);
-      app.start(inbound);
-      assertThatThrownBy(app.request(A, HI, Duration.ofSeconds(30))::join)
-          .hasMessageContaining("isn't a member");
-      assertThat(host.stats().peers()).isEmpty();
+      stranger.setEndpoint(name, "127.0.0.1:9");
+      stranger.setPeer(A, host.localAddress().orElseThrow());
+      stranger.start(new HostWithSecret(Bytes.utf8(strangersSecret)));
+      assertThatThrownBy(stranger.request(A, HI, Duration.ofSeconds(30))::join)
+          .hasMessageContaining(isAdmitted ? "handler" : "isn't a member");
+      assertThat(host.stats().peers()).hasSize(isAdmitted ? 1 : 0);
     }
+  }
+
+  private record HostWithSecret(Bytes clusterSecret) implements Transport.Inbound {
+    @Override
+    public HostIdentity identity() {
+      return new HostIdentity(7, 7);
+    }
+
+    @Override
+    public void onMessages(NodeId from, List<GroupMessage> messages) {}
+
+    @Override
+    public void onPeerUnreachable(NodeId peer) {}
   }
 
   private String refusalOf(String node, long cluster) throws IOException {

@@ -22,7 +22,7 @@ public final class UnknownPeers implements UnknownPeerHandler {
   }
 
   @Override
-  public boolean admits(NodeId node) {
+  public boolean admits(NodeId node, boolean isOfThisCluster) {
     return service.isDone() && service.join().admits(node);
   }
 

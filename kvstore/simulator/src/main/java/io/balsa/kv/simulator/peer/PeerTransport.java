@@ -100,7 +100,7 @@ final class PeerTransport implements Transport, PeerPort.Connections {
         return connect(node, known.get(node));
       }
     }
-    if (claimed == null || !unknownPeers.admits(node)) {
+    if (claimed == null || !unknownPeers.admits(node, /* isOfThisCluster= */ false)) {
       return null;
     }
     process.world().reached("unknown peer admitted");

@@ -1,5 +1,6 @@
 package io.balsa.raft.protocol.bootstrap;
 
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.RaftConfig.BootstrapQuorum;
@@ -130,7 +131,13 @@ public final class Bootstrap {
     }
     SortedMap<NodeId, Long> founders = new TreeMap<>();
     present.forEach(host -> founders.put(host.node(), host.directory()));
-    return own.accepting(latest.proposal().orElseGet(() -> new Cluster(newId(random), founders)));
+    return own.accepting(latest.proposal().orElseGet(() -> newCluster(founders)));
+  }
+
+  private Cluster newCluster(SortedMap<NodeId, Long> founders) {
+    byte[] secret = new byte[Cluster.SECRET_BYTES];
+    random.nextBytes(secret);
+    return new Cluster(newId(random), Bytes.wrap(secret), founders);
   }
 
   private DirectoryState decide(DirectoryState own, long now) {

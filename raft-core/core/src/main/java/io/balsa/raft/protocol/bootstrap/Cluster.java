@@ -1,5 +1,6 @@
 package io.balsa.raft.protocol.bootstrap;
 
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.NodeId;
 import java.util.Collections;
@@ -10,9 +11,12 @@ import java.util.TreeMap;
  * The result of a cluster's bootstrap.
  *
  * @param id random, and never 0
+ * @param secret random, and known only to the hosts. Unlike the id, it appears in no log and no response to a client
  * @param founders the directory ids of the hosts that took part in the bootstrap
  */
-public record Cluster(long id, SortedMap<NodeId, Long> founders) {
+public record Cluster(long id, Bytes secret, SortedMap<NodeId, Long> founders) {
+  public static final int SECRET_BYTES = 32;
+
   public Cluster {
     founders = Collections.unmodifiableSortedMap(new TreeMap<>(founders));
   }

@@ -2,6 +2,7 @@ package io.balsa.raft.server.host;
 
 import io.balsa.raft.lifecycle.QuorumProbe;
 import io.balsa.raft.message.GroupMessage;
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.spi.Transport;
@@ -34,6 +35,11 @@ record ProbedInbound(Transport.Inbound host, Map<Long, QuorumProbe> probes, Abst
   @Override
   public HostIdentity identity() {
     return host.identity();
+  }
+
+  @Override
+  public Bytes clusterSecret() {
+    return host.clusterSecret();
   }
 
   @Override
