@@ -316,7 +316,7 @@ public sealed interface Message {
    * The identity of a host, and its part in the bootstrap of the cluster. A host that belongs to no cluster sends only this
    * message.
    *
-   * @param state the same bytes that the sender has stored with {@code LogStore.writeIdentity}
+   * @param state the same bytes that the sender has stored with {@code LogStore.writeIdentity}, including the cluster's secret
    */
   record Introduction(Bytes state) implements Message {
     /** Returns 0, because this message belongs to no group. */

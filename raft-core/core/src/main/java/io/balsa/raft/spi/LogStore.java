@@ -31,7 +31,7 @@ public interface LogStore extends AutoCloseable {
 
   /**
    * Replaces the bytes that name the node, the directory and the cluster to which this log belongs. The change must be atomic,
-   * and durable on return. The bytes must be lost if the log is, and only then.
+   * and durable on return. The bytes must be lost if the log is, and only then. They contain a secret, so never log them.
    *
    * <p>Called a few times in the life of the store, on one thread at a time, and concurrently with all other methods.
    *

@@ -159,7 +159,7 @@ public final class NettyTransportBuilder {
     return this;
   }
 
-  /** Sets the handler for hosts that aren't peers. By default, their connections and queries are refused. */
+  /** Sets the handler for hosts that aren't peers. By default, only those of the same cluster may connect, and queries are refused. */
   public NettyTransportBuilder unknownPeerHandler(UnknownPeerHandler handler) {
     unknownPeers = handler;
     return this;

@@ -3,6 +3,8 @@ package io.balsa.raft.protocol.bootstrap;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.NodeId;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.Collections;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -19,6 +21,23 @@ public record Cluster(long id, Bytes secret, SortedMap<NodeId, Long> founders) {
 
   public Cluster {
     founders = Collections.unmodifiableSortedMap(new TreeMap<>(founders));
+  }
+
+  /**
+   * Returns the cluster of a copy. All copies derive the same secret without a message, and it doesn't reveal the original's.
+   * A repetition after a crash changes nothing.
+   */
+  Cluster forkedAs(long forkId) {
+    if (forkId == id) {
+      return this;
+    }
+    try {
+      MessageDigest hash = MessageDigest.getInstance("SHA-256");
+      hash.update(Bytes.utf8(HostIdentity.format(forkId)).toByteArray());
+      return new Cluster(forkId, Bytes.wrap(hash.digest(secret.toByteArray())), founders);
+    } catch (NoSuchAlgorithmException e) {
+      throw new AssertionError("every JVM has SHA-256", e);
+    }
   }
 
   @Override

@@ -58,8 +58,7 @@ public record DirectoryState(
 
   /** Returns this decided directory as a part of a copy of its cluster, which has another id. */
   public DirectoryState forkedAs(long id) {
-    Optional<Cluster> copy =
-        cluster().map(original -> new Cluster(id, original.secret(), original.founders()));
+    Optional<Cluster> copy = cluster().map(original -> original.forkedAs(id));
     return new DirectoryState(node, directory, origin, hosts, promised, accepted, copy, isDecided);
   }
 

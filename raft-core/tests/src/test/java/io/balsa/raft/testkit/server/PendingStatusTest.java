@@ -32,7 +32,7 @@ final class PendingStatusTest {
         .anyMatch(line -> line.contains("the disk is full"));
   }
 
-  /** A host refuses unknown callers, which could be clients, and no host that it knows is left to introduce the new one. */
+  /** The simulated transport can't answer unknown callers, and no known host is left to introduce the new one. */
   @Test
   void statusNamesTheSeedThatAReturningHostNeedsForAMajority() {
     servers.install();
