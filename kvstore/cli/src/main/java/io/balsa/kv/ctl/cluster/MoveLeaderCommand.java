@@ -17,7 +17,10 @@ import picocli.CommandLine.Parameters;
 /** {@code balsactl move-leader}. */
 @Command(name = "move-leader", description = "Transfers the leadership to another member.")
 public final class MoveLeaderCommand implements Callable<Integer> {
-  @Parameters(paramLabel = "MEMBER", description = "Id of the new leader.")
+  @Parameters(
+      paramLabel = "MEMBER",
+      description =
+          "Id of the new leader, as in 'member list'. It then leads regardless of priorities and distances.")
   private String member = "";
 
   @Mixin private Client client = new Client();
