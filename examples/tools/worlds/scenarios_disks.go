@@ -186,9 +186,12 @@ func manyKeys(c *cluster) {
 		}
 	})
 	step("100,000 random updates", func() { m.write(rand.Perm(keys)[:min(keys, 1e5)], 125, 16) })
-	for i, name := range []string{"first page", "second page"} {
+	page := &pb.RangeRequest{Key: []byte(key(0)), RangeEnd: []byte(key(keys)), Limit: 500}
+	for _, name := range []string{"first page", "second page"} {
 		step(name+" with its count", func() {
-			must(m.Range(within(3600), &pb.RangeRequest{Key: []byte(key(500 * i)), RangeEnd: []byte(key(keys)), Limit: 500}))
+			response := must(m.Range(within(3600), page))
+			// A list continues like this in Kubernetes.
+			page.Key, page.Revision = append(response.Kvs[len(response.Kvs)-1].Key, 0), response.Header.Revision
 		})
 	}
 	step("hash", func() { must(m.HashKV(within(3600), &pb.HashKVRequest{})) })
