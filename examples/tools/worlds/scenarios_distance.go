@@ -52,7 +52,7 @@ func farUpload(c *cluster) {
 	gets := steady(10, far.gets)
 	mbPerSecond := loop(32, far.puts(1e5)).end(4).rate() / 10
 	report("100 kB, 32 in flight: MB/s", "%.1f", mbPerSecond)
-	report(farUploadRow, "%.0f", 1e3/mbPerSecond)
+	report(farUploadRow, "%.2f", 1e3/mbPerSecond)
 	gets.end(0).report("reads on that connection")
 	report("best round trip: MB", "%.2f", c.sites[clientSite].to[0].mostMB())
 	report("4 kB, 256 in flight: puts/s", "%.0f", loop(256, far.puts(4000)).end(4).rate())
