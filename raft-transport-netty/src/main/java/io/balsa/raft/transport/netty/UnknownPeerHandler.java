@@ -24,7 +24,8 @@ public interface UnknownPeerHandler {
    * it at the endpoint from the node's own membership. A host that has missed a change of the membership can then
    * follow a leader that was added meanwhile, and a host that was rolled back learns this.
    *
-   * @param isOfThisCluster whether the node's directory belongs to the same cluster as this host's; false while either is blank. With a
+   * @param isOfThisCluster whether the node's directory belongs to the same cluster as this host's; false while either is blank, and after
+   *     {@link NettyTransport#removePeer}. With a
    *     {@link PeerIdentity}, the node has proved this. A transport that serves clients refuses all other nodes without this call
    */
   default boolean admits(NodeId node, boolean isOfThisCluster) {

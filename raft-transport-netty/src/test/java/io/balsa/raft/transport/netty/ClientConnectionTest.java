@@ -212,15 +212,17 @@ final class ClientConnectionTest {
 
   @ParameterizedTest
   @CsvSource({
-    "secret, secret, b, true",
-    "secret, guess, b, false",
-    "secret, '', b, false",
-    "'', '', b, false",
-    "secret, secret, app, false"
+    "secret, secret, host-b, host-b, true",
+    "secret, guess, host-b, host-b, false",
+    "secret, '', host-b, host-b, false",
+    "'', '', host-b, host-b, false",
+    "secret, secret, host-b, app, false",
+    "secret, secret, app, app, false"
   })
   void withPeerIdentityStrangerNeedsTheSecretAndItsOwnCertificate(
       String secret,
       String strangersSecret,
+      String claimedName,
       String certificate,
       boolean isAdmitted,
       @TempDir Path directory)
@@ -228,10 +230,13 @@ final class ClientConnectionTest {
     TestAuthority ca = new TestAuthority(directory, "ca");
     builder
         .tls(ReloadingTls.load(ca.settings(ca.issue("a")).build()))
-        .peerIdentity(PeerIdentity.commonName());
+        .peerIdentity(
+            (presented, node) ->
+                node.value().startsWith("host-")
+                    && PeerIdentity.commonName().matches(presented, node));
     host = builder.build();
     host.start(new HostWithSecret(Bytes.utf8(secret)));
-    NodeId name = NodeId.of("b");
+    NodeId name = NodeId.of(claimedName);
     try (NettyTransport stranger =
         NettyTransport.builder(name)
             .bind(new InetSocketAddress("127.0.0.1", 0))
