@@ -1,0 +1,25 @@
+package io.balsa.raft.spi;
+
+import io.balsa.raft.model.Bytes;
+import java.time.Instant;
+
+/**
+ * Tells a state machine about the command that it is applying, and takes that command's events. All answers come from
+ * the log, so they are the same on every replica and in every replay.
+ *
+ * <p>Use it only on the apply thread, while applying a command or the end of a session. At any other time, such as in a
+ * query, its methods throw an {@link IllegalStateException}.
+ */
+public interface CommandContext {
+  /** Returns the time of day at which the leader appended the command. */
+  Instant time();
+
+  /** Returns the group's finalized {@link StateMachine#version} at the command's position in the log. */
+  int version();
+
+  /** Returns the id of the session that has sent the command, or 0 for a command without a session. */
+  long session();
+
+  /** Publishes an event to the subscribers of the key and of its prefixes. A refused command publishes nothing. */
+  void publish(Bytes key, Bytes value);
+}
