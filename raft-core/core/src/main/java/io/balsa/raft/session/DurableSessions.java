@@ -55,7 +55,9 @@ final class DurableSessions<R> extends SessionStateMachine<R>
       throw new IllegalStateException(
           "a write is unfinished: open the state machine and wrap it again");
     }
-    return durable.lastApplied();
+    EntryId last = durable.lastApplied();
+    current.onLoaded(last);
+    return last;
   }
 
   @Override
@@ -72,6 +74,7 @@ final class DurableSessions<R> extends SessionStateMachine<R>
   public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
     durable.restore(meta, snapshot);
     table = journal.load();
+    current.onLoaded(meta.last());
     changeListener.run();
   }
 

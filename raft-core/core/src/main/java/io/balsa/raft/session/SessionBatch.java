@@ -28,6 +28,7 @@ final class SessionBatch<R> {
   private final SessionTable table;
   private final StateMachine<R> stateMachine;
   private final ResultCodec<R> codec;
+  private final CurrentCommand current;
 
   private final List<Collected> collected = new ArrayList<>();
   private final Set<Long> collectedSessions = new HashSet<>();
@@ -49,11 +50,13 @@ final class SessionBatch<R> {
       SessionTable table,
       StateMachine<R> stateMachine,
       ResultCodec<R> codec,
+      CurrentCommand current,
       Consumer<SessionResult<R>> receiver,
       Runnable onProgress) {
     this.table = table;
     this.stateMachine = stateMachine;
     this.codec = codec;
+    this.current = current;
     this.receiver = receiver;
     this.onProgress = onProgress;
   }
@@ -91,7 +94,7 @@ final class SessionBatch<R> {
       collect(position, entry, withoutSession);
     } else if (command instanceof SessionCommand.Open open) {
       boolean isOpen = table.open(entry.index(), open);
-      notifyEnded();
+      notifyEnded(entry);
       deliver(
           position,
           isOpen
@@ -100,11 +103,11 @@ final class SessionBatch<R> {
     } else if (command instanceof SessionCommand.KeepAlive keepAlive) {
       long session = flushIfCollected(keepAlive.header().session());
       deliver(position, result(table.keepAlive(keepAlive.header()), session));
-      notifyEnded();
+      notifyEnded(entry);
     } else if (command instanceof SessionCommand.Close close) {
       long session = flushIfCollected(close.header().session());
       deliver(position, result(table.close(close.header()), session));
-      notifyEnded();
+      notifyEnded(entry);
     }
   }
 
@@ -122,7 +125,7 @@ final class SessionBatch<R> {
   private void applyNumbered(int position, Entry entry, SessionCommand.Numbered numbered) {
     long session = flushIfCollected(numbered.header().session());
     DuplicateCheck check = table.check(numbered.header(), numbered.number());
-    notifyEnded();
+    notifyEnded(entry);
     if (check == DuplicateCheck.APPLY) {
       Entry command = entry.withPayload(numbered.command());
       collected.add(new Collected(position, command, session, numbered.number(), table.logTime()));
@@ -158,11 +161,14 @@ final class SessionBatch<R> {
   }
 
   /** Tells the state machine which sessions the current entry has ended, after all earlier commands. */
-  private void notifyEnded() {
+  private void notifyEnded(Entry entry) {
     List<Long> ended = table.takeEnded();
     if (!ended.isEmpty() && stateMachine instanceof SessionListener listener) {
       flushAll();
-      call(() -> ended.forEach(listener::onSessionEnded), () -> "the end of a session");
+      for (long session : ended) {
+        current.begin(entry, session);
+        call(() -> listener.onSessionEnded(session), () -> "the end of a session");
+      }
     }
   }
 
@@ -178,6 +184,7 @@ final class SessionBatch<R> {
       entries.add(command.entry());
     }
     Collector outcomes = new Collector();
+    outcomes.beginNext();
     call(
         () -> stateMachine.applyAll(entries, through, outcomes),
         () -> "entry " + outcomes.nextEntry(through));
@@ -197,6 +204,8 @@ final class SessionBatch<R> {
       throw e instanceof StorageException
           ? new StorageException(description + ": " + e.getMessage(), e)
           : new IllegalStateException(description, e);
+    } finally {
+      current.end();
     }
   }
 
@@ -209,9 +218,19 @@ final class SessionBatch<R> {
       return count < collected.size() ? collected.get(count).entry().id() : through;
     }
 
+    /** Points the context at the first command without an outcome. */
+    void beginNext() {
+      if (count < collected.size()) {
+        current.begin(collected.get(count).entry(), collected.get(count).session());
+      } else {
+        current.end();
+      }
+    }
+
     @Override
     public void add(R result) {
       Collected command = collected.get(count++);
+      beginNext();
       deliver(command.position(), new SessionResult.Applied<>(command.logTime(), result));
       if (command.session() != 0) {
         store(command, CommandOutcome.result(codec.encode(result)));
@@ -226,6 +245,8 @@ final class SessionBatch<R> {
     @Override
     public void refuse(String reason) {
       Collected command = collected.get(count++);
+      current.events().clear();
+      beginNext();
       deliver(command.position(), new SessionResult.Refused<>(command.logTime(), reason));
       if (command.session() != 0) {
         store(command, CommandOutcome.refusal(reason));

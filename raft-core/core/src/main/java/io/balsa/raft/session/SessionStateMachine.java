@@ -46,6 +46,7 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
   private final ResultCodec<R> codec;
   SessionTable table = new SessionTable();
   Runnable changeListener = () -> {};
+  final CurrentCommand current = new CurrentCommand();
 
   /** Throws {@link InvalidConfigException} if the state machine is a {@link DurableStateMachine}; see {@link #of}. */
   public SessionStateMachine(StateMachine<R> stateMachine, ResultCodec<R> codec) {
@@ -57,6 +58,7 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
     }
     this.stateMachine = stateMachine;
     this.codec = codec;
+    stateMachine.attach(current);
   }
 
   /**
@@ -89,6 +91,11 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
   /** Sets a task that runs on the apply thread after each batch of entries and each restore. Call it before the node starts. */
   public void afterChange(Runnable task) {
     changeListener = task;
+  }
+
+  /** Sets the receiver of the events, which are otherwise discarded. Call it before the node starts. */
+  public void publishTo(EventSink sink) {
+    current.publishTo(sink);
   }
 
   /** Returns the wrapped state machine, for queries. */
@@ -135,12 +142,14 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
   @Override
   public void applyAll(List<Entry> commands, EntryId through, Results<SessionResult<R>> results) {
     applyBatch(commands, through, results::add, results::progress);
+    current.onApplied(through);
     changeListener.run();
   }
 
   List<SessionResult<R>> applyAll(List<Entry> commands, EntryId through) {
     List<SessionResult<R>> results = new ArrayList<>();
     applyBatch(commands, through, results::add, () -> {});
+    current.onApplied(through);
     changeListener.run();
     return results;
   }
@@ -150,7 +159,8 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
       EntryId through,
       Consumer<SessionResult<R>> results,
       Runnable onProgress) {
-    new SessionBatch<>(table, stateMachine, codec, results, onProgress).apply(commands, through);
+    new SessionBatch<>(table, stateMachine, codec, current, results, onProgress)
+        .apply(commands, through);
   }
 
   @Override
@@ -180,6 +190,7 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
   public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
     table = SessionTable.readFrom(snapshot);
     stateMachine.restore(meta, snapshot);
+    current.onLoaded(meta.last());
     changeListener.run();
   }
 

@@ -17,7 +17,7 @@ public interface CommandContext {
   /** Returns the group's finalized {@link StateMachine#version} at the command's position in the log. */
   int version();
 
-  /** Returns the id of the session that has sent the command, or 0 for a command without a session. */
+  /** Returns the id of the session that has sent the command, or that has ended; 0 for a command without a session. */
   long session();
 
   /** Publishes an event to the subscribers of the key and of its prefixes. A refused command publishes nothing. */

@@ -29,6 +29,16 @@ import java.util.List;
  * @param <R> the result of a command
  */
 public interface StateMachine<R> {
+  /**
+   * Receives the context of all later commands, which tells their time and takes their events. Keep it in a field. A state
+   * machine that wraps another one must forward the call.
+   *
+   * <p>A {@code RaftServer} or a {@code SessionStateMachine} calls this method before the first command, on the thread that
+   * opens the replica. A {@code RaftNode} alone doesn't. Within {@link #applyAll}, the context describes the first command
+   * that has no result yet.
+   */
+  default void attach(CommandContext context) {}
+
 
   /**
    * Checks a command before it is proposed. If this method throws an exception, the command never reaches the log, and

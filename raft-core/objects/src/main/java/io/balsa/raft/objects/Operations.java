@@ -1,5 +1,7 @@
 package io.balsa.raft.objects;
 
+import java.lang.reflect.Type;
+import java.util.concurrent.ConcurrentHashMap;
 import io.balsa.raft.model.InvalidConfigException;
 import java.lang.reflect.Method;
 import java.util.Arrays;
@@ -7,12 +9,13 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 
-/** The methods of a replicated interface, which its state machine and its callers share. Immutable. */
+/** The methods of a replicated interface, which its state machine and its callers share. Thread-safe. */
 final class Operations<T> {
   private final String name;
   private final Class<T> type;
   private final ValueType.Factory types;
   private final Map<String, Operation> byId = new HashMap<>();
+  private final Map<Type, ValueType> events = new ConcurrentHashMap<>();
 
   /** @throws InvalidConfigException if the interface can't be replicated */
   Operations(String name, Class<T> type, ValueType.Factory types) {
@@ -40,6 +43,11 @@ final class Operations<T> {
 
   ValueType.Factory types() {
     return types;
+  }
+
+  /** @throws InvalidConfigException if the codec doesn't support the topic's events */
+  ValueType eventsOf(Topic<?> topic) {
+    return events.computeIfAbsent(topic.type(), event -> types.of(event, "an event of " + name));
   }
 
   Class<T> type() {

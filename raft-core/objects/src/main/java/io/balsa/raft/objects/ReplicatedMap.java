@@ -42,7 +42,7 @@ public final class ReplicatedMap<K, V> {
       Class<?> key, Class<?> value, Codec codec, int version) {
     return TypedMachine.hosting(
         operations("map", key, value, codec),
-        MapState::new,
+        context -> new MapState<>(),
         version,
         codec instanceof JsonCodec ? 0 : version);
   }

@@ -102,6 +102,18 @@ public final class ReplicatedObject<T> {
    */
   public static <T> Function<Path, StateMachine<Bytes>> hosting(
       Class<T> type, Supplier<? extends T> initial, Codec codec, int version) {
+    return hosting(type, context -> initial.get(), codec, version);
+  }
+
+  /** Like {@link #hosting(Class, Supplier)}, for an object whose constructor takes an {@link ObjectContext}. */
+  public static <T> Function<Path, StateMachine<Bytes>> hosting(
+      Class<T> type, Function<ObjectContext, ? extends T> initial) {
+    return hosting(type, initial, Codec.json(), 0);
+  }
+
+  /** Like {@link #hosting(Class, Supplier, Codec, int)}, for an object whose constructor takes an {@link ObjectContext}. */
+  public static <T> Function<Path, StateMachine<Bytes>> hosting(
+      Class<T> type, Function<ObjectContext, ? extends T> initial, Codec codec, int version) {
     return TypedMachine.hosting(operations(type.getSimpleName(), type, codec), initial, version, 0);
   }
 

@@ -1,5 +1,6 @@
 package io.balsa.raft.objects;
 
+import io.balsa.raft.spi.CommandContext;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.InvalidConfigException;
@@ -16,7 +17,6 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,6 +44,7 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
 
   private final Operations<?> operations;
   private final Savable<Object> object;
+  private final TypedContext context;
   private final ValueType state;
   private final int version;
   private final int versionOfAllCommands;
@@ -58,7 +59,9 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
   /** @throws InvalidConfigException if the state of the object can't be replicated */
   @SuppressWarnings("unchecked") // The codec checks the type of the state.
   private TypedMachine(
-      Operations<?> operations, Object object, int version, int versionOfAllCommands) {
+      Operations<?> operations, Function<ObjectContext, ?> initial, int version, int versionOfAllCommands) {
+    this.context = new TypedContext(operations);
+    Object object = initial.apply(context);
     if (!(object instanceof Savable)) {
       throw new InvalidConfigException(
           object.getClass()
@@ -74,12 +77,12 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
 
   /** Returns the factory for a server. Creates one machine at once, so that an unsuitable state is reported to the caller. */
   static Function<Path, StateMachine<Bytes>> hosting(
-      Operations<?> operations, Supplier<?> initial, int version, int versionOfAllCommands) {
+      Operations<?> operations, Function<ObjectContext, ?> initial, int version, int versionOfAllCommands) {
     if (version < 0) {
       throw new InvalidConfigException("the version must not be negative, but was " + version);
     }
-    var unused = new TypedMachine(operations, initial.get(), version, versionOfAllCommands);
-    return directory -> new TypedMachine(operations, initial.get(), version, versionOfAllCommands);
+    var unused = new TypedMachine(operations, initial, version, versionOfAllCommands);
+    return directory -> new TypedMachine(operations, initial, version, versionOfAllCommands);
   }
 
   /** Throws an {@link IllegalStateException} inside a command or a query. */
@@ -123,6 +126,11 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
     List<Object> arguments = operation.decodeArguments(call);
     arguments.replaceAll(each -> Caller.SELF.equals(each) ? new Caller(call.getSession()) : each);
     return new Invocation(operation, arguments, call.getTerm());
+  }
+
+  @Override
+  public void attach(CommandContext command) {
+    context.attach(command);
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.balsa.raft.storage.rocksdb.state;
 
+import io.balsa.raft.spi.CommandContext;
+import org.jspecify.annotations.Nullable;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
@@ -32,6 +34,7 @@ public abstract class RocksStateMachine<R>
     implements DurableStateMachine<R>, SessionStateMachine.SessionListener, AutoCloseable {
   private final ActiveDatabase<Database> database;
   private final StateWriter writer;
+  private @Nullable CommandContext context;
 
   /** Opens or creates the state with {@link RocksMemory#DEFAULT}. */
   protected RocksStateMachine(Path directory) {
@@ -46,6 +49,24 @@ public abstract class RocksStateMachine<R>
   protected RocksStateMachine(Path directory, RocksMemory memory) {
     this.database = new ActiveDatabase<>(directory, memory::open);
     this.writer = new StateWriter(database, memory);
+  }
+
+  @Override
+  public final void attach(CommandContext value) {
+    context = value;
+  }
+
+  /**
+   * Returns the context of the current command, for example to publish an event.
+   *
+   * @throws IllegalStateException unless a {@code RaftServer} or a {@link SessionStateMachine} runs this state machine
+   */
+  protected final CommandContext context() {
+    if (context == null) {
+      throw new IllegalStateException(
+          "there is no context: use a RaftServer, or wrap the state machine with SessionStateMachine.of");
+    }
+    return context;
   }
 
   /**

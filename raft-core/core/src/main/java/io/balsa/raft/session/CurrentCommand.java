@@ -1,0 +1,102 @@
+package io.balsa.raft.session;
+
+import java.util.List;
+import io.balsa.raft.model.Bytes;
+import java.util.ArrayList;
+import io.balsa.raft.model.Entry;
+import io.balsa.raft.model.EntryId;
+import org.jspecify.annotations.Nullable;
+import io.balsa.raft.spi.CommandContext;
+import java.time.Instant;
+import java.util.Objects;
+import io.balsa.raft.session.EventSink.Published;
+
+/** The command that the wrapped state machine is applying, and the events of its batch. Confined to the apply thread. */
+final class CurrentCommand implements CommandContext {
+  private @Nullable EventSink sink;
+  private @Nullable Entry entry;
+  private long session;
+  private int version;
+
+  /** Detects a call from another thread, whose effect would differ between the replicas. */
+  private @Nullable Thread thread;
+
+  /** The events that the sink hasn't received. They wait here while the disk is too full for their batch. */
+  private final List<Published> events = new ArrayList<>();
+
+  /** The position of the current command's first event in {@link #events}. */
+  private int firstEvent;
+
+  void publishTo(EventSink value) {
+    sink = value;
+  }
+
+  void setVersion(int finalized) {
+    version = finalized;
+  }
+
+  /** Begins a command of a session, or the end of this session. */
+  void begin(Entry next, long itsSession) {
+    entry = next;
+    session = itsSession;
+    thread = Thread.currentThread();
+    firstEvent = events.size();
+  }
+
+  /** Returns a view of the events since {@link #begin}. Clearing it withdraws them. */
+  List<Published> events() {
+    return events.subList(firstEvent, events.size());
+  }
+
+  void end() {
+    entry = null;
+    thread = null;
+  }
+
+  /** Passes the events on. Call it only when queries see the effects of the batch. */
+  void onApplied(EntryId through) {
+    if (sink != null) {
+      sink.onApplied(through, List.copyOf(events));
+    }
+    events.clear();
+  }
+
+  void onLoaded(EntryId through) {
+    if (sink != null) {
+      sink.onLoaded(through);
+    }
+  }
+
+  @Override
+  public Instant time() {
+    return Instant.ofEpochMilli(requireCommand().timeMillis());
+  }
+
+  @Override
+  public int version() {
+    var unused = requireCommand();
+    return version;
+  }
+
+  @Override
+  public long session() {
+    var unused = requireCommand();
+    return session;
+  }
+
+  @Override
+  public void publish(Bytes key, Bytes value) {
+    events.add(
+        new Published(
+            requireCommand().index(), Objects.requireNonNull(key), Objects.requireNonNull(value)));
+  }
+
+  private Entry requireCommand() {
+    Entry current = entry;
+    if (current == null || thread != Thread.currentThread()) {
+      throw new IllegalStateException(
+          "the context is only available within a command or onSessionEnded, on its thread");
+    }
+    return current;
+  }
+}
