@@ -6,7 +6,7 @@ import io.balsa.raft.objects.Query;
 import io.balsa.raft.objects.ReplicatedObject;
 import io.balsa.raft.objects.Savable;
 import io.balsa.raft.server.RaftServer;
-import io.balsa.raft.session.SessionStateMachine.SessionListener;
+import io.balsa.raft.session.SessionListener;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;

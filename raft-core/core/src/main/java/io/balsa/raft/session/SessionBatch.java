@@ -5,7 +5,6 @@ import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.session.SessionStateMachine.ResultCodec;
-import io.balsa.raft.session.SessionStateMachine.SessionListener;
 import io.balsa.raft.spi.StateMachine;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -235,17 +235,6 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
     return stateMachine.describeState();
   }
 
-  /** A wrapped state machine can implement this interface, for example to release the locks of a crashed client. */
-  public interface SessionListener {
-    /**
-     * Changes the state after a session was closed or has expired. Like a command, this happens at the same
-     * position of the log on all replicas, so the same rules apply. Called on the apply thread.
-     *
-     * @param session the {@link RaftSession#id} of the session
-     */
-    void onSessionEnded(long session);
-  }
-
   /**
    * Encodes results, so that a repeated command can return its original result. Called on the apply thread. Equal
    * results must have equal encodings on all nodes. An exception stops the node.

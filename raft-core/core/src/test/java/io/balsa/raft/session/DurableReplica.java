@@ -19,7 +19,7 @@ import java.util.Optional;
 final class DurableReplica
     implements DurableStateMachine<String>,
         DurableStateMachine.SessionRows,
-        SessionStateMachine.SessionListener {
+        SessionListener {
   private final Journal journal = new Journal();
   final Map<Integer, Bytes> rows = new HashMap<>();
   private SessionStateMachine<String> sessions =

@@ -10,7 +10,6 @@ import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.session.SessionStateMachine.ResultCodec;
-import io.balsa.raft.session.SessionStateMachine.SessionListener;
 import io.balsa.raft.spi.DurableStateMachine;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;

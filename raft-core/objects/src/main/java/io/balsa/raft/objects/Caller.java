@@ -12,7 +12,7 @@ package io.balsa.raft.objects;
  * jobs.sync().take(Caller.SELF);
  * }</pre>
  *
- * <p>If the object implements {@link io.balsa.raft.session.SessionStateMachine.SessionListener}, it learns when a session
+ * <p>If the object implements {@link io.balsa.raft.session.SessionListener}, it learns when a session
  * has ended, and can give the work of a crashed process to others.
  *
  * @param session the id of the session, which is never reused, and never 0

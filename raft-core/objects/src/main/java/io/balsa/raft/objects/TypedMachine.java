@@ -6,7 +6,7 @@ import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.objects.wire.ObjectsWire.MethodCall;
-import io.balsa.raft.session.SessionStateMachine.SessionListener;
+import io.balsa.raft.session.SessionListener;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
 import java.io.DataInputStream;

@@ -12,7 +12,7 @@ import io.balsa.raft.server.RaftClient;
 import io.balsa.raft.server.RaftServer;
 import io.balsa.raft.server.RaftService;
 import io.balsa.raft.session.SessionException;
-import io.balsa.raft.session.SessionStateMachine.SessionListener;
+import io.balsa.raft.session.SessionListener;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

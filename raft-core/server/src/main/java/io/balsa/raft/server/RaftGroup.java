@@ -7,7 +7,7 @@ import io.balsa.raft.server.client.GroupClient;
 import io.balsa.raft.server.spi.SelectiveWakeUp;
 import io.balsa.raft.session.RaftSession;
 import io.balsa.raft.session.SessionException;
-import io.balsa.raft.session.SessionStateMachine.SessionListener;
+import io.balsa.raft.session.SessionListener;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;

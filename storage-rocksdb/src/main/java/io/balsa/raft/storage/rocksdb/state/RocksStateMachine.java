@@ -6,6 +6,7 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.session.SessionListener;
 import io.balsa.raft.session.SessionStateMachine;
 import io.balsa.raft.spi.DurableStateMachine;
 import io.balsa.raft.spi.DurableStateMachine.SessionRows;
@@ -31,7 +32,7 @@ import java.util.zip.CRC32C;
  * @param <R> the result of a command
  */
 public abstract class RocksStateMachine<R>
-    implements DurableStateMachine<R>, SessionStateMachine.SessionListener, AutoCloseable {
+    implements DurableStateMachine<R>, SessionListener, AutoCloseable {
   private final ActiveDatabase<Database> database;
   private final StateWriter writer;
   private @Nullable CommandContext context;
