@@ -30,7 +30,7 @@ record ApplyFailure(GroupId group, StateMachine<?> stateMachine, Throwable cause
     boolean isExact = failed.equals(last) || appliesOneByOne();
     return group
         + ": the state machine "
-        + stateMachine.getClass().getName()
+        + stateMachine.describeClass()
         + " failed at entry "
         + failed
         + (isExact ? "" : ", or at a later entry up to " + last)

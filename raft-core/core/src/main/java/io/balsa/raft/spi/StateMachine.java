@@ -1,5 +1,7 @@
 package io.balsa.raft.spi;
 
+import java.util.Optional;
+import java.util.function.LongSupplier;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
@@ -122,6 +124,38 @@ public interface StateMachine<R> {
 
   /** Replaces the state with a snapshot that {@link #capture} produced on any node. {@code meta} describes it. */
   void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException;
+
+  /**
+   * Captures the current state for a comparison with the other replicas of a {@code RaftServer}'s group. By default, returns empty,
+   * and only results and events are compared: equal states can have different snapshots.
+   *
+   * <p>Must be fast, like {@link #capture}. A background thread calls the supplier at most once, while commands continue. The longer both
+   * take, the rarer the comparisons are. If either throws an exception, this comparison omits the state.
+   *
+   * @param version the group's finalized {@link #version}. For the same version, equal states must have equal digests in all releases
+   * @see Digests
+   */
+  default Optional<LongSupplier> captureDigest(int version) {
+    return Optional.empty();
+  }
+
+  /**
+   * Returns the digest of an encoded result. Override this method if equal results can have different bytes. Called for each command,
+   * within {@link Results#add}. Of a refusal, only the fact is compared, and not the reason.
+   */
+  default long digestResult(Bytes result) {
+    return Digests.of(result);
+  }
+
+  /** Like {@link #digestResult}, for the value of an event. Called within {@link CommandContext#publish}. */
+  default long digestEvent(Bytes value) {
+    return Digests.of(value);
+  }
+
+  /** Returns the name of the application's class, for errors. A state machine that wraps another one must forward the call. */
+  default String describeClass() {
+    return getClass().getName();
+  }
 
   /**
    * Describes a command in the simulator's reports. By default, returns printable commands as text, and others as
