@@ -5,7 +5,6 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.objects.Proxies.Encoded;
 import io.balsa.raft.server.RaftClient;
 import io.balsa.raft.server.RaftGroup;
-import io.balsa.raft.session.RaftSession;
 import io.balsa.raft.session.SessionException;
 import io.balsa.raft.spi.StateMachine;
 import java.nio.file.Path;
@@ -45,8 +44,7 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>If a command may have taken effect, its caller can own something without knowing it: a job that was taken by a call
- * without a result would remain assigned to this process until its session ends. Take jobs in a task of
- * {@link #whenever}, whose calls have no timeout. Elsewhere, let the caller choose a key for each request, and store it in
+ * without a result would remain assigned to this process until its session ends. Let the caller choose a key for each request, and store it in
  * the object: {@code take(key, Caller.SELF)}. After a timeout, call the method again with the same key, for which it returns
  * the same job.
  *
@@ -58,7 +56,6 @@ public final class ReplicatedObject<T> {
   private final RaftGroup group;
   private final Proxies<T> proxies;
   private final ChangeListeners listeners;
-  private final Workers workers;
   private final T sync;
 
   /** A call of one method of an object. */
@@ -79,7 +76,6 @@ public final class ReplicatedObject<T> {
     this.group = group;
     this.proxies = new Proxies<>(operations);
     this.listeners = new ChangeListeners(group);
-    this.workers = new Workers(group);
     this.sync = sync(ReadMode.LINEARIZABLE);
   }
 
@@ -162,31 +158,6 @@ public final class ReplicatedObject<T> {
   }
 
   /**
-   * Returns the object for one run of a task, whose calls wait until their outcome is known, or the session has ended. If the
-   * result of a call is lost, the session ends: otherwise, work that the call took would never be done.
-   *
-   * @param afterCommand called when a command has ended
-   */
-  T forTask(Runnable afterCommand) {
-    TaskSession session = new TaskSession(group);
-    return proxies.create(
-        call -> {
-          try {
-            return block(call, () -> send(call, ReadMode.LINEARIZABLE, NO_TIMEOUT, session));
-          } catch (SessionException e) {
-            if (e.reason() == SessionException.Reason.RESULT_EVICTED) {
-              session.end();
-            }
-            throw e;
-          } finally {
-            if (!call.operation().isQuery()) {
-              afterCommand.run();
-            }
-          }
-        });
-  }
-
-  /**
    * Calls a method without blocking: {@code jobs.async(queue -> queue.add("report"))}. The function only selects the method
    * and its arguments. It runs at once, and receives null, 0 or false instead of the result, so process the result in the
    * future: {@code jobs.async(JobQueue::running).thenApply(Set::size)}. Don't call it in a command or a query.
@@ -207,63 +178,6 @@ public final class ReplicatedObject<T> {
     return start(proxies.record(function, false)).thenApply(result -> null);
   }
 
-  /** Returns the commands of an object whose group no server hosts. The simulator of the test kit calls objects in this way. */
-  public static <T> InSessions<T> inSessions(Class<T> type, Codec codec) {
-    return new InSessions<>(new Proxies<>(operations(type.getSimpleName(), type, codec)));
-  }
-
-  /** Calls commands through sessions that the caller manages. Immutable. */
-  public static final class InSessions<T> {
-    private final Proxies<T> proxies;
-
-    private InSessions(Proxies<T> proxies) {
-      this.proxies = proxies;
-    }
-
-    /** Like {@link ReplicatedObject#async}, without a timeout. Throws an {@link IllegalArgumentException} for a query. */
-    public <V> CompletableFuture<V> async(RaftSession<Bytes> session, Call<T, V> call) {
-      Encoded encoded = proxies.record(call, true);
-      if (encoded.operation().isQuery()) {
-        throw new IllegalArgumentException(
-            encoded.operation()
-                + " is a query, and sessions can only propose commands. Use the results of commands,"
-                + " or query the state in the check of the workload");
-      }
-      return decode(encoded, session.propose(encoded.inSession(session.id())));
-    }
-  }
-
-  /**
-   * Repeats a task in this process for as long as a condition is true. The condition is checked now and after each change of
-   * the object. If it is false, a long poll waits for the next change:
-   *
-   * <pre>{@code
-   * jobs.whenever(
-   *     queue -> queue.waiting() > 0,
-   *     queue -> queue.take(Caller.SELF).ifPresent(job -> work(job)));
-   * }</pre>
-   *
-   * <p>The task runs on a thread of its own and may block. If it throws an exception, the exception is logged, and the
-   * task starts again a second later. Call this method once for each task that should run at the same time.
-   *
-   * <p>The calls of the task have no timeout: they wait until their outcome is known, also if the group has lost its
-   * majority for a long time. The task therefore always knows which job it has taken. Call the object that the task
-   * receives, and not {@link #sync()}. If the session ends, calls throw a {@link SessionException},
-   * and the object can give the job to another process; see {@link Caller}.
-   *
-   * <p>The idle workers of this object check the condition one after the other, so one new job usually causes one call of
-   * {@code take} in each process with idle workers.
-   *
-   * <p>When the server or client is closed, a running task has six seconds to finish, and is then interrupted.
-   *
-   * @param condition calls only queries, which are {@link ReadMode#LOCAL}, and becomes false when there is nothing left to do. Other
-   *     processes may react to the same change, so the task must expect to find nothing
-   * @param task receives the object for blocking calls without a timeout
-   */
-  public void whenever(Call<T, Boolean> condition, VoidCall<T> task) {
-    listeners.add(workers.start(this, condition, task)::onChange, Runnable::run);
-  }
-
   /** Returns the object for the queries that follow a change. They have no timeout, because the change isn't reported again. */
   T forListener() {
     return proxies.forQueries(call -> block(call, () -> send(call, ReadMode.LOCAL, NO_TIMEOUT)));
@@ -275,7 +189,7 @@ public final class ReplicatedObject<T> {
    * listener; {@link ReadMode#LOCAL} suffices.
    *
    * <p>A listener is also called after commands that had no effect. If a listener itself calls commands, all listeners are
-   * therefore busy forever: use {@link #whenever} instead.
+   * therefore busy forever.
    */
   public void addListener(Runnable listener) {
     listeners.add(listener);
@@ -314,12 +228,14 @@ public final class ReplicatedObject<T> {
             });
   }
 
-  private static @Nullable Object block(Encoded call, Supplier<CompletableFuture<Bytes>> send)
+  private @Nullable Object block(Encoded call, Supplier<CompletableFuture<Bytes>> send)
       throws Throwable {
     RaftClient.requireMayBlock();
     CompletableFuture<Bytes> result = send.get();
     Bytes encoded;
     try {
+      // Lets virtual time pass in the simulator.
+      var unused = group.client().runtime().await(result, NO_TIMEOUT);
       encoded = result.get();
     } catch (ExecutionException e) {
       throw withOwnStack(Objects.requireNonNullElse(e.getCause(), e));

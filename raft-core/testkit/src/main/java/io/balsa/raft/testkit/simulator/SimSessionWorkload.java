@@ -10,7 +10,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A workload of clients with sessions, for any {@link SessionStateMachine}. For a replicated object, see {@link SimObjectWorkload}.
+ * A workload of clients with sessions, for any {@link SessionStateMachine}.
  *
  * <p>The clients call any node, give up early, and repeat their commands. Some of them stop without closing their session,
  * pause until it has expired, or have a wrong clock. All of this happens in virtual time.
