@@ -14,7 +14,6 @@ module io.balsa.raft.server {
   requires static org.jspecify;
 
   exports io.balsa.raft.server;
-  exports io.balsa.raft.server.spi;
 
   // Protobuf prints messages by reflection.
   opens io.balsa.raft.server.wire to

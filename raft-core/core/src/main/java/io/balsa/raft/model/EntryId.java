@@ -14,6 +14,9 @@ public record EntryId(long term, long index) implements Comparable<EntryId> {
   /** The number of terms in an {@linkplain #epoch epoch}. */
   public static final long TERMS_PER_EPOCH = 1_000_000_000_000L;
 
+  /** The number of terms in a branch of an epoch. Recoveries that don't know of each other begin different branches. */
+  public static final long TERMS_PER_BRANCH = TERMS_PER_EPOCH / 1000;
+
   public EntryId {
     Invariant.check(term >= 0 && index >= 0, "entry id %d@t%d is negative", index, term);
   }

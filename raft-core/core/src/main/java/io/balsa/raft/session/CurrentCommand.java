@@ -1,15 +1,15 @@
 package io.balsa.raft.session;
 
-import java.util.List;
 import io.balsa.raft.model.Bytes;
-import java.util.ArrayList;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
-import org.jspecify.annotations.Nullable;
+import io.balsa.raft.session.EventSink.Published;
 import io.balsa.raft.spi.CommandContext;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
-import io.balsa.raft.session.EventSink.Published;
+import org.jspecify.annotations.Nullable;
 
 /** The command that the wrapped state machine is applying, and the events of its batch. Confined to the apply thread. */
 final class CurrentCommand implements CommandContext {

@@ -75,7 +75,6 @@ final class DurableSessions<R> extends SessionStateMachine<R>
     durable.restore(meta, snapshot);
     table = journal.load();
     current.onLoaded(meta.last());
-    changeListener.run();
   }
 
   @Override

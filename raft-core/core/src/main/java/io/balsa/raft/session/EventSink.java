@@ -1,8 +1,9 @@
 package io.balsa.raft.session;
 
-import java.util.List;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
+import java.util.List;
+
 /** Receives the events that the state machine within a {@link SessionStateMachine} publishes. Called on the apply thread. */
 public interface EventSink {
   /** An event of the log entry at {@code index}. */

@@ -45,7 +45,6 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
   private final StateMachine<R> stateMachine;
   private final ResultCodec<R> codec;
   SessionTable table = new SessionTable();
-  Runnable changeListener = () -> {};
   final CurrentCommand current = new CurrentCommand();
 
   /** Throws {@link InvalidConfigException} if the state machine is a {@link DurableStateMachine}; see {@link #of}. */
@@ -86,11 +85,6 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
    */
   public static Bytes closing(long session) {
     return new SessionCommand.Close(new SessionCommand.Header(session, 0, 0)).encode();
-  }
-
-  /** Sets a task that runs on the apply thread after each batch of entries and each restore. Call it before the node starts. */
-  public void afterChange(Runnable task) {
-    changeListener = task;
   }
 
   /** Sets the receiver of the events, which are otherwise discarded. Call it before the node starts. */
@@ -143,14 +137,12 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
   public void applyAll(List<Entry> commands, EntryId through, Results<SessionResult<R>> results) {
     applyBatch(commands, through, results::add, results::progress);
     current.onApplied(through);
-    changeListener.run();
   }
 
   List<SessionResult<R>> applyAll(List<Entry> commands, EntryId through) {
     List<SessionResult<R>> results = new ArrayList<>();
     applyBatch(commands, through, results::add, () -> {});
     current.onApplied(through);
-    changeListener.run();
     return results;
   }
 
@@ -191,7 +183,6 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
     table = SessionTable.readFrom(snapshot);
     stateMachine.restore(meta, snapshot);
     current.onLoaded(meta.last());
-    changeListener.run();
   }
 
   @Override

@@ -1,7 +1,8 @@
 package io.balsa.raft.spi;
 
-import java.util.zip.CRC32C;
 import io.balsa.raft.model.Bytes;
+import java.util.zip.CRC32C;
+
 /**
  * Computes the digests by which replicas compare their results and states; see {@link StateMachine#captureDigest}. The values are
  * the same in all JVMs and releases. They detect mistakes, not attacks.

@@ -1,7 +1,5 @@
 package io.balsa.raft.spi;
 
-import java.util.Optional;
-import java.util.function.LongSupplier;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
@@ -10,6 +8,8 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.LongSupplier;
 
 /**
  * The replicated state. It must be deterministic: the same entries must produce the same results on every node.
@@ -40,7 +40,6 @@ public interface StateMachine<R> {
    * that has no result yet.
    */
   default void attach(CommandContext context) {}
-
 
   /**
    * Checks a command before it is proposed. If this method throws an exception, the command never reaches the log, and
@@ -96,10 +95,7 @@ public interface StateMachine<R> {
   default void applyAll(List<Entry> commands, EntryId through, Results<R> results) {
     for (Entry command : commands) {
       try {
-        results.add(
-            this instanceof Timed<R> timed
-                ? timed.apply(command)
-                : apply(command.id(), command.payload()));
+        results.add(apply(command.id(), command.payload()));
       } catch (CommandRefusedException e) {
         results.refuse(e.reason());
       } catch (Bytes.OutOfBoundsException | BufferUnderflowException e) {
@@ -173,18 +169,6 @@ public interface StateMachine<R> {
   /** Describes the current state in the simulator's reports. By default, returns "", and the reports show the snapshot. */
   default String describeState() {
     return "";
-  }
-
-  /** A state machine whose commands depend on the time of day, which it takes from {@link Entry#timeMillis}. */
-  interface Timed<R> extends StateMachine<R> {
-    /** Applies one committed command, under the rules of {@link StateMachine#apply}. */
-    R apply(Entry command);
-
-    /** Fails, because the time is missing. A state machine that wraps this one must call {@link #applyAll}. */
-    @Override
-    default R apply(EntryId id, Bytes command) {
-      throw new UnsupportedOperationException("the time is missing: call apply(Entry) or applyAll");
-    }
   }
 
   /** Receives the results of {@link #applyAll}. */

@@ -19,7 +19,6 @@ import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.spi.DurableStateMachine;
 import io.balsa.raft.spi.Snapshot;
-import io.balsa.raft.spi.StateMachine;
 import java.io.DataInputStream;
 import java.time.Duration;
 import java.util.List;
@@ -93,10 +92,15 @@ final class EntryTimeTest {
     }
   }
 
-  private static final class Echo implements StateMachine.Timed<Entry>, DurableStateMachine<Entry> {
+  private static final class Echo implements DurableStateMachine<Entry> {
     @Override
-    public Entry apply(Entry command) {
-      return command;
+    public Entry apply(EntryId id, Bytes command) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void applyAll(List<Entry> commands, EntryId through, Results<Entry> results) {
+      commands.forEach(results::add);
     }
 
     @Override

@@ -17,9 +17,7 @@ import java.util.Optional;
 
 /** Sessions whose rows are in a list. The state survives every restart; the table survives only through the rows. */
 final class DurableReplica
-    implements DurableStateMachine<String>,
-        DurableStateMachine.SessionRows,
-        SessionListener {
+    implements DurableStateMachine<String>, DurableStateMachine.SessionRows, SessionListener {
   private final Journal journal = new Journal();
   final Map<Integer, Bytes> rows = new HashMap<>();
   private SessionStateMachine<String> sessions =
@@ -57,7 +55,7 @@ final class DurableReplica
 
   @Override
   public String apply(EntryId id, Bytes command) {
-    return journal.apply(Entry.command(id, command));
+    return journal.apply(id, command);
   }
 
   @Override

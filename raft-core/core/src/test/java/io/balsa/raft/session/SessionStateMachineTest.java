@@ -313,13 +313,12 @@ final class SessionStateMachineTest {
 
     @Override
     public String apply(EntryId id, Bytes command) {
-      return journal.apply(Entry.command(id, command));
+      return journal.apply(id, command);
     }
 
     @Override
     public void onSessionEnded(long session) {
-      assertThat(journal.apply(Entry.command(new EntryId(1, 1), Bytes.utf8("end of " + session))))
-          .isNotEmpty();
+      assertThat(journal.apply(new EntryId(1, 1), Bytes.utf8("end of " + session))).isNotEmpty();
     }
 
     @Override

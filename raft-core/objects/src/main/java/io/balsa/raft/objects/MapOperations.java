@@ -25,4 +25,11 @@ interface MapOperations<K, V> {
 
   @Query
   List<Entry<K, V>> all();
+
+  @Query
+  List<Entry<K, V>> withKey(K key);
+
+  /** Only for keys that are strings. */
+  @Query
+  List<Entry<K, V>> withPrefix(String prefix);
 }

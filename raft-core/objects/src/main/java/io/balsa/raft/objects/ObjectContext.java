@@ -1,6 +1,7 @@
 package io.balsa.raft.objects;
 
 import java.time.Instant;
+
 /**
  * Tells a replicated object about the command that it is running, and takes that command's events. The object receives it
  * in its constructor. All answers come from the log, so they are the same on every replica.

@@ -1,13 +1,14 @@
 package io.balsa.raft.objects;
 
-import java.lang.reflect.Type;
-import java.util.concurrent.ConcurrentHashMap;
 import io.balsa.raft.model.InvalidConfigException;
+import java.lang.reflect.Field;
 import java.lang.reflect.Method;
+import java.lang.reflect.Type;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** The methods of a replicated interface, which its state machine and its callers share. Thread-safe. */
 final class Operations<T> {
@@ -32,6 +33,12 @@ final class Operations<T> {
         throw new InvalidConfigException(
             "%s has two methods %s with the same number of parameters: rename one"
                 .formatted(name, method.getName()));
+      }
+    }
+    for (Field constant :
+        type.getFields()) { // Reports an unsuitable topic before a command needs it.
+      if (constant.trySetAccessible() && Values.read(constant, type) instanceof Topic<?> topic) {
+        var unused = eventsOf(topic);
       }
     }
   }

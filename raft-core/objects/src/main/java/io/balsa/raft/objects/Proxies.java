@@ -45,18 +45,6 @@ record Proxies<T>(Operations<T> operations) {
         Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, invocations));
   }
 
-  /** Like {@link #create}, but commands throw an {@link UnsupportedOperationException}. */
-  T forQueries(Handler handler) {
-    return create(
-        call -> {
-          if (!call.operation().isQuery()) {
-            throw new UnsupportedOperationException(
-                call.operation() + " is a command, but only queries can be called here");
-          }
-          return handler.handle(call);
-        });
-  }
-
   /**
    * Returns the only call that the function makes, without executing it. The function receives null, 0 or false.
    *

@@ -1,5 +1,6 @@
 package io.balsa.raft.objects;
 
+import io.balsa.raft.ReadMode;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.server.RaftGroup;
@@ -13,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * A replicated map, which is a group of its own. Thread-safe; no method blocks. Reads are linearizable. The
+ * A replicated map, which is a group of its own. Thread-safe; no method blocks. Reads are linearizable by default. The
  * methods fail like {@link ReplicatedObject#async}. Keys and values can't be null, and keys are compared with
  * {@code equals}.
  */
@@ -42,7 +43,7 @@ public final class ReplicatedMap<K, V> {
       Class<?> key, Class<?> value, Codec codec, int version) {
     return TypedMachine.hosting(
         operations("map", key, value, codec),
-        context -> new MapState<>(),
+        MapState::new,
         version,
         codec instanceof JsonCodec ? 0 : version);
   }
@@ -98,26 +99,39 @@ public final class ReplicatedMap<K, V> {
   }
 
   public CompletableFuture<Optional<V>> get(K key) {
-    return map.async(on -> on.get(key));
+    return get(ReadMode.LINEARIZABLE, key);
+  }
+
+  public CompletableFuture<Optional<V>> get(ReadMode mode, K key) {
+    return map.async(mode, on -> on.get(key));
   }
 
   public CompletableFuture<Integer> size() {
-    return map.async(MapOperations::size);
+    return size(ReadMode.LINEARIZABLE);
+  }
+
+  public CompletableFuture<Integer> size(ReadMode mode) {
+    return map.async(mode, MapOperations::size);
   }
 
   /** Returns a copy of the map, in the order in which the keys were added. */
   public CompletableFuture<Map<K, V>> all() {
-    return map.async(MapOperations::all).thenApply(ReplicatedMap::toMap);
+    return all(ReadMode.LINEARIZABLE);
   }
 
-  private static <K, V> Map<K, V> toMap(List<MapOperations.Entry<K, V>> entries) {
+  public CompletableFuture<Map<K, V>> all(ReadMode mode) {
+    return map.async(mode, MapOperations::all).thenApply(ReplicatedMap::toMap);
+  }
+
+  static <K, V> Map<K, V> toMap(List<MapOperations.Entry<K, V>> entries) {
     Map<K, V> copy = new LinkedHashMap<>();
     entries.forEach(entry -> copy.put(entry.key(), entry.value()));
     return copy;
   }
 
-  /** See {@link ReplicatedObject#addListener}. The listener reads the keys that it needs. */
-  public void addListener(Runnable listener) {
-    map.addListener(listener);
+  /** Returns all changes of the map, for a subscription: {@code map.events().prefix("db/").follow(onState, onEvent)}. */
+  public MapEvents<K, V> events() {
+    return new MapEvents<>(
+        map.events(MapChange.<K, V>topic()), MapOperations::all, key -> true, keys.type());
   }
 }

@@ -55,7 +55,6 @@ public final class ReplicatedObject<T> {
 
   private final RaftGroup group;
   private final Proxies<T> proxies;
-  private final ChangeListeners listeners;
   private final T sync;
 
   /** A call of one method of an object. */
@@ -75,7 +74,6 @@ public final class ReplicatedObject<T> {
   ReplicatedObject(RaftGroup group, Operations<T> operations) {
     this.group = group;
     this.proxies = new Proxies<>(operations);
-    this.listeners = new ChangeListeners(group);
     this.sync = sync(ReadMode.LINEARIZABLE);
   }
 
@@ -165,7 +163,12 @@ public final class ReplicatedObject<T> {
    * @throws IllegalArgumentException if the function calls no method or several, or returns something else than it received
    */
   public <V> CompletableFuture<V> async(Call<T, V> call) {
-    return start(proxies.record(call, true));
+    return async(ReadMode.LINEARIZABLE, call);
+  }
+
+  /** Like {@link #async(Call)}, but with another consistency for a query. */
+  public <V> CompletableFuture<V> async(ReadMode mode, Call<T, V> call) {
+    return start(proxies.record(call, true), mode);
   }
 
   /** Like {@link #async(Call)}, for methods without a result: {@code jobs.runAsync(queue -> queue.finish(7))}. */
@@ -175,32 +178,24 @@ public final class ReplicatedObject<T> {
           call.on(object);
           return true;
         };
-    return start(proxies.record(function, false)).thenApply(result -> null);
-  }
-
-  /** Returns the object for the queries that follow a change. They have no timeout, because the change isn't reported again. */
-  T forListener() {
-    return proxies.forQueries(call -> block(call, () -> send(call, ReadMode.LOCAL, NO_TIMEOUT)));
+    return start(proxies.record(function, false), ReadMode.LINEARIZABLE).thenApply(result -> null);
   }
 
   /**
-   * Registers a listener for changes. The listeners of this object share a thread, on which they may block. A listener is
-   * first called as soon as the group answers. Several changes can cause a single call, so read the current state in the
-   * listener; {@link ReadMode#LOCAL} suffices.
+   * Returns all events of a topic, for a subscription:
    *
-   * <p>A listener is also called after commands that had no effect. If a listener itself calls commands, all listeners are
-   * therefore busy forever.
+   * <pre>{@code
+   * config.events(Config.CHANGES).prefix("db/").follow(c -> c.list("db/"), this::replaceAll, this::update);
+   * }</pre>
+   *
+   * @throws io.balsa.raft.model.InvalidConfigException if the codec doesn't support the topic's events
    */
-  public void addListener(Runnable listener) {
-    listeners.add(listener);
+  public <E> ObjectEvents<T, E> events(Topic<E> topic) {
+    return new ObjectEvents<>(group.events(), proxies, topic).prefix("");
   }
 
-  public void removeListener(Runnable listener) {
-    listeners.remove(listener);
-  }
-
-  private <V> CompletableFuture<V> start(Encoded call) {
-    return decode(call, send(call, ReadMode.LINEARIZABLE, group.client().timeout()));
+  private <V> CompletableFuture<V> start(Encoded call, ReadMode mode) {
+    return decode(call, send(call, mode, group.client().timeout()));
   }
 
   private CompletableFuture<Bytes> send(Encoded call, ReadMode mode, Duration timeout) {

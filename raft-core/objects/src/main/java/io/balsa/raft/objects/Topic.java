@@ -1,8 +1,8 @@
 package io.balsa.raft.objects;
 
 import io.balsa.raft.model.Bytes;
-import java.util.Objects;
 import java.lang.reflect.Type;
+import java.util.Objects;
 
 /**
  * A kind of events that a replicated object publishes. Declare it as a constant of the object's interface. Immutable.

@@ -1,8 +1,9 @@
 package io.balsa.raft.objects;
 
-import org.jspecify.annotations.Nullable;
 import io.balsa.raft.spi.CommandContext;
 import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+
 /** Adapts the context of a state machine to its object. Confined to the apply thread. */
 final class TypedContext implements ObjectContext {
   private final Operations<?> operations;

@@ -1,12 +1,12 @@
 package io.balsa.raft.objects;
 
-import io.balsa.raft.spi.CommandContext;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.objects.wire.ObjectsWire.MethodCall;
 import io.balsa.raft.session.SessionListener;
+import io.balsa.raft.spi.CommandContext;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
 import java.io.DataInputStream;
@@ -33,9 +33,6 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
 
   private static final Logger log = LoggerFactory.getLogger(TypedMachine.class);
 
-  /** The query whose answer differs after each possible change of the object. */
-  static final Bytes CHANGES = Bytes.EMPTY;
-
   /** Larger states aren't compared before and after a query, so that tests with much data stay fast. */
   private static final int COMPARED_BYTES_MAX = 4 * 1024;
 
@@ -49,9 +46,6 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
   private final int version;
   private final int versionOfAllCommands;
 
-  /** The number of possible changes so far. Part of the replicated state. */
-  private long changes;
-
   private boolean isCompared = TypedMachine.class.desiredAssertionStatus();
 
   private record Invocation(Operation operation, List<Object> arguments, long term) {}
@@ -59,7 +53,10 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
   /** @throws InvalidConfigException if the state of the object can't be replicated */
   @SuppressWarnings("unchecked") // The codec checks the type of the state.
   private TypedMachine(
-      Operations<?> operations, Function<ObjectContext, ?> initial, int version, int versionOfAllCommands) {
+      Operations<?> operations,
+      Function<ObjectContext, ?> initial,
+      int version,
+      int versionOfAllCommands) {
     this.context = new TypedContext(operations);
     Object object = initial.apply(context);
     if (!(object instanceof Savable)) {
@@ -77,7 +74,10 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
 
   /** Returns the factory for a server. Creates one machine at once, so that an unsuitable state is reported to the caller. */
   static Function<Path, StateMachine<Bytes>> hosting(
-      Operations<?> operations, Function<ObjectContext, ?> initial, int version, int versionOfAllCommands) {
+      Operations<?> operations,
+      Function<ObjectContext, ?> initial,
+      int version,
+      int versionOfAllCommands) {
     if (version < 0) {
       throw new InvalidConfigException("the version must not be negative, but was " + version);
     }
@@ -173,9 +173,7 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
     if (call.term() != 0 && call.term() != id.term()) {
       throw new CommandRefusedException("the leadership of term " + call.term() + " has ended");
     }
-    Bytes result = invoke(call);
-    changes++;
-    return result;
+    return invoke(call);
   }
 
   /** Returns the failure that stops a replica whose code can't read the group's data. */
@@ -189,9 +187,7 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
   /** If assertions are enabled, as in tests, also checks that the query leaves this replica the same as the others. */
   @Override
   public Bytes query(Bytes query) {
-    if (query.equals(CHANGES)) {
-      return Bytes.ofLong(changes);
-    }
+
     Invocation call = decode(query, true);
     Bytes before = isCompared ? state.encode(object.save(), Values.STATE) : Bytes.EMPTY;
     isCompared &= before.size() <= COMPARED_BYTES_MAX;
@@ -213,7 +209,6 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
         log.error(
             "{}.onSessionEnded({}) has failed, and isn't repeated", operations.name(), session, e);
       }
-      changes++;
     }
   }
 
@@ -227,11 +222,7 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
         throw unstorable(e);
       };
     }
-    long savedChanges = changes;
-    return sink -> {
-      sink.writeLong(savedChanges);
-      encode(saved).writeTo((OutputStream) sink);
-    };
+    return sink -> encode(saved).writeTo((OutputStream) sink);
   }
 
   private Bytes encode(Object saved) {
@@ -251,7 +242,6 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
 
   @Override
   public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
-    changes = snapshot.readLong();
     Object saved;
     try {
       saved = state.decode(Bytes.wrap(snapshot.readAllBytes()));

@@ -266,7 +266,7 @@ enum Values {
         : Arrays.asList((Object[]) container);
   }
 
-  private static @Nullable Object read(Field field, Object owner) {
+  static @Nullable Object read(Field field, Object owner) {
     try {
       return field.get(owner);
     } catch (IllegalAccessException e) {

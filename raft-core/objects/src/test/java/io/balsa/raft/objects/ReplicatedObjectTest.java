@@ -1,6 +1,7 @@
 package io.balsa.raft.objects;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.RaftNode;
@@ -124,7 +125,12 @@ final class ReplicatedObjectTest {
       account = ReplicatedObject.of(service.group("account"), Account.class);
       rates = ReplicatedMap.of(service.group("rates"), String.class, Long.class);
       ids = ReplicatedObject.of(service.group("ids"), Tickets.class);
-      rates.addListener(() -> rateChanges.add(rates.get("EUR").join()));
+      rates
+          .events()
+          .key("EUR")
+          .subscribe(event -> rateChanges.add(event.value()), () -> {})
+          .started()
+          .join();
     }
   }
 
@@ -235,11 +241,7 @@ final class ReplicatedObjectTest {
   void mapReturnsPreviousValuesAndNotifiesAllNodes() throws Exception {
     ReplicatedMap<String, Long> rates = banks.get(0).rates;
     assertThat(get(rates.put("EUR", 1L))).isEmpty();
-    for (Bank bank : banks) {
-      while (bank.rateChanges.take().isEmpty()) {
-        assertThat(get(rates.get("EUR"))).contains(1L);
-      }
-    }
+
     assertThat(get(rates.put("EUR", 2L))).contains(1L);
     assertThat(get(rates.putIfAbsent("EUR", 3L))).isFalse();
     assertThat(get(rates.replace("EUR", 2L, 4L))).isTrue();
@@ -247,8 +249,11 @@ final class ReplicatedObjectTest {
     assertThat(get(banks.get(1).rates.all())).isEqualTo(Map.of("EUR", 4L));
     assertThat(get(rates.remove("EUR"))).contains(4L);
     assertThat(get(rates.size())).isZero();
-    while (banks.get(2).rateChanges.take().isPresent()) {
-      assertThat(get(rates.get("EUR"))).isEmpty();
+    for (Bank bank : banks) {
+      for (long rate : List.of(1L, 2L, 4L)) {
+        assertThat(bank.rateChanges.take()).contains(rate);
+      }
+      assertThat(bank.rateChanges.take()).isEmpty();
     }
   }
 
@@ -355,8 +360,7 @@ final class ReplicatedObjectTest {
   @Test
   void exceptionAtTheEndOfASessionDoesNotStopTheReplica() {
     var machine = ReplicatedObject.hosting(Runnable.class, FailingListener::new).apply(Path.of(""));
-    ((SessionListener) machine).onSessionEnded(1);
-    assertThat(machine.query(TypedMachine.CHANGES).getLong(0)).isEqualTo(1);
+    assertThatCode(() -> ((SessionListener) machine).onSessionEnded(1)).doesNotThrowAnyException();
   }
 
   interface Box {

@@ -4,7 +4,7 @@ import io.balsa.raft.ReadMode;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.ReadFailedException;
 import io.balsa.raft.server.client.GroupClient;
-import io.balsa.raft.server.spi.SelectiveWakeUp;
+import io.balsa.raft.server.events.Filter;
 import io.balsa.raft.session.RaftSession;
 import io.balsa.raft.session.SessionException;
 import io.balsa.raft.session.SessionListener;
@@ -75,8 +75,9 @@ public final class RaftGroup {
   }
 
   /**
-   * Sends a query to {@link io.balsa.raft.spi.StateMachine#query}, with retries. A {@link ReadMode#LOCAL} query never sees an
-   * older state than an earlier command or query of this client. On a server with a replica, it needs no network.
+   * Sends a query to {@link io.balsa.raft.spi.StateMachine#query}, with retries. It runs on a near replica, which may be a
+   * follower: the server's own, or else one on a seed. Only {@link ReadMode#LEASE} asks the leader. A {@link ReadMode#LOCAL}
+   * query never sees an older state than an earlier command, query or event of this client.
    *
    * <p>The future fails with a {@link ReadFailedException} after the timeout or beyond a limit, and with an
    * {@link IllegalStateException} if the state machine throws an exception or the client is closed.
@@ -85,14 +86,8 @@ public final class RaftGroup {
     return calls.query(mode, query, timeout);
   }
 
-  /**
-   * Waits until the result of a {@link ReadMode#LOCAL} query differs from {@code known}, and returns it. A replica holds the
-   * request meanwhile, and repeats the query after each change; see {@link SelectiveWakeUp}. The future fails like
-   * that of {@link #query(ReadMode, Bytes)}.
-   *
-   * @param patience after this time, five seconds at most, the future completes with {@code known}
-   */
-  public CompletableFuture<Bytes> awaitChange(Bytes query, Bytes known, Duration patience) {
-    return calls.awaitChange(query, known, patience);
+  /** Returns all events of the group, for a subscription: {@code group.events().prefix(p).subscribe(onEvent, onReset)}. */
+  public GroupEvents events() {
+    return new GroupEvents(calls, Filter.prefix(Bytes.EMPTY));
   }
 }

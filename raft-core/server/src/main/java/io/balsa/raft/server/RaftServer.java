@@ -183,6 +183,7 @@ public final class RaftServer implements RaftService {
     private Duration timeout = RaftClient.TIMEOUT;
     private Duration sessionTtl = SessionLimits.DEFAULT.ttl();
     private Duration retention = Duration.ofDays(1);
+    private long eventBytesMax = 16L << 20;
     private Disk disk = Disk.ofSystem();
     private Optional<Function<String, Archive>> archives = Optional.empty();
     private ArchiverConfig archiverConfig = ArchiverConfig.DEFAULT;
@@ -362,6 +363,18 @@ public final class RaftServer implements RaftService {
       return this;
     }
 
+    /**
+     * Sets the memory for the recent events of all groups. A subscriber that was disconnected continues without a gap if a replica
+     * still has its events. Each counts with its key, its value and 200 bytes. Default: 16 MiB.
+     */
+    public Builder eventBytesMax(long value) {
+      if (value <= 0) {
+        throw new InvalidConfigException("eventBytesMax must be positive, but was " + value);
+      }
+      eventBytesMax = value;
+      return this;
+    }
+
     /** Sets how long a process may be silent until its sessions expire. Default: one minute. */
     public Builder sessionTtl(Duration value) {
       sessionTtl = SessionLimits.DEFAULT.withTtl(value).ttl();
@@ -423,6 +436,7 @@ public final class RaftServer implements RaftService {
           timeout,
           sessionTtl,
           retention,
+          eventBytesMax,
           network == null ? Network.byDefault() : network,
           files,
           logStores == null

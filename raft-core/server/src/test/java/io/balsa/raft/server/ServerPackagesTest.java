@@ -19,24 +19,24 @@ final class ServerPackagesTest {
   /** What each package may use besides {@code wire}: only packages above it. The API in the root uses all, and none uses it. */
   private static final Map<String, List<String>> ALLOWED =
       Map.of(
-          "spi",
-          List.of(),
           "rpc",
           List.of(),
+          "events",
+          List.of("rpc"),
           "settings",
           List.of("rpc"),
           "metadata",
           List.of("rpc"),
           "client",
-          List.of("rpc"),
+          List.of("events", "rpc"),
           "locks",
-          List.of("client", "rpc", "spi"),
+          List.of("client", "events", "rpc"),
           "admin",
           List.of("client", "metadata", "rpc"),
           "controller",
           List.of("metadata", "settings"),
           "host",
-          List.of("controller", "locks", "metadata", "settings", "rpc", "spi"));
+          List.of("controller", "locks", "metadata", "settings", "events", "rpc"));
 
   @Test
   void packagesDependOneWay() {

@@ -1,5 +1,6 @@
 package io.balsa.raft.protocol.membership;
 
+import static io.balsa.raft.model.EntryId.TERMS_PER_BRANCH;
 import static io.balsa.raft.model.EntryId.TERMS_PER_EPOCH;
 
 /**
@@ -11,8 +12,7 @@ import static io.balsa.raft.model.EntryId.TERMS_PER_EPOCH;
  * range of terms that elections never exhaust, and that no node leaves.
  */
 public final class Epochs {
-  private static final long BRANCHES = 1000;
-  private static final long TERMS_PER_BRANCH = TERMS_PER_EPOCH / BRANCHES;
+  private static final long BRANCHES = TERMS_PER_EPOCH / TERMS_PER_BRANCH;
 
   private Epochs() {}
 

@@ -1,5 +1,6 @@
 package io.balsa.raft.server.client;
 
+import io.balsa.raft.server.rpc.GroupNames;
 import io.balsa.raft.session.SessionException;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
@@ -30,6 +31,11 @@ public final class Calls {
 
   Calls(RaftRuntime.Lane lane) {
     this.lane = lane;
+  }
+
+  /** Returns the size of a call. The locks limit their own calls, and the application's load must not stop their renewals. */
+  static long memoryOf(String group, int bytes) {
+    return group.equals(GroupNames.LOCKS) ? 0 : bytes + OVERHEAD_BYTES;
   }
 
   /** Returns a pause that doubles from 4 ms to 256 ms. */

@@ -20,6 +20,8 @@ public final class ClusterClient {
   private static final Duration DISCOVERY_PAUSE = Duration.ofSeconds(5);
 
   final Calls calls;
+  final RaftRuntime.Lane eventLane;
+  final Callbacks callbacks;
   final RaftSession.Timer timer;
   private final Hosts hosts;
   private final Dialer dialer;
@@ -40,14 +42,20 @@ public final class ClusterClient {
     this.runtime = runtime;
     lane = runtime.lane("balsa-client");
     calls = new Calls(lane);
+    eventLane = runtime.lane("balsa-client-events");
+    callbacks = new Callbacks(runtime, eventLane);
     timer = RaftSession.Timer.on(runtime, lane);
     hosts = new Hosts(dialer, runtime, seeds, local);
     lane.execute(this::discover);
   }
 
   public GroupClient group(String name) {
-    return groups.computeIfAbsent(
-        GroupNames.check(name), key -> new GroupClient(this, name, new Route(name, hosts, lane)));
+    return groups.computeIfAbsent(GroupNames.check(name), this::newGroup);
+  }
+
+  private GroupClient newGroup(String name) {
+    Route leader = new Route(name, hosts, lane);
+    return new GroupClient(this, name, leader, new ReadRoute(name, hosts, leader, runtime, lane));
   }
 
   public Hosts hosts() {
@@ -79,6 +87,9 @@ public final class ClusterClient {
 
   /** Fails all pending calls, and waits at most until the deadline for the end of the sessions. Idempotent. */
   public void close(long deadlineNanos) {
+    eventLane.shutdown();
+    groups.values().forEach(GroupClient::closeSubscribers);
+    callbacks.close();
     calls.close();
     var closed = sessions.stream().map(RaftSession::close).toArray(CompletableFuture<?>[]::new);
     runtime.awaitQuietly(

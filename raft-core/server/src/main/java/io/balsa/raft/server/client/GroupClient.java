@@ -3,22 +3,23 @@ package io.balsa.raft.server.client;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.ReadMode;
 import io.balsa.raft.model.Bytes;
-import io.balsa.raft.model.ReadFailedException;
-import io.balsa.raft.model.RejectReason;
+import io.balsa.raft.server.events.Filter;
 import io.balsa.raft.server.rpc.Failures;
-import io.balsa.raft.server.rpc.GroupNames;
 import io.balsa.raft.server.rpc.Request;
 import io.balsa.raft.server.rpc.Response;
 import io.balsa.raft.server.rpc.SessionCodec;
 import io.balsa.raft.server.wire.ClientWire.Kind;
+import io.balsa.raft.session.EventSink.Published;
 import io.balsa.raft.session.RaftSession;
 import io.balsa.raft.session.SessionException;
 import io.balsa.raft.session.SessionLimits;
 import io.balsa.raft.session.SessionResult;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +29,8 @@ public final class GroupClient {
 
   private final ClusterClient client;
   private final Route route;
+  private final Queries queries;
+  private final EventStream events;
   private final String name;
   private final AtomicLong started = new AtomicLong();
   private final AtomicLong finished = new AtomicLong();
@@ -36,10 +39,12 @@ public final class GroupClient {
   /** The session of {@link #propose}, or null if the next command must open one. Guarded by this object. */
   private @Nullable CompletableFuture<RaftSession<Bytes>> session;
 
-  GroupClient(ClusterClient client, String name, Route route) {
+  GroupClient(ClusterClient client, String name, Route route, ReadRoute reads) {
     this.client = client;
     this.name = name;
     this.route = route;
+    this.queries = new Queries(name, client.calls, reads);
+    this.events = new EventStream(client, name, queries, reads);
   }
 
   public CompletableFuture<Bytes> propose(Bytes command, Duration timeout) {
@@ -57,14 +62,12 @@ public final class GroupClient {
     started.incrementAndGet();
     CompletableFuture<Bytes> result =
         client.calls.start(
-            memoryOf(bytes), timeout, this::commandFailure, call -> attemptCommand(command, call));
+            Calls.memoryOf(name, bytes),
+            timeout,
+            this::commandFailure,
+            call -> attemptCommand(command, call));
     var unused = result.whenComplete((value, failure) -> finished.incrementAndGet());
     return result;
-  }
-
-  /** The locks limit their own calls, and the application's load must not stop their renewals. */
-  private long memoryOf(int bytes) {
-    return name.equals(GroupNames.LOCKS) ? 0 : bytes + Calls.OVERHEAD_BYTES;
   }
 
   private Throwable commandFailure(SessionException.Reason reason, boolean mayBeApplied) {
@@ -177,50 +180,16 @@ public final class GroupClient {
   }
 
   public CompletableFuture<Bytes> query(ReadMode mode, Bytes query, Duration timeout) {
-    Kind kind =
-        switch (mode) {
-          case LINEARIZABLE -> Kind.LINEARIZABLE;
-          case LEASE -> Kind.LEASE;
-          case LOCAL -> Kind.LOCAL;
-        };
-    return query(new Request(kind, name, query), timeout);
+    return queries.query(mode, query, timeout);
   }
 
-  public CompletableFuture<Bytes> awaitChange(Bytes query, Bytes known, Duration patience) {
-    return query(
-        new Request(Kind.LOCAL, name, 0, query, patience, known),
-        client.timeout().plus(Request.PATIENCE_MAX));
+  /** @param onState receives the result of the query, or no bytes if there is no query */
+  public Subscriber subscribe(
+      Filter filter, Optional<Bytes> query, Consumer<Bytes> onState, Consumer<Published> onEvent) {
+    return events.subscribe(filter, query, onState, onEvent);
   }
 
-  private CompletableFuture<Bytes> query(Request request, Duration timeout) {
-    int size = request.body().size() + request.known().size();
-    if (size > Request.BODY_BYTES_MAX) {
-      return CompletableFuture.failedFuture(new ReadFailedException(RejectReason.TOO_LARGE));
-    }
-    return client.calls.start(
-        memoryOf(size),
-        timeout,
-        (reason, sent) -> queryFailure(reason),
-        call -> {
-          var unused = route.send(request).thenAccept(outcome -> onAnswer(outcome, call));
-        });
-  }
-
-  private static void onAnswer(Outcome<Bytes> outcome, Calls.Call<Bytes> call) {
-    if (outcome instanceof Outcome.Committed<Bytes> answer) {
-      call.result.complete(answer.result());
-    } else if (outcome instanceof Outcome.Refused<Bytes> refused) {
-      call.result.completeExceptionally(new IllegalStateException(refused.reason()));
-    } else {
-      call.retry();
-    }
-  }
-
-  private Throwable queryFailure(SessionException.Reason reason) {
-    return switch (reason) {
-      case CLOSED -> new IllegalStateException("the client is closed");
-      case TOO_MANY_PENDING -> new ReadFailedException(RejectReason.OVERLOADED);
-      default -> route.explain(new ReadFailedException(RejectReason.TIMED_OUT));
-    };
+  void closeSubscribers() {
+    events.close();
   }
 }

@@ -79,6 +79,10 @@ public final class Hosts {
     return all;
   }
 
+  boolean isSeed(String endpoint) {
+    return seeds.contains(endpoint);
+  }
+
   /** Returns whether the last response from this endpoint came from another cluster. */
   public boolean isForeign(String endpoint) {
     return foreign.contains(endpoint);
@@ -120,7 +124,7 @@ public final class Hosts {
     if (request.group().equals(GroupNames.LOCKS)) {
       return dialer.request(host, request.encode(expected), timeout);
     }
-    long size = OVERHEAD_BYTES + request.body().size() + request.known().size();
+    long size = OVERHEAD_BYTES + request.body().size();
     CompletableFuture<Bytes> response =
         inFlightBytes.merge(host, size, Long::sum) > IN_FLIGHT_BYTES_MAX
             ? CompletableFuture.failedFuture(

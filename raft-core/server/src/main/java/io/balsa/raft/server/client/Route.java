@@ -54,20 +54,18 @@ final class Route {
   }
 
   /** Makes one attempt. The future never fails. */
-  CompletableFuture<Outcome<Bytes>> send(Request unsent) {
-    Kind kind = unsent.kind();
-    if (unsent.body().size() + unsent.known().size() > Request.BODY_BYTES_MAX) {
+  CompletableFuture<Outcome<Bytes>> send(Request request) {
+    Kind kind = request.kind();
+    if (request.body().size() > Request.BODY_BYTES_MAX) {
       return CompletableFuture.completedFuture(Response.rejected(RejectReason.TOO_LARGE));
     }
     String host;
-    Request request;
     synchronized (this) {
       searchUnlessLeader();
       if (rank == Rank.ABSENT) {
         return CompletableFuture.completedFuture(Response.rejected(RejectReason.NO_LEADER));
       }
-      host = kind == Kind.LOCAL ? hosts.localReplicaOf(group).orElse(target) : target;
-      request = unsent.after(seenIndex);
+      host = target;
     }
     CompletableFuture<Outcome<Bytes>> attempt =
         hosts
@@ -77,11 +75,16 @@ final class Route {
                     failure == null
                         ? onResponse(host, response)
                         : onFailure(host, Failures.unwrap(failure)));
-    if (kind == Kind.PROPOSE) { // A query may be a long poll.
+    if (kind == Kind.PROPOSE) { // A query may be slow itself.
       var timer = lane.repeat(SILENCE, () -> onSilence(host, attempt));
       var unused = attempt.whenComplete((outcome, failure) -> timer.cancel());
     }
     return attempt;
+  }
+
+  /** Returns the last entry whose effect a response has shown. */
+  synchronized long seenIndex() {
+    return seenIndex;
   }
 
   /** Doubts that the host still leads, and ends the attempt as soon as another host does. */

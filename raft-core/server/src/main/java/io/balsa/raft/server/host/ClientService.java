@@ -11,6 +11,7 @@ import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.Participation;
 import io.balsa.raft.model.ReadFailedException;
 import io.balsa.raft.model.RejectReason;
+import io.balsa.raft.server.events.EventFeed;
 import io.balsa.raft.server.rpc.Failures;
 import io.balsa.raft.server.rpc.LocalServer;
 import io.balsa.raft.server.rpc.Protobuf;
@@ -65,17 +66,11 @@ final class ClientService implements ClientHandler, LocalServer {
   void add(
       String name,
       RaftNode<SessionResult<Bytes>> node,
-      LongPolls polls,
+      EventFeed events,
       Predicate<Bytes> isReserved) {
-    Served served = new Served(node, new SessionGateway<>(node, limits(), isReserved), polls);
+    Served served = new Served(node, new SessionGateway<>(node, limits(), isReserved), events);
     groups.put(name, served);
-    var unused =
-        node.stopped()
-            .whenComplete(
-                (done, failure) -> {
-                  groups.remove(name, served);
-                  polls.close();
-                });
+    var unused = node.stopped().whenComplete((done, failure) -> groups.remove(name, served));
   }
 
   Optional<RaftNode<?>> node(String group) {
@@ -125,6 +120,8 @@ final class ClientService implements ClientHandler, LocalServer {
       case LINEARIZABLE -> inGroup(request, served -> served.query(ReadMode.LINEARIZABLE, request));
       case LEASE -> inGroup(request, served -> served.query(ReadMode.LEASE, request));
       case LOCAL -> inGroup(request, served -> served.queryLocally(request));
+      case SUBSCRIBE -> inGroup(request, served -> served.events().subscribe(request.body()));
+      case EVENTS -> inGroup(request, served -> served.events().poll(request.body()));
       case KIND_UNSPECIFIED, UNRECOGNIZED ->
           CompletableFuture.completedFuture(
               new Outcome.Refused<>("this host is too old for the request; upgrade it"));
@@ -154,7 +151,7 @@ final class ClientService implements ClientHandler, LocalServer {
   }
 
   private record Served(
-      RaftNode<SessionResult<Bytes>> node, SessionGateway<Bytes> gateway, LongPolls polls) {
+      RaftNode<SessionResult<Bytes>> node, SessionGateway<Bytes> gateway, EventFeed events) {
     CompletableFuture<Outcome<Bytes>> propose(Bytes command) {
       return gateway
           .propose(command)
@@ -168,23 +165,12 @@ final class ClientService implements ClientHandler, LocalServer {
       return query(isBehind ? ReadMode.LINEARIZABLE : ReadMode.LOCAL, request);
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // thenCompose awaits the inner future
     CompletableFuture<Outcome<Bytes>> query(ReadMode mode, Request request) {
-      return node.query(mode, () -> polls.answer(request))
-          .thenCompose(Function.identity())
-          // A long poll is answered within a batch, whose index the status has only afterwards.
-          .thenCompose(
-              result ->
-                  request.patience().isZero()
-                      ? CompletableFuture.completedFuture(result)
-                      : node.query(ReadMode.LOCAL, () -> result))
+      return node.query(mode, request.body())
           .thenApply(
               result -> {
                 NodeStatus status = node.status();
-                return result.size() > Request.BODY_BYTES_MAX
-                    ? new Outcome.Refused<>("the result is larger than 16 MiB; query it in parts")
-                    : new Outcome.Committed<>(
-                        new EntryId(status.term(), status.appliedIndex()), result);
+                return Response.ofQuery(new EntryId(status.term(), status.appliedIndex()), result);
               });
     }
 

@@ -11,6 +11,8 @@ import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.RaftException;
 import io.balsa.raft.server.controller.Controller;
+import io.balsa.raft.server.events.EventBuffer;
+import io.balsa.raft.server.events.EventFeed;
 import io.balsa.raft.server.locks.JobLeaseAging;
 import io.balsa.raft.server.locks.JobLeaseMachine;
 import io.balsa.raft.server.locks.LockExpiry;
@@ -44,6 +46,7 @@ public final class Host implements AutoCloseable {
   private final ServerContext context;
   private final RaftRuntime.Lane lane;
   private final RaftRuntime.Lane timers;
+  private final RaftRuntime.Lane eventLane;
   private final Archives archives;
   private final Replicas replicas;
   private final HostAgent agent;
@@ -60,6 +63,7 @@ public final class Host implements AutoCloseable {
     onOpen = context.settings().onOpen();
     lane = context.runtime().lane("balsa-agent");
     timers = context.runtime().lane("balsa-server-timer");
+    eventLane = context.runtime().lane("balsa-events");
     archives = new Archives(context);
     replicas = new Replicas(context, archives, lane, timers, new ReplicaListener());
     Controller controller =
@@ -208,6 +212,7 @@ public final class Host implements AutoCloseable {
     context.host().close();
     lane.close();
     replicas.closeAll();
+    eventLane.close();
     timers.close();
   }
 
@@ -226,7 +231,7 @@ public final class Host implements AutoCloseable {
         String name,
         RaftNode<SessionResult<Bytes>> node,
         StateMachine<Bytes> machine,
-        LongPolls polls) {
+        EventBuffer events) {
       Predicate<Bytes> isReserved = command -> false;
       if (machine instanceof LockMachine locks) {
         LockExpiry.start(node, locks);
@@ -236,7 +241,7 @@ public final class Host implements AutoCloseable {
         isReserved = JobLeaseMachine::isAging;
       }
       onOpen.accept(name, node);
-      service.add(name, node, polls, isReserved);
+      service.add(name, node, EventFeed.start(node, machine, events, eventLane), isReserved);
     }
 
     @Override

@@ -16,6 +16,8 @@ import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.Role.Stall;
 import io.balsa.raft.model.StorageException;
+import io.balsa.raft.server.events.EventBuffer;
+import io.balsa.raft.server.events.EventMemory;
 import io.balsa.raft.server.metadata.GroupTags;
 import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.metadata.NewGroups;
@@ -76,6 +78,7 @@ final class Replicas {
   private final RaftRuntime.Lane timers;
   private final Listener listener;
   private final RaftRuntime.Pool closers;
+  private final EventMemory eventMemory;
 
   /** The open replicas that are being closed. */
   private final Map<Long, Closing> closing = new TreeMap<>();
@@ -94,7 +97,7 @@ final class Replicas {
         String name,
         RaftNode<SessionResult<Bytes>> node,
         StateMachine<Bytes> machine,
-        LongPolls polls);
+        EventBuffer events);
 
     void onStatusChange();
 
@@ -113,6 +116,7 @@ final class Replicas {
     this.archives = archives;
     this.timers = timers;
     this.listener = listener;
+    this.eventMemory = new EventMemory(server.settings().eventBytesMax());
     this.closers = server.runtime().pool("balsa-close", CLOSING_AT_ONCE_MAX);
     this.files = new ReplicaFiles(server, lane, this::isHealthy);
   }
@@ -284,11 +288,11 @@ final class Replicas {
       return;
     }
     StateMachine<Bytes> machine = newMachine(id.value(), name);
-    LongPolls polls = new LongPolls(machine, timers);
+    EventBuffer events = new EventBuffer(eventMemory);
     RaftNode<SessionResult<Bytes>> node;
     try {
       SessionStateMachine<Bytes> sessions = SessionStateMachine.of(machine, ResultCodec.BYTES);
-      sessions.afterChange(polls::onChange);
+      sessions.publishTo(events);
       node = host.createGroup(id, sessions, initial);
     } catch (RuntimeException e) {
       closeMachine(machine);
@@ -309,7 +313,7 @@ final class Replicas {
           }
         });
     log.info("{}: opened its replica of {} (g{})", server.name(), name, id.value());
-    listener.onOpen(name, node, machine, polls);
+    listener.onOpen(name, node, machine, events);
     node.start();
     archives.startArchiver(name, node);
   }

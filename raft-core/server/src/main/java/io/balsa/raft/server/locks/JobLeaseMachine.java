@@ -1,7 +1,7 @@
 package io.balsa.raft.server.locks;
 
 import io.balsa.raft.model.Bytes;
-import io.balsa.raft.model.Entry;
+import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.server.wire.JobLeasesWire.JobCommand;
 import io.balsa.raft.server.wire.JobLeasesWire.JobCommand.Action;
@@ -9,6 +9,7 @@ import io.balsa.raft.server.wire.JobLeasesWire.JobLease;
 import io.balsa.raft.server.wire.JobLeasesWire.JobSnapshot;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
+import io.balsa.raft.spi.StateMachine.CommandRefusedException;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.HashMap;
@@ -17,7 +18,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 
 /** The state of {@code JobLeases}; see decision 74. It has no clock: {@link JobLeaseAging} reports the ages of the leases. */
-public final class JobLeaseMachine implements StateMachine.Timed<Bytes> {
+public final class JobLeaseMachine implements StateMachine<Bytes> {
   public static final Bytes GRANTED = Bytes.wrap(new byte[] {1});
   private static final int LEASES_MAX = 10_000;
 
@@ -49,10 +50,10 @@ public final class JobLeaseMachine implements StateMachine.Timed<Bytes> {
   }
 
   @Override
-  public Bytes apply(Entry entry) {
-    JobCommand command = parse(entry.payload());
-    if (entry.id().epoch() != epoch) {
-      epoch = entry.id().epoch();
+  public Bytes apply(EntryId id, Bytes encoded) {
+    JobCommand command = parse(encoded);
+    if (id.epoch() != epoch) {
+      epoch = id.epoch();
       byId.remove(barrierId);
       barrierId = ++lastId;
       put(JobLease.newBuilder().setId(barrierId).setAtMostMillis(Long.MAX_VALUE).build());

@@ -2,6 +2,8 @@ package io.balsa.raft.server.locks;
 
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.server.client.GroupClient;
+import io.balsa.raft.server.client.Subscriber;
+import io.balsa.raft.server.events.Filter;
 import io.balsa.raft.server.rpc.Failures;
 import io.balsa.raft.server.rpc.Protobuf;
 import io.balsa.raft.server.wire.LocksWire;
@@ -16,6 +18,7 @@ import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
@@ -26,7 +29,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The lease that all holders and waiters of a process share if they have the same TTL. It has one update in flight, which
- * carries all their changes, and one long poll. Used only on the lane of the {@link LockClock}.
+ * carries all their changes, and one subscription to their grants. Used only on the lane of the {@link LockClock}.
  */
 final class LockLease {
   /*
@@ -70,10 +73,12 @@ final class LockLease {
   private LeaseValidity validity;
   private long highestSentNumber;
 
-  /** The token of a grant that the long poll has reported since the last update was sent. */
+  /** The token of a grant that the subscription has reported since the last update was sent. */
   private long announcedToken;
 
-  private boolean isPolling;
+  /** Null until the first hold has to wait. */
+  private @Nullable Subscriber grants;
+
   private boolean isOutageLogged;
   private RaftRuntime.Timer renewal = () -> {};
   private RaftRuntime.Timer expiry = () -> {};
@@ -222,8 +227,8 @@ final class LockLease {
       result.getGrantsList().forEach(this::onGrant);
     }
     renewal = clock.after(result.getHasMoreGrants() ? 0 : trustNanos / 4 - age, this::update);
-    if (!isPolling) {
-      poll(Bytes.ofLong(0));
+    if (grants == null && !waiting.isEmpty()) {
+      grants = subscribeToGrants();
     }
     maybeUpdate();
   }
@@ -276,36 +281,30 @@ final class LockLease {
         });
   }
 
-  /** Waits for a grant as long as there are waiters. */
-  private void poll(Bytes known) {
-    isPolling = state != State.ENDED && !waiting.isEmpty();
-    if (isPolling) {
-      var unused =
-          group
-              .awaitChange(
-                  LockMachine.grantsQuery(header.getLease()),
-                  known,
-                  Duration.ofNanos(trustNanos / 4))
-              .whenComplete(
-                  (answer, failure) -> {
-                    if (failure == null) {
-                      clock.execute(() -> onAnnounced(answer));
-                    } else {
-                      clock.retry(() -> poll(known));
-                    }
-                  });
-    }
+  private Subscriber subscribeToGrants() {
+    long lease = header.getLease();
+    return group.subscribe(
+        Filter.key(Bytes.ofLong(lease)),
+        Optional.of(LockMachine.grantsQuery(lease)),
+        this::announce,
+        event -> announce(event.value()));
   }
 
-  private void onAnnounced(Bytes token) {
-    announcedToken = Math.max(announcedToken, token.getLong(0));
-    maybeUpdate();
-    poll(token);
+  /** Thread-safe. */
+  private void announce(Bytes token) {
+    clock.execute(
+        () -> {
+          announcedToken = Math.max(announcedToken, token.getLong(0));
+          maybeUpdate();
+        });
   }
 
   /** Gives the lease up. It has ended in the group, or is left to expire. Without a failure, the waiters get another one. */
   private void end(@Nullable Throwable failure) {
     state = State.ENDED;
+    if (grants != null) {
+      grants.close();
+    }
     renewal.cancel();
     expiry.cancel();
     loseHolds();

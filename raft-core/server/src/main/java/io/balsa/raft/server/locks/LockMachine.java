@@ -4,11 +4,10 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import io.balsa.raft.model.Bytes;
-import io.balsa.raft.model.Entry;
+import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.server.locks.LockTable.Owner;
 import io.balsa.raft.server.rpc.Protobuf;
-import io.balsa.raft.server.spi.SelectiveWakeUp;
 import io.balsa.raft.server.wire.LocksWire;
 import io.balsa.raft.server.wire.LocksWire.Leader;
 import io.balsa.raft.server.wire.LocksWire.Lease;
@@ -17,6 +16,7 @@ import io.balsa.raft.server.wire.LocksWire.SnapshotHeader;
 import io.balsa.raft.server.wire.LocksWire.Ticket;
 import io.balsa.raft.server.wire.LocksWire.Update;
 import io.balsa.raft.server.wire.LocksWire.UpdateResult;
+import io.balsa.raft.spi.CommandContext;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.spi.StateMachine.CommandRefusedException;
@@ -24,13 +24,13 @@ import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** The state machine of {@code ReplicatedLocks}; see {@code locks.proto} and decision 74. */
-public final class LockMachine implements StateMachine.Timed<Bytes>, SelectiveWakeUp {
+public final class LockMachine implements StateMachine<Bytes> {
   /*
    * A recovery or a restore starts a new epoch, and loses the last entries of the old one. These may have granted any lock, so
    * the first command of an epoch ends all leases and opens a barrier: a lease without an owner, which outlasts every hold of
@@ -62,6 +62,7 @@ public final class LockMachine implements StateMachine.Timed<Bytes>, SelectiveWa
   private final long bytesMax;
   private volatile LockTable table;
   private volatile long epoch;
+  private @Nullable CommandContext context;
 
   public LockMachine(long bytesMax) {
     this.bytesMax = bytesMax;
@@ -79,12 +80,18 @@ public final class LockMachine implements StateMachine.Timed<Bytes>, SelectiveWa
   }
 
   @Override
-  public Bytes apply(Entry entry) {
-    LocksWire.Command command = decode(LocksWire.Command.parser(), entry.payload());
+  public void attach(CommandContext value) {
+    context = value;
+  }
+
+  @Override
+  public Bytes apply(EntryId id, Bytes encoded) {
+    CommandContext current = Objects.requireNonNull(context);
+    LocksWire.Command command = decode(LocksWire.Command.parser(), encoded);
     if (!command.hasExpire() && !isValid(command.getUpdate())) {
       throw new CommandRefusedException("the command wasn't created by ReplicatedLocks");
     }
-    boolean isNewEpoch = entry.id().epoch() != epoch;
+    boolean isNewEpoch = id.epoch() != epoch;
     if (command.hasUpdate()
         && !isNewEpoch
         && table.leaseCount() >= LEASES_MAX
@@ -94,16 +101,22 @@ public final class LockMachine implements StateMachine.Timed<Bytes>, SelectiveWa
               + LEASES_MAX
               + " leases, one for each process and TTL; use fewer different TTLs");
     }
-    long micros = Math.min(entry.timeMillis(), CLOCK_MILLIS_MAX) * 1000;
+    long micros = Math.min(current.time().toEpochMilli(), CLOCK_MILLIS_MAX) * 1000;
     if (isNewEpoch) {
-      startEpoch(entry, micros);
+      startEpoch(id, micros);
     }
     table.lastToken = Math.max(table.lastToken, micros);
-    if (command.hasUpdate()) {
-      return Protobuf.encode(update(command.getUpdate(), entry.index()));
-    }
+    Bytes result =
+        command.hasUpdate()
+            ? Protobuf.encode(update(command.getUpdate(), id.index()))
+            : Bytes.EMPTY;
     command.getExpire().getLeasesList().forEach(this::expire);
-    return Bytes.EMPTY;
+    for (long lease : table.takeWoken()) {
+      if (lease != command.getUpdate().getLease()) { // The result tells the caller its own grants.
+        current.publish(Bytes.ofLong(lease), lastUnseenToken(lease));
+      }
+    }
+    return result;
   }
 
   /** Returns whether a command ends leases. Only {@link LockExpiry} may do so, or a client could end the barrier. */
@@ -126,7 +139,7 @@ public final class LockMachine implements StateMachine.Timed<Bytes>, SelectiveWa
         && Math.max(request.getName().length(), request.getCandidate().length()) <= TEXT_CHARS_MAX;
   }
 
-  private void startEpoch(Entry entry, long micros) {
+  private void startEpoch(EntryId entry, long micros) {
     LockTable next = new LockTable(bytesMax);
     next.lastToken = Math.max(table.lastToken + LOST_GRANTS_MAX, micros + CLOCK_MARGIN_MICROS);
     next.barrier = 0L;
@@ -137,7 +150,7 @@ public final class LockMachine implements StateMachine.Timed<Bytes>, SelectiveWa
             .setTtlNanos(TRUST_MAX.toNanos())
             .build());
     table = next;
-    epoch = entry.id().epoch();
+    epoch = entry.epoch();
   }
 
   private UpdateResult.Builder update(Update update, long index) {
@@ -183,17 +196,16 @@ public final class LockMachine implements StateMachine.Timed<Bytes>, SelectiveWa
   public Bytes query(Bytes encoded) {
     LocksWire.Query query = decode(LocksWire.Query.parser(), encoded);
     if (query.hasLease()) {
-      Owner owner = table.find(query.getLease());
-      return Bytes.ofLong(owner == null || owner.unseen.isEmpty() ? 0 : owner.unseen.lastKey());
+      return lastUnseenToken(query.getLease());
     }
     Leader.Builder leader = Leader.newBuilder();
     table.leader(query.getElection()).ifPresent(leader::setCandidate);
     return Protobuf.encode(leader);
   }
 
-  @Override
-  public Collection<Bytes> takeChangedQueries() {
-    return table.takeWoken().stream().map(LockMachine::grantsQuery).toList();
+  private Bytes lastUnseenToken(long lease) {
+    Owner owner = table.find(lease);
+    return Bytes.ofLong(owner == null || owner.unseen.isEmpty() ? 0 : owner.unseen.lastKey());
   }
 
   static Bytes grantsQuery(long lease) {
@@ -236,6 +248,7 @@ public final class LockMachine implements StateMachine.Timed<Bytes>, SelectiveWa
     for (int i = 0; i < header.getTickets(); i++) {
       restored.add(read(Ticket.parser(), snapshot));
     }
+    var unused = restored.takeWoken(); // Their commands have published these grants.
     table = restored;
     epoch = header.getEpoch();
   }

@@ -20,6 +20,13 @@ public record Response(Rank rank, long cluster, Outcome<Bytes> outcome) {
     return new Outcome.Rejected<>(reason, Optional.empty());
   }
 
+  /** Returns the outcome of a query that has read the state through {@code last}. */
+  public static Outcome<Bytes> ofQuery(EntryId last, Bytes result) {
+    return result.size() > Request.BODY_BYTES_MAX
+        ? new Outcome.Refused<>("the result is larger than 16 MiB; query it in parts")
+        : new Outcome.Committed<>(last, result);
+  }
+
   /** Converts the result of a committed command. If the mapper returns empty, the outcome is unknown. */
   public @SuppressWarnings("unchecked") // Only Committed contains a result.
   static <A, B> Outcome<B> map(Outcome<A> outcome, Function<A, Optional<B>> mapper) {

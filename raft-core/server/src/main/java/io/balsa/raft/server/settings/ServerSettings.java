@@ -48,6 +48,7 @@ public record ServerSettings(
     Duration timeout,
     Duration sessionTtl,
     Duration retention,
+    long eventBytesMax,
     Network network,
     Disk disk,
     Function<Path, LogStore> logStores,

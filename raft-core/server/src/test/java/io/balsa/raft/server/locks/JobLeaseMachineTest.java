@@ -6,7 +6,6 @@ import static io.balsa.raft.server.wire.JobLeasesWire.JobCommand.Action.RELEASE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.server.rpc.Protobuf;
@@ -17,6 +16,7 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Each lease lasts at most 100 ms and at least 20 ms. */
@@ -27,8 +27,10 @@ final class JobLeaseMachineTest {
   private String job = "job";
 
   private boolean apply(JobCommand.Builder command) {
-    Entry entry = Entry.command(new EntryId(term, 1), Protobuf.encode(command));
-    return machine.apply(entry.withTime(timeMillis)).equals(JobLeaseMachine.GRANTED);
+    machine.attach(new FixedContext(timeMillis, List.of()));
+    return machine
+        .apply(new EntryId(term, 1), Protobuf.encode(command))
+        .equals(JobLeaseMachine.GRANTED);
   }
 
   private boolean send(JobCommand.Action action, String holder) {

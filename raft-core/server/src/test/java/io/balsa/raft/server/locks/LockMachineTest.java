@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.model.Bytes;
-import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.server.rpc.Protobuf;
@@ -23,6 +22,7 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -33,11 +33,13 @@ final class LockMachineTest {
   private LockMachine machine = new LockMachine(LockMachine.BYTES_MAX);
   private long term = 1;
   private long index;
+  private final List<Bytes> woken = new ArrayList<>();
   private long timeMillis = 1_900_000_000_000L;
 
   private Bytes apply(LocksWire.Command.Builder command) {
     Bytes encoded = Protobuf.encode(command);
-    return machine.apply(Entry.command(new EntryId(term, ++index), encoded).withTime(timeMillis));
+    machine.attach(new FixedContext(timeMillis, woken));
+    return machine.apply(new EntryId(term, ++index), encoded);
   }
 
   private UpdateResult apply(Update.Builder update) {
@@ -81,9 +83,8 @@ final class LockMachineTest {
       apply(request(lease, "x"));
     }
     restore(capture());
-    var unused = machine.takeChangedQueries();
     apply(update(100).addReleases("x".hashCode()));
-    assertThat(machine.takeChangedQueries()).containsExactly(LockMachine.grantsQuery(99));
+    assertThat(woken).containsExactly(Bytes.ofLong(99));
   }
 
   /** Takes about a second, but minutes if each command visits all waiters. */
@@ -93,12 +94,11 @@ final class LockMachineTest {
     for (long lease = 2; lease < 80_000; lease++) {
       apply(request(lease, "hot"));
     }
-    var unused = machine.takeChangedQueries();
 
     for (int i = 0; i < 40_000; i++) {
       apply(request(1, "other").addReleases("other".hashCode()));
-      assertThat(machine.takeChangedQueries()).hasSize(1);
     }
+    assertThat(woken).isEmpty();
   }
 
   @Test

@@ -1,5 +1,7 @@
 package io.balsa.raft.testkit.cluster;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +34,15 @@ final class Chain {
 
   boolean startsWith(Chain prefix) {
     return anyPrefix(chain -> chain.hash == prefix.hash);
+  }
+
+  /** Returns the prefixes that are longer than another chain, the shortest first. */
+  List<Chain> stepsAfter(Chain start) {
+    List<Chain> steps = new ArrayList<>();
+    for (Chain step = this; step != null && step.length > start.length; step = step.parent) {
+      steps.add(0, step);
+    }
+    return steps;
   }
 
   boolean contains(Command command) {

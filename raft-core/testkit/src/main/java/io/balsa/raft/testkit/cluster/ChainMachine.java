@@ -5,6 +5,7 @@ import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.spi.CommandContext;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.testkit.world.SimProcess;
@@ -36,12 +37,16 @@ class ChainMachine implements StateMachine<Bytes>, AutoCloseable {
   /** Whether the closed replica was a voter in the newest membership of any replica, as long as it had its files. */
   boolean wasNeeded;
 
+  /** Whether the state has come from a snapshot or a file, and so without its events. */
+  boolean wasLoaded;
+
   private final SimProcess process;
   private final int version;
 
   /** Null while the server restores or recovers the group. */
   private @Nullable RaftNode<?> node;
 
+  private @Nullable CommandContext context;
   private boolean hasLeader;
   private boolean isClosed;
 
@@ -66,6 +71,11 @@ class ChainMachine implements StateMachine<Bytes>, AutoCloseable {
           histories.onMembership(group, status);
         });
     histories.onOpen(this, directory.replicas.put(group, this));
+  }
+
+  @Override
+  public void attach(CommandContext value) {
+    context = value;
   }
 
   private void onLeader(boolean isKnown) {
@@ -97,6 +107,9 @@ class ChainMachine implements StateMachine<Bytes>, AutoCloseable {
   public Bytes apply(EntryId id, Bytes command) {
     process.checkAlive();
     chain = histories.onApply(this, Command.decode(command), id);
+    for (String key : Watcher.keysOf(chain.last)) {
+      Objects.requireNonNull(context).publish(Bytes.utf8(key), Bytes.ofLong(chain.hash));
+    }
     return Bytes.ofLong(chain.hash);
   }
 
@@ -120,6 +133,7 @@ class ChainMachine implements StateMachine<Bytes>, AutoCloseable {
   @Override
   public void restore(SnapshotMeta meta, DataInputStream in) throws IOException {
     process.checkAlive();
+    wasLoaded = true;
     chain = histories.onRestore(this, in.readLong(), meta.last());
   }
 

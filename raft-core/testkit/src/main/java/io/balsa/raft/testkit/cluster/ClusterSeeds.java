@@ -28,6 +28,8 @@ public final class ClusterSeeds extends WorldRunner {
         "FOREIGN_DIRECTORY_RUNS",
         "GROUP_RECOVERED",
         "GROUP_REPLACED",
+        "EVENT_DELIVERED",
+        "EVENT_GAP",
         "GROUP_RESTORED",
         "LOCK_ACQUIRED",
         "LOCK_ACQUIRED_AFTER_RECOVERY",

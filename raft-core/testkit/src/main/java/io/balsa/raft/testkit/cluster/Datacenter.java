@@ -27,6 +27,7 @@ final class Datacenter {
   final SimNetwork network;
   final RaftConfig config;
   final Duration retention;
+  final boolean keepsFewEvents;
   final Duration sessionTtl;
   final List<Site> sites = new ArrayList<>();
 
@@ -53,6 +54,7 @@ final class Datacenter {
                 drawn.longDelayNanos()));
     retention = Duration.ofSeconds(world.isEnabled("short-retention", 0.5) ? 5 : 3_600);
     sessionTtl = Duration.ofSeconds(world.isEnabled("short-sessions", 0.3) ? 3 : 60);
+    keepsFewEvents = world.isEnabled("few-events", 0.3);
     config =
         RaftConfig.builder()
             .electionTimeout(Duration.ofNanos(ELECTION_NANOS))

@@ -47,6 +47,7 @@ final class DurableChainMachine extends ChainMachine
   private void read(DataInputStream in) throws IOException {
     applied = new EntryId(in.readLong(), in.readLong());
     chain = histories.chain(in.readLong());
+    wasLoaded = true;
     rows.clear();
     for (int left = in.readInt(); left > 0; left--) {
       rows.put(in.readInt(), Bytes.wrap(in.readNBytes(in.readInt())));

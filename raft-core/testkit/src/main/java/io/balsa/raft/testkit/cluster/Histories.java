@@ -2,6 +2,7 @@ package io.balsa.raft.testkit.cluster;
 
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.NodeId;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -133,6 +134,20 @@ final class Histories {
             () -> replica + " votes while " + other + " does");
       }
     }
+  }
+
+  /** Returns whether a name has had several histories, or a replica that has skipped commands. */
+  boolean mayLackEvents(Site site, String name) {
+    List<ChainMachine> named =
+        replicas.stream()
+            .filter(replica -> replica.name.equals(name))
+            .filter(replica -> !HostIdentity.areForeign(replica.directory.cluster, site.cluster))
+            .toList();
+    return named.stream().anyMatch(replica -> replica.wasLoaded)
+        || eras.stream()
+                .filter(era -> named.stream().anyMatch(replica -> replica.group == era.group))
+                .count()
+            > 1;
   }
 
   boolean isNeeded(ChainMachine replica) {

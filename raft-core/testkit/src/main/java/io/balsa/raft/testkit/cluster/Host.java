@@ -115,6 +115,7 @@ final class Host {
             .config(center.config)
             .replicas(site.replicas)
             .retention(center.retention)
+            .eventBytesMax(center.keepsFewEvents ? 1_000 << center.random.nextInt(3) : 16 << 20)
             .sessionTtl(center.sessionTtl)
             .timeout(Client.TIMEOUT)
             .group("x", state -> machines.apply("x", state))

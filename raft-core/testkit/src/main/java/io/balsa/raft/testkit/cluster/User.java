@@ -19,6 +19,7 @@ import java.util.stream.Collectors;
 /** Sends commands and queries through a client or a server, and checks that they see all that was acknowledged before. */
 final class User {
   private static final int PENDING_MAX = 3;
+  private static final int WATCHERS_MAX = 4;
 
   private final Datacenter center;
   private final Histories histories;
@@ -28,6 +29,7 @@ final class User {
   /** The longest state of each era that the client has seen. */
   private final Map<Era, Chain> seen = new HashMap<>();
 
+  private final List<Watcher> watchers = new ArrayList<>();
   private int pending;
 
   User(Datacenter center, Client client) {
@@ -44,6 +46,9 @@ final class User {
   void act() {
     String name = center.pick(GroupCalls.NAMES);
     String group = site().groups.mayExist(name) ? name : "x";
+    if (center.oneIn(watchers.size() < WATCHERS_MAX ? 2 : 10)) {
+      client.process.spawn(() -> watch(group));
+    }
     Host host = center.pick(site().hosts);
     if (center.oneIn(5) && host.cluster() == site().cluster) {
       host.server()
@@ -69,6 +74,16 @@ final class User {
         center.world.after(center.random.nextLong(3 * World.MILLI), this::disconnect);
       }
     }
+  }
+
+  /** Adds a subscriber, which replaces another one if there are enough. */
+  private void watch(String group) {
+    if (watchers.size() == WATCHERS_MAX) {
+      watchers.remove(center.random.nextInt(WATCHERS_MAX)).close();
+    }
+    Watcher watcher = new Watcher(center, client, group);
+    watcher.start();
+    watchers.add(watcher);
   }
 
   /** Lasts for longer than a short session, but ends before the pending calls time out. */
@@ -187,6 +202,7 @@ final class User {
         last.ifPresent(this::checkIsLatest);
       }
     }
+    List.copyOf(watchers).forEach(watcher -> watcher.awaitAll(live));
   }
 
   private void checkIsLatest(Era serving) {

@@ -152,7 +152,7 @@ final class MisuseTest {
   }
 
   @Test
-  void longPollsLeaveRoomInAConnectionForTheLocks() {
+  void slowQueriesLeaveRoomInAConnectionForTheLocks() {
     cluster.install(builder -> builder.group("g", directory -> new Servers.Counter()), "a");
     AtomicLong room = new AtomicLong(32 << 20); // like a connection of Netty's dialer
     Transport.Dialer dialer =
@@ -163,6 +163,9 @@ final class MisuseTest {
                 new ConnectException("too many requests are in flight"));
           }
           room.addAndGet(-size);
+          if (size > 1 << 20) {
+            return new CompletableFuture<>();
+          }
           return cluster
               .network
               .dialer()
@@ -171,10 +174,9 @@ final class MisuseTest {
         };
     RaftClient client = cluster.connect("a", dialer);
     runtime.join(client.group("g").propose(Bytes.ofLong(0)));
-    for (int poll = 0; poll < 3; poll++) {
+    for (int query = 0; query < 3; query++) {
       int size = (int) Math.min(16_000_000, room.get() - 1100);
-      var unused =
-          client.group("g").awaitChange(Bytes.wrap(new byte[size]), Bytes.ofLong(0), ofSeconds(5));
+      var unused = client.group("g").query(ReadMode.LOCAL, Bytes.wrap(new byte[size]));
       runtime.advance(Duration.ofMillis(300));
     }
     assertThat(runtime.await(client.locks().acquire("x"), ofSeconds(1))).isTrue();

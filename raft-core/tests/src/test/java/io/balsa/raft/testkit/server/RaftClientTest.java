@@ -380,24 +380,6 @@ final class RaftClientTest {
   }
 
   @Test
-  void localQueryIsNotOlderThanALongPoll() {
-    start("a", "b", "c");
-    String behind = find(false);
-    network.isolate(NodeId.of(behind));
-    var poll = group.awaitChange(Bytes.EMPTY, Bytes.ofLong(1), Duration.ofSeconds(5));
-    runtime.runDueTasks();
-    var unused = node(find(true)).propose(SessionStateMachine.withoutSession(DRAW));
-    assertThat(runtime.join(poll).getLong(0)).isEqualTo(2);
-
-    unreachable.addAll(cluster.servers.keySet());
-    unreachable.remove(behind);
-    var read = group.query(ReadMode.LOCAL, Bytes.EMPTY);
-    runtime.advance(Duration.ofSeconds(1));
-    network.heal();
-    assertThat(runtime.join(read).getLong(0)).isEqualTo(2);
-  }
-
-  @Test
   void runningServerReportsItsPresentAndLaterReplicas() {
     start("a");
     List<RaftNode<?>> opened = new ArrayList<>();

@@ -525,20 +525,6 @@ final class RaftServerTest {
   }
 
   @Test
-  void longPollEndsAtAChange() {
-    servers.install();
-    var change =
-        servers
-            .client()
-            .group("a")
-            .awaitChange(Bytes.EMPTY, Bytes.ofLong(1000), Duration.ofSeconds(5));
-    assertThat(world.await(change, World.SECOND)).isFalse();
-    servers.add("a", 1);
-    assertThat(world.await(change, World.SECOND)).isTrue();
-    assertThat(change).isCompletedWithValue(Bytes.ofLong(1001));
-  }
-
-  @Test
   void requestThatAHostExecutesLateDoesNotUndoALaterOne() {
     servers.install();
     servers.stallAgent("n1", 20 * World.SECOND);

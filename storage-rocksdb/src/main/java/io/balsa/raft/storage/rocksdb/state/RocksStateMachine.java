@@ -1,13 +1,12 @@
 package io.balsa.raft.storage.rocksdb.state;
 
-import io.balsa.raft.spi.CommandContext;
-import org.jspecify.annotations.Nullable;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.session.SessionListener;
 import io.balsa.raft.session.SessionStateMachine;
+import io.balsa.raft.spi.CommandContext;
 import io.balsa.raft.spi.DurableStateMachine;
 import io.balsa.raft.spi.DurableStateMachine.SessionRows;
 import io.balsa.raft.spi.Snapshot;
@@ -23,6 +22,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Function;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A state machine whose state is an ordered map in RocksDB. A subclass implements {@link #apply(Batch, Bytes)} and keeps all

@@ -1,0 +1,65 @@
+package io.balsa.raft.objects;
+
+import com.fasterxml.jackson.core.type.TypeReference;
+import io.balsa.raft.model.Bytes;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The event of a replicated map. {@code value} is empty if the key was removed. */
+record MapChange<K, V>(K key, Optional<V> value) {
+  /** The fields that decide whether two records are equal; none if the class has its own {@code equals}. */
+  private static final ClassValue<List<Field>> COMPARED =
+      new ClassValue<>() {
+        @Override
+        protected List<Field> computeValue(Class<?> type) {
+          // The equals that the compiler generates is final.
+          boolean isGenerated =
+              Arrays.stream(type.getDeclaredMethods())
+                  .anyMatch(
+                      method ->
+                          method.getName().equals("equals")
+                              && Modifier.isFinal(method.getModifiers()));
+          return Arrays.stream(type.getDeclaredFields())
+              .filter(field -> isGenerated && !Modifier.isStatic(field.getModifiers()))
+              .filter(Field::trySetAccessible)
+              .toList();
+        }
+      };
+
+  /** The map's {@link ValueType.Factory} resolves the type variables by their names. */
+  static <K, V> Topic<MapChange<K, V>> topic() {
+    return new Topic<>("", new TypeReference<MapChange<K, V>>() {}.getType(), 0);
+  }
+
+  /**
+   * Returns a text that is the same for equal keys, in all processes and releases; neither an encoding nor a hash code is.
+   * Different keys can share a text.
+   */
+  static String eventKey(@Nullable Object key) {
+    if (key instanceof String
+        || key instanceof Long
+        || key instanceof Integer
+        || key instanceof UUID) {
+      return key.toString();
+    } else if (key instanceof Enum<?> constant) {
+      return constant.name();
+    } else if (key instanceof Bytes bytes) {
+      return HexFormat.of().formatHex(bytes.toByteArray());
+    } else if (key != null && key.getClass().isRecord()) {
+      // A release may reorder the fields, or add some, which are empty or 0 in old keys.
+      return COMPARED.get(key.getClass()).stream()
+          .map(field -> eventKey(Values.read(field, key)))
+          .filter(text -> !text.isEmpty() && !text.equals("0"))
+          .sorted()
+          .collect(Collectors.joining("/"));
+    }
+    return "";
+  }
+}

@@ -1,0 +1,103 @@
+package io.balsa.raft.server.client;
+
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.server.events.Filter;
+import io.balsa.raft.session.EventSink.Published;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** One subscription, with its callbacks. {@code GroupEvents} has the contract. Thread-safe. */
+public final class Subscriber {
+  private static final Logger log = LoggerFactory.getLogger(Subscriber.class);
+
+  final Filter filter;
+  final Optional<Bytes> query;
+  final Callbacks.Mailbox mailbox;
+
+  /** The mailbox has received the events through this entry. Only the lane of the stream uses it. */
+  long index;
+
+  private final EventStream stream;
+  private final Consumer<Bytes> onState;
+  private final Consumer<Published> onEvent;
+  private final CompletableFuture<Void> started = new CompletableFuture<>();
+
+  Subscriber(
+      EventStream stream,
+      Filter filter,
+      Optional<Bytes> query,
+      Consumer<Bytes> onState,
+      Consumer<Published> onEvent) {
+    this.stream = stream;
+    this.filter = filter;
+    this.query = query;
+    this.onState = onState;
+    this.onEvent = onEvent;
+    this.mailbox = stream.callbacks.new Mailbox(() -> stream.read(this));
+  }
+
+  public CompletableFuture<Void> started() {
+    return started.copy();
+  }
+
+  /** Doesn't wait for a callback that is running. Idempotent. */
+  public void close() {
+    end(new CancellationException("the subscription, or its client, is closed"));
+  }
+
+  private void end(Throwable cause) {
+    mailbox.close();
+    stream.remove(this);
+    started.completeExceptionally(cause);
+  }
+
+  void deliver(Bytes state) {
+    call(
+        () -> {
+          onState.accept(state);
+          started.complete(null);
+        });
+  }
+
+  void deliver(List<Published> events, long afterIndex) {
+    call(
+        () -> {
+          for (Published event : events) {
+            if (event.index() > afterIndex && mailbox.isOpen()) {
+              onEvent.accept(event);
+            }
+          }
+        });
+  }
+
+  private void call(Runnable callback) {
+    try {
+      callback.run();
+    } catch (RuntimeException e) {
+      onFailure(e);
+    } catch (Error e) {
+      onFailure(e);
+      throw e;
+    }
+  }
+
+  /** Handles an exception of a callback or of the query. At the start, its cause is most likely a mistake that no retry mends. */
+  void onFailure(Throwable failure) {
+    if (mailbox.isClosed()) {
+      return;
+    }
+    if (started.isDone()) {
+      log.error(
+          "a subscriber of {} has failed, and starts again in a second", stream.group, failure);
+      mailbox.suspend(() -> stream.readLater(this));
+    } else {
+      log.error("a subscriber of {} has failed at its start, and is closed", stream.group, failure);
+      end(failure);
+    }
+  }
+}

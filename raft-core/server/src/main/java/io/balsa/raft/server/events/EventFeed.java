@@ -1,0 +1,298 @@
+package io.balsa.raft.server.events;
+
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.Outcome;
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.ReadMode;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.RejectReason;
+import io.balsa.raft.server.rpc.Protobuf;
+import io.balsa.raft.server.rpc.Response;
+import io.balsa.raft.server.wire.ClientWire.WireEventPoll;
+import io.balsa.raft.server.wire.ClientWire.WireEvents;
+import io.balsa.raft.server.wire.ClientWire.WireHistory;
+import io.balsa.raft.server.wire.ClientWire.WireSubscribe;
+import io.balsa.raft.server.wire.ClientWire.WireSubscribed;
+import io.balsa.raft.session.EventSink.Published;
+import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.StateMachine;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * Serves the events of one replica. A client asks with one poll for all its subscriptions, and the feed holds the poll until
+ * an event matches. Between two polls, it keeps nothing for a client. Thread-safe; the polls are confined to a lane.
+ */
+public final class EventFeed {
+  /** After this time, a poll is answered without events, so that its client can tell a quiet host from a lost one. */
+  public static final Duration PATIENCE = Duration.ofSeconds(3);
+
+  public static final int POLL_BYTES_MAX = 1 << 20;
+
+  private static final int FILTER_OVERHEAD_BYTES = 300;
+  private static final int RESPONSE_BYTES_TARGET = 1 << 20;
+
+  private final RaftNode<?> node;
+  private final StateMachine<?> machine;
+  private final EventBuffer buffer;
+  private final RaftRuntime.Lane lane;
+  private final long group;
+
+  private final Map<Long, Poll> byStream = new LinkedHashMap<>();
+  private final FilterIndex<Poll> byFilter = new FilterIndex<>();
+
+  /** Whether new events must wake the lane. A group without subscribers never does. */
+  private final AtomicBoolean needsWakeUp = new AtomicBoolean();
+
+  /** No event through this entry concerns a poll that is held. */
+  private long checkedIndex;
+
+  private static final class Poll {
+    final WireEventPoll wire;
+    final List<Filter> filters;
+    final CompletableFuture<Outcome<Bytes>> response = new CompletableFuture<>();
+
+    /** The client needs no event through this entry. */
+    long afterIndex;
+
+    Poll(WireEventPoll wire) {
+      this.wire = wire;
+      this.filters = wire.getFiltersList().stream().map(Filter::of).toList();
+      this.afterIndex = wire.getAfter();
+    }
+  }
+
+  private EventFeed(
+      RaftNode<?> node, StateMachine<?> machine, EventBuffer buffer, RaftRuntime.Lane lane) {
+    this.node = node;
+    this.machine = machine;
+    this.buffer = buffer;
+    this.lane = lane;
+    this.group = node.status().group().value();
+  }
+
+  /** Serves the events until the node stops. */
+  public static EventFeed start(
+      RaftNode<?> node, StateMachine<?> machine, EventBuffer buffer, RaftRuntime.Lane lane) {
+    EventFeed feed = new EventFeed(node, machine, buffer, lane);
+    buffer.setListener(feed::onEvents);
+    node.addListener(
+        status -> {
+          if (status.leader().isEmpty()) {
+            lane.execute(feed::answerAll);
+          }
+        });
+    var unused = node.stopped().whenComplete((done, failure) -> lane.execute(feed::close));
+    return feed;
+  }
+
+  /** Answers a {@link WireSubscribe}. The query runs on the apply thread, so no entry comes between its state and its index. */
+  public CompletableFuture<Outcome<Bytes>> subscribe(Bytes request) {
+    WireSubscribe wire = Protobuf.decode(WireSubscribe.parser(), request);
+    return node.query(
+        ReadMode.LINEARIZABLE,
+        () -> {
+          Bytes state =
+              wire.hasQuery() ? machine.query(Protobuf.unwrap(wire.getQuery())) : Bytes.EMPTY;
+          EntryId last = buffer.applied();
+          return Response.ofQuery(
+              last,
+              Protobuf.encode(
+                  WireSubscribed.newBuilder()
+                      .setHistory(historyOf(last))
+                      .setState(Protobuf.wrap(state))));
+        });
+  }
+
+  /** Answers a {@link WireEventPoll}. */
+  public CompletableFuture<Outcome<Bytes>> poll(Bytes request) {
+    if (request.size() > POLL_BYTES_MAX) {
+      return CompletableFuture.completedFuture(Response.rejected(RejectReason.TOO_LARGE));
+    }
+    WireEventPoll wire = Protobuf.decode(WireEventPoll.parser(), request);
+    long bytes = request.size() + (wire.getFiltersCount() + 1L) * FILTER_OVERHEAD_BYTES;
+    if (!buffer.memory().tryReservePoll(bytes)) {
+      return CompletableFuture.completedFuture(Response.rejected(RejectReason.OVERLOADED));
+    }
+    // Only a replica that has caught up can tell another history from its own lag.
+    CompletableFuture<?> caughtUp =
+        wire.getIsProbe() || !continues(wire, buffer.applied())
+            ? node.readBarrier()
+            : CompletableFuture.completedFuture(null);
+    return caughtUp
+        .thenCompose(any -> submit(new Poll(wire)))
+        .whenComplete((outcome, failure) -> buffer.memory().releasePoll(bytes));
+  }
+
+  private CompletableFuture<Outcome<Bytes>> submit(Poll poll) {
+    if (!lane.tryExecute(() -> admit(poll))) {
+      poll.response.complete(Response.rejected(RejectReason.NOT_A_MEMBER));
+    }
+    return poll.response;
+  }
+
+  private WireHistory historyOf(EntryId entry) {
+    return WireHistory.newBuilder()
+        .setGroup(group)
+        .setBranch(entry.term() / EntryId.TERMS_PER_BRANCH)
+        .build();
+  }
+
+  private boolean continues(WireEventPoll poll, EntryId applied) {
+    return poll.getHistory().equals(historyOf(applied)) && poll.getAfter() <= applied.index();
+  }
+
+  private void admit(Poll poll) {
+    Optional.ofNullable(byStream.get(poll.wire.getStream())).ifPresent(this::answer);
+    needsWakeUp.set(true); // before the buffer is read, so that no event goes unnoticed
+    if (byStream.isEmpty()) {
+      checkedIndex = buffer.applied().index();
+    }
+    byStream.put(poll.wire.getStream(), poll);
+    poll.filters.forEach(filter -> byFilter.add(filter, poll));
+    serve(poll, !poll.wire.getIsProbe());
+    if (!poll.response.isDone()) {
+      hold(poll);
+    }
+  }
+
+  private void hold(Poll poll) {
+    NodeStatus status = node.status();
+    if (status.leader().isEmpty() || node.stopped().isDone()) {
+      end(poll, Response.rejected(RejectReason.NO_LEADER));
+      return;
+    }
+    long commitIndex = status.commitIndex();
+    RaftRuntime.Timer timer = lane.schedule(PATIENCE, () -> onTimeout(poll, commitIndex));
+    var unused = poll.response.thenRun(timer::cancel);
+  }
+
+  /** A replica that doesn't keep up sends its subscribers to another one. */
+  private void onTimeout(Poll poll, long earlierCommitIndex) {
+    if (buffer.applied().index() < earlierCommitIndex || node.status().stall().isPresent()) {
+      end(poll, Response.rejected(RejectReason.NOT_CAUGHT_UP));
+    } else {
+      answer(poll);
+    }
+  }
+
+  private void onEvents() {
+    if (needsWakeUp.compareAndSet(true, false)) {
+      lane.execute(this::dispatch);
+    }
+  }
+
+  /** Answers the polls that the new events concern. The others cost nothing. */
+  private void dispatch() {
+    if (byStream.isEmpty()) {
+      return;
+    }
+    needsWakeUp.set(true);
+    long throughIndex = buffer.applied().index();
+    Set<Filter> matched = new LinkedHashSet<>();
+    for (EventBuffer.Stored entry : buffer.between(checkedIndex, throughIndex)) {
+      entry.events().forEach(event -> matched.addAll(byFilter.matching(event.key())));
+    }
+    Set<Poll> concerned = new LinkedHashSet<>();
+    matched.forEach(filter -> concerned.addAll(byFilter.ownersOf(filter)));
+    if (buffer.evictedThrough() > checkedIndex) {
+      concerned.addAll(byStream.values());
+    }
+    concerned.forEach(poll -> serveHeld(poll, true));
+    checkedIndex = throughIndex;
+  }
+
+  private void close() {
+    answerAll();
+    buffer.close();
+  }
+
+  /** Tells the clients how far they have come, so that they can continue at another replica. */
+  private void answerAll() {
+    List.copyOf(byStream.values()).forEach(this::answer);
+  }
+
+  private void answer(Poll held) {
+    serveHeld(held, false);
+  }
+
+  private void serveHeld(Poll poll, boolean mayHold) {
+    poll.afterIndex = Math.max(poll.afterIndex, checkedIndex);
+    serve(poll, mayHold);
+  }
+
+  /** Answers the poll, unless it may be held and there is nothing to tell. */
+  private void serve(Poll poll, boolean mayHold) {
+    EntryId applied = buffer.applied();
+    WireEvents.Builder news = WireEvents.newBuilder();
+    long throughIndex = applied.index();
+    if (continues(poll.wire, applied)) {
+      throughIndex = addEvents(poll, throughIndex, news);
+      addMissing(poll, news);
+      if (mayHold && news.getEventsCount() == 0 && news.getMissingThroughCount() == 0) {
+        poll.afterIndex = throughIndex;
+        return;
+      }
+    } else {
+      news.setHasOtherHistory(true);
+    }
+    end(
+        poll,
+        new Outcome.Committed<>(new EntryId(applied.term(), throughIndex), Protobuf.encode(news)));
+  }
+
+  /** Returns the last entry that the response covers. */
+  private long addEvents(Poll poll, long throughIndex, WireEvents.Builder news) {
+    long bytes = 0;
+    for (EventBuffer.Stored entry : buffer.between(poll.afterIndex, throughIndex)) {
+      for (Published event : entry.events()) {
+        if (concerns(event, poll)) {
+          news.addEvents(
+              WireEvents.Event.newBuilder()
+                  .setIndex(event.index())
+                  .setKey(Protobuf.wrap(event.key()))
+                  .setValue(Protobuf.wrap(event.value())));
+          bytes += EventBuffer.bytesOf(event);
+        }
+      }
+      if (bytes >= RESPONSE_BYTES_TARGET) {
+        return entry.index();
+      }
+    }
+    return throughIndex;
+  }
+
+  private boolean concerns(Published event, Poll poll) {
+    for (Filter filter : byFilter.matching(event.key())) {
+      if (byFilter.ownersOf(filter).contains(poll)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private void addMissing(Poll poll, WireEvents.Builder news) {
+    if (buffer.evictedThrough() > poll.afterIndex) {
+      for (int i = 0; i < poll.filters.size(); i++) {
+        long index = buffer.evictedThrough(poll.filters.get(i));
+        if (index > poll.afterIndex) {
+          news.putMissingThrough(i, index);
+        }
+      }
+    }
+  }
+
+  private void end(Poll poll, Outcome<Bytes> outcome) {
+    poll.response.complete(outcome);
+    byStream.remove(poll.wire.getStream());
+    poll.filters.forEach(filter -> byFilter.remove(filter, poll));
+  }
+}

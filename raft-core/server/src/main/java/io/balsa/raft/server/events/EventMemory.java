@@ -1,0 +1,97 @@
+package io.balsa.raft.server.events;
+
+import io.balsa.raft.server.rpc.Request;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** The memory that the events of all replicas of a host share. Its monitor guards the changes of their buffers. Thread-safe. */
+public final class EventMemory {
+  /*
+   * The next victim is the oldest entry of the buffer with the highest product of size and age. By age alone, a busy group would
+   * evict the few events of all quiet ones. By size alone, the old events of thousands of groups would evict a new, large one
+   * before its subscribers have it.
+   */
+  private static final long POLL_BYTES_MAX = 64L << 20;
+
+  private record Victim(EventBuffer buffer, double weight) {}
+
+  private final long bytesMax;
+  private final Set<EventBuffer> buffers = new LinkedHashSet<>();
+  private final AtomicLong pollBytes = new AtomicLong();
+  private long bytes;
+
+  /** The bytes that were ever added, by which ages are measured. */
+  private long clock;
+
+  public EventMemory(long bytesMax) {
+    this.bytesMax = bytesMax;
+  }
+
+  synchronized long bytes() {
+    return bytes;
+  }
+
+  /** Returns the time of an entry of this size. */
+  synchronized long stamp(long size) {
+    clock += size;
+    return clock;
+  }
+
+  /** Runs a change of a buffer, and then restores the limit. */
+  synchronized void change(EventBuffer buffer, Runnable change) {
+    account(buffer, change);
+    if (bytes > bytesMax) {
+      evict();
+    }
+  }
+
+  private void account(EventBuffer buffer, Runnable change) {
+    long before = buffer.bytes();
+    change.run();
+    bytes += buffer.bytes() - before;
+    if (buffer.bytes() == 0) {
+      buffers.remove(buffer);
+    } else if (before == 0) {
+      buffers.add(buffer);
+    }
+  }
+
+  /** Frees more than necessary, because it must look at all buffers. */
+  private void evict() {
+    Queue<Victim> victims =
+        new PriorityQueue<>(Comparator.comparingDouble(Victim::weight).reversed());
+    buffers.forEach(buffer -> victims.add(weigh(buffer)));
+    while (bytes > bytesMax - bytesMax / 64) {
+      EventBuffer buffer = victims.remove().buffer();
+      account(buffer, buffer::evictOldest);
+      if (buffer.bytes() > 0) {
+        victims.add(weigh(buffer));
+      }
+    }
+  }
+
+  private Victim weigh(EventBuffer buffer) {
+    return new Victim(buffer, (double) buffer.bytes() * (clock - buffer.oldestStamp()));
+  }
+
+  /** Returns the size above which an entry's events aren't kept, because they would evict most others. */
+  long entryBytesMax() {
+    return Math.min(bytesMax, Request.BODY_BYTES_MAX) / 2;
+  }
+
+  boolean tryReservePoll(long size) {
+    if (pollBytes.addAndGet(size) > POLL_BYTES_MAX) {
+      releasePoll(size);
+      return false;
+    }
+    return true;
+  }
+
+  void releasePoll(long size) {
+    pollBytes.addAndGet(-size);
+  }
+}
