@@ -25,6 +25,8 @@ module io.balsa.raft {
   exports io.balsa.raft.runtime;
   exports io.balsa.raft.session;
   exports io.balsa.raft.spi;
+  exports io.balsa.raft.expiry to
+      io.balsa.raft.server;
   exports io.balsa.raft.file.format to
       io.balsa.raft.storage.rocksdb,
       io.balsa.raft.testkit;

@@ -68,6 +68,18 @@ public final class RaftNode<R> implements AutoCloseable {
     this.driver = driver;
     this.stateMachine = stateMachine;
     this.closer = closer;
+    if (stateMachine instanceof Aware aware) {
+      aware.onNodeCreated(this);
+    }
+  }
+
+  /**
+   * A state machine that proposes commands of its own, as {@link io.balsa.raft.session.SessionStateMachine} does to end silent
+   * sessions. A state machine that wraps such a one must forward the call.
+   */
+  public interface Aware {
+    /** Receives the node, which may already be applying entries on another thread. Must not block. */
+    void onNodeCreated(RaftNode<?> node);
   }
 
   /** Returns a builder for a node that has a host of its own. Closing the node also closes this host. */

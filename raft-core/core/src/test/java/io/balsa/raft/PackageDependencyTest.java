@@ -73,13 +73,14 @@ final class PackageDependencyTest {
               Map.entry("fileset", List.of("model")),
               Map.entry("failpoint", List.of()),
               Map.entry("invariant", List.of()),
-              Map.entry("session", List.of("spi", "model", "invariant"))));
+              Map.entry("expiry", List.of("spi", "model")),
+              Map.entry("session", List.of("expiry", "spi", "model", "invariant"))));
 
   /** The facade's result types, which the driver may use because it creates them. */
   private static final List<String> FACADE_VALUES = List.of("Outcome", "NodeStatus", "ReadMode");
 
   /** The packages built on the facade, which may use all of it. */
-  private static final List<String> ABOVE_THE_FACADE = List.of("session");
+  private static final List<String> ABOVE_THE_FACADE = List.of("session", "expiry");
 
   @TestFactory
   Stream<DynamicTest> packagesHaveOnlyAllowedDependencies() {
@@ -96,6 +97,7 @@ final class PackageDependencyTest {
         Stream.of(
                 "runtime",
                 "session",
+                "expiry",
                 "lifecycle",
                 "driver",
                 "identity",

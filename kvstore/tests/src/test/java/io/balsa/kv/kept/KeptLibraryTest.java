@@ -8,9 +8,9 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.server.JobLeases;
 import io.balsa.raft.server.RaftServer;
 import io.balsa.raft.server.ReplicatedLocks;
+import io.balsa.raft.server.wire.ClientWire.WireOutcomes;
 import io.balsa.raft.server.wire.ClientWire.WireRequest;
 import io.balsa.raft.server.wire.ClientWire.WireResponse;
-import io.balsa.raft.server.wire.ClientWire.WireSessionResult;
 import io.balsa.raft.spi.Transport;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
 import java.io.IOException;
@@ -128,10 +128,10 @@ final class KeptLibraryTest {
     Object content =
         switch (WireRequest.parseFrom(request.toByteArray()).getKind()) {
           case ADMINISTER -> "";
-          case PROPOSE -> {
-            WireSessionResult inSession = WireSessionResult.parseFrom(result);
-            yield List.of(inSession.getResultCase(), inSession.getApplied());
-          }
+          case PROPOSE ->
+              WireOutcomes.parseFrom(result).getOutcomesList().stream()
+                  .map(outcome -> List.of(outcome.getOutcomeCase(), outcome.getApplied()))
+                  .toList();
           default -> result;
         };
     return List.of(response.getCluster(), response.getOutcomeCase(), content);

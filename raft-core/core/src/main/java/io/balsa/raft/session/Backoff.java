@@ -1,9 +1,9 @@
 package io.balsa.raft.session;
 
-/** Exponential backoff from 10 ms to about a second, with jitter, so that sessions don't retry simultaneously. */
+/** Exponential backoff from 10 ms to 320 ms, with jitter, so that sessions don't retry simultaneously. */
 final class Backoff {
   private static final long FIRST_NANOS = 10_000_000;
-  private static final int DOUBLINGS_MAX = 7;
+  private static final int DOUBLINGS_MAX = 5;
 
   private final long salt;
   private int failures;

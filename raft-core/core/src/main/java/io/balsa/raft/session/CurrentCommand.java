@@ -16,6 +16,7 @@ final class CurrentCommand implements CommandContext {
   private @Nullable EventSink sink;
   private @Nullable Entry entry;
   private long session;
+  private boolean usesSession;
   private int version;
 
   /** Detects a call from another thread, whose effect would differ between the replicas. */
@@ -39,6 +40,7 @@ final class CurrentCommand implements CommandContext {
   void begin(Entry next, long itsSession) {
     entry = next;
     session = itsSession;
+    usesSession = false;
     thread = Thread.currentThread();
     firstEvent = events.size();
   }
@@ -46,6 +48,11 @@ final class CurrentCommand implements CommandContext {
   /** Returns a view of the events since {@link #begin}. Clearing it withdraws them. */
   List<Published> events() {
     return events.subList(firstEvent, events.size());
+  }
+
+  /** Returns whether the command has asked for its session, which may therefore own a part of the state. */
+  boolean usesSession() {
+    return usesSession;
   }
 
   void end() {
@@ -81,6 +88,7 @@ final class CurrentCommand implements CommandContext {
   @Override
   public long session() {
     var unused = requireCommand();
+    usesSession = session != 0;
     return session;
   }
 

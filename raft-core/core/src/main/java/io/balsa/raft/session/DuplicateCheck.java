@@ -3,8 +3,8 @@ package io.balsa.raft.session;
 /** The session table's decision whether a command must be applied. */
 sealed interface DuplicateCheck {
   DuplicateCheck APPLY = Decision.APPLY;
-  DuplicateCheck ACKNOWLEDGED = Decision.ACKNOWLEDGED;
-  DuplicateCheck RESULT_EVICTED = Decision.RESULT_EVICTED;
+  DuplicateCheck SKIP = Decision.SKIP;
+  DuplicateCheck OUT_OF_ORDER = Decision.OUT_OF_ORDER;
   DuplicateCheck TOO_MANY = Decision.TOO_MANY;
   DuplicateCheck EXPIRED = Decision.EXPIRED;
 
@@ -15,10 +15,10 @@ sealed interface DuplicateCheck {
   enum Decision implements DuplicateCheck {
     /** The command is new and must be applied. */
     APPLY,
-    /** The command was applied, and the client has acknowledged its result. */
-    ACKNOWLEDGED,
-    /** The command was applied, but its result was evicted. */
-    RESULT_EVICTED,
+    /** The client has withdrawn the command, or has acknowledged its result. */
+    SKIP,
+    /** The previous command hasn't arrived. */
+    OUT_OF_ORDER,
     /** The command wasn't applied, because the client has too many unacknowledged commands. */
     TOO_MANY,
     /** The session doesn't exist. */

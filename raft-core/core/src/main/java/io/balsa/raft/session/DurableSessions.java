@@ -30,7 +30,7 @@ final class DurableSessions<R> extends SessionStateMachine<R>
     this.durable = durable;
     this.rows = rows;
     this.journal = new SessionJournal(rows);
-    table = journal.load();
+    replaceTable(journal.load());
   }
 
   /** If the disk is full, all commands already have their results, so the node repeats the call without them. */
@@ -73,7 +73,7 @@ final class DurableSessions<R> extends SessionStateMachine<R>
   @Override
   public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
     durable.restore(meta, snapshot);
-    table = journal.load();
+    replaceTable(journal.load());
     current.onLoaded(meta.last());
   }
 

@@ -19,10 +19,9 @@ import java.util.function.Supplier;
 /** Applies a batch of entries. Passes only new commands to the user's state machine. */
 final class SessionBatch<R> {
   /*
-   * Replicas can split the log into different batches, but the session table must not depend on the split. Commands of
-   * different sessions are collected and applied together, which is safe because the results of one session don't
-   * affect the table's decisions on another session. If an entry belongs to a session that already has a collected
-   * command, all collected commands are applied first.
+   * Replicas can split the log into different batches, but the session table must not depend on the split. Commands are
+   * collected and applied together, so the table receives their results late. Before an entry reads or discards the results of a
+   * session that has a collected command, all collected commands are applied.
    */
   private final SessionTable table;
   private final StateMachine<R> stateMachine;
@@ -42,7 +41,7 @@ final class SessionBatch<R> {
   private int delivered;
 
   /** A command for the state machine. {@code session} is 0 for a command without a session. */
-  private record Collected(int position, Entry entry, long session, long number, long logTime) {}
+  private record Collected(int position, Entry entry, long session, long number) {}
 
   /** @param receiver receives each result as soon as possible, in the order of the entries, so that the node sees progress */
   SessionBatch(
@@ -83,7 +82,7 @@ final class SessionBatch<R> {
   private void apply(int position, Entry entry) {
     Optional<SessionCommand> decoded = SessionCommand.decode(entry.payload());
     if (decoded.isEmpty()) {
-      deliver(position, new SessionResult.InvalidCommand<>(table.logTime()));
+      deliver(position, new SessionResult.InvalidCommand<>());
       return;
     }
     SessionCommand command = decoded.get();
@@ -93,41 +92,48 @@ final class SessionBatch<R> {
       collect(position, entry, withoutSession);
     } else if (command instanceof SessionCommand.Open open) {
       boolean isOpen = table.open(entry.index(), open);
-      notifyEnded(entry);
       deliver(
           position,
           isOpen
-              ? new SessionResult.SessionUpdated<>(table.logTime(), entry.index())
-              : new SessionResult.TooManyPending<>(table.logTime()));
+              ? new SessionResult.Opened<>(entry.index(), open.limits())
+              : new SessionResult.TooManyPending<>());
+    } else if (command instanceof SessionCommand.Withdraw withdraw) {
+      DuplicateCheck check = accept(entry, withdraw.header(), withdraw.number());
+      deliver(position, toResult(check == DuplicateCheck.APPLY ? DuplicateCheck.SKIP : check));
     } else if (command instanceof SessionCommand.KeepAlive keepAlive) {
-      long session = flushIfCollected(keepAlive.header().session());
-      deliver(position, result(table.keepAlive(keepAlive.header()), session));
-      notifyEnded(entry);
+      flushIfCollected(keepAlive.header().session());
+      deliver(position, result(table.keepAlive(entry.index(), keepAlive.header())));
     } else if (command instanceof SessionCommand.Close close) {
-      long session = flushIfCollected(close.header().session());
-      deliver(position, result(table.close(close.header()), session));
-      notifyEnded(entry);
+      deliver(position, result(table.close(close.header())));
+    } else if (command instanceof SessionCommand.ReportSilence report) {
+      report.sessions().forEach(silent -> table.onSilent(entry.id(), silent));
+      deliver(position, new SessionResult.SessionUpdated<>());
     }
+    notifyEnded(entry);
   }
 
-  private SessionResult<R> result(boolean exists, long session) {
-    return exists
-        ? new SessionResult.SessionUpdated<>(table.logTime(), session)
-        : new SessionResult.Expired<>(table.logTime());
+  private SessionResult<R> result(boolean exists) {
+    return exists ? new SessionResult.SessionUpdated<>() : new SessionResult.Expired<>();
+  }
+
+  private DuplicateCheck accept(Entry entry, SessionCommand.Header header, long number) {
+    if (table.dependsOnResults(header, number)) {
+      flushIfCollected(header.session());
+    }
+    return table.accept(entry.index(), header, number);
   }
 
   private void collect(int position, Entry entry, SessionCommand.WithoutSession withoutSession) {
     Entry command = entry.withPayload(withoutSession.command());
-    collected.add(new Collected(position, command, 0, 0, table.logTime()));
+    collected.add(new Collected(position, command, 0, 0));
   }
 
   private void applyNumbered(int position, Entry entry, SessionCommand.Numbered numbered) {
-    long session = flushIfCollected(numbered.header().session());
-    DuplicateCheck check = table.check(numbered.header(), numbered.number());
-    notifyEnded(entry);
+    long session = numbered.header().session();
+    DuplicateCheck check = accept(entry, numbered.header(), numbered.number());
     if (check == DuplicateCheck.APPLY) {
       Entry command = entry.withPayload(numbered.command());
-      collected.add(new Collected(position, command, session, numbered.number(), table.logTime()));
+      collected.add(new Collected(position, command, session, numbered.number()));
       collectedSessions.add(session);
     } else {
       deliver(position, toResult(check));
@@ -135,28 +141,29 @@ final class SessionBatch<R> {
   }
 
   private SessionResult<R> toResult(DuplicateCheck check) {
-    long logTime = table.logTime();
     if (check instanceof DuplicateCheck.Applied applied) {
       CommandOutcome outcome = applied.outcome();
-      return outcome.isRefusal()
-          ? new SessionResult.Refused<>(logTime, outcome.content().toUtf8())
-          : new SessionResult.Applied<>(logTime, codec.decode(outcome.content()));
+      return switch (outcome.kind()) {
+        case RESULT ->
+            new SessionResult.Applied<>(codec.decode(outcome.content()), outcome.usesSession());
+        case REFUSAL -> new SessionResult.Refused<>(outcome.content().toUtf8());
+        case EVICTED -> new SessionResult.ResultEvicted<>(outcome.usesSession());
+      };
     }
     return switch ((DuplicateCheck.Decision) check) {
-      case ACKNOWLEDGED -> new SessionResult.AlreadyAcknowledged<>(logTime);
-      case RESULT_EVICTED -> new SessionResult.ResultEvicted<>(logTime);
-      case TOO_MANY -> new SessionResult.TooManyPending<>(logTime);
-      case EXPIRED -> new SessionResult.Expired<>(logTime);
+      case SKIP -> new SessionResult.Skipped<>();
+      case OUT_OF_ORDER -> new SessionResult.OutOfOrder<>();
+      case TOO_MANY -> new SessionResult.TooManyPending<>();
+      case EXPIRED -> new SessionResult.Expired<>();
       case APPLY -> throw new IllegalStateException("the command must be applied first");
     };
   }
 
-  /** Applies all collected commands if one of them belongs to the session. Returns the session id. */
-  private long flushIfCollected(long session) {
+  /** Applies all collected commands if one of them belongs to the session. */
+  private void flushIfCollected(long session) {
     if (collectedSessions.contains(session)) {
       flushAll();
     }
-    return session;
   }
 
   /** Tells the state machine which sessions the current entry has ended, after all earlier commands. */
@@ -229,10 +236,11 @@ final class SessionBatch<R> {
     @Override
     public void add(R result) {
       Collected command = collected.get(count++);
+      boolean usesSession = current.usesSession();
       beginNext();
-      deliver(command.position(), new SessionResult.Applied<>(command.logTime(), result));
+      deliver(command.position(), new SessionResult.Applied<>(result, usesSession));
       if (command.session() != 0) {
-        store(command, CommandOutcome.result(codec.encode(result)));
+        store(command, CommandOutcome.result(codec.encode(result), usesSession));
       }
     }
 
@@ -246,7 +254,7 @@ final class SessionBatch<R> {
       Collected command = collected.get(count++);
       current.events().clear();
       beginNext();
-      deliver(command.position(), new SessionResult.Refused<>(command.logTime(), reason));
+      deliver(command.position(), new SessionResult.Refused<>(reason));
       if (command.session() != 0) {
         store(command, CommandOutcome.refusal(reason));
       }

@@ -4,6 +4,8 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.InvalidConfigException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /** An entry in the log of a {@link SessionStateMachine}: a user's command, or a session operation. */
@@ -12,11 +14,13 @@ sealed interface SessionCommand {
    *   +-----------+---------+------+----------------------------------------------------------+
    *   | magic  4  | version | kind |                                                          |
    *   +-----------+---------+------+----------------------------------------------------------+
-   *                      open   1  | ttl 8 | sessionsMax 4 | commandsMax 4 | resultBytesMax 4 | nonce 8 | stamp 8 |
-   *                   command   2  | session 8 | acknowledged 8 | stamp 8 | nonce 8 | number 8 | command |
-   *                keep alive   3  | session 8 | acknowledged 8 | stamp 8 | nonce 8 |
-   *                     close   4  | session 8 | acknowledged 8 | stamp 8 | nonce 8 |
+   *                      open   1  | ttl 8 | sessionsMax 4 | commandsMax 4 | resultBytesMax 4 | nonce 8 |
+   *                   command   2  | session 8 | acknowledged 8 | nonce 8 | number 8 | command |
+   *                keep alive   3  | session 8 | acknowledged 8 | nonce 8 |
+   *                     close   4  | session 8 | acknowledged 8 | nonce 8 |
    *           without session   5  | command |
+   *                  withdraw   6  | session 8 | acknowledged 8 | nonce 8 | number 8 |
+   *            report silence   7  | session 8 | changedAt 8 | ... for each session
    *
    * Numbers are big-endian. An entry without the magic number wasn't encoded by this class, and all versions of Balsa
    * skip it. An entry with an unknown version or kind was written by a newer version of Balsa, and replicas with that
@@ -24,27 +28,39 @@ sealed interface SessionCommand {
    * the other replicas.
    */
   int MAGIC = 0xBA15A5E5;
-  byte FORMAT_VERSION = 2;
+  byte FORMAT_VERSION = 3;
 
   byte OPEN = 1;
   byte COMMAND = 2;
   byte KEEP_ALIVE = 3;
   byte CLOSE = 4;
   byte WITHOUT_SESSION = 5;
+  byte WITHDRAW = 6;
+  byte REPORT_SILENCE = 7;
 
   /** Opens a session, whose id is the index of this entry. A duplicate entry opens an unused session, which expires. */
-  record Open(SessionLimits limits, long nonce, long stamp) implements SessionCommand {
-    Open(SessionLimits limits, long nonce) {
-      this(limits, nonce, 0);
-    }
+  record Open(SessionLimits limits, long nonce) implements SessionCommand {}
+
+  /** An entry from the client of an open session. */
+  sealed interface InSession extends SessionCommand {
+    Header header();
   }
 
   /** A user's command. {@code number} is the command's position in the session, starting at 1. */
-  record Numbered(Header header, long number, Bytes command) implements SessionCommand {}
+  record Numbered(Header header, long number, Bytes command) implements InSession {}
 
-  record KeepAlive(Header header) implements SessionCommand {}
+  /** Takes the place of a command that its caller has given up. If the command has arrived first, returns its result. */
+  record Withdraw(Header header, long number) implements InSession {}
 
-  record Close(Header header) implements SessionCommand {}
+  /** The leader's report of the sessions that have been unchanged for half of their TTL; see {@link SessionTable}. */
+  record ReportSilence(List<Silent> sessions) implements SessionCommand {}
+
+  /** A session that was last changed by the entry at the index {@code changedAt}. */
+  record Silent(long session, long changedAt) {}
+
+  record KeepAlive(Header header) implements InSession {}
+
+  record Close(Header header) implements InSession {}
 
   /** A command without a session. It takes effect each time it is committed. */
   record WithoutSession(Bytes command) implements SessionCommand {}
@@ -53,24 +69,26 @@ sealed interface SessionCommand {
    * The fields that all commands of a session share.
    *
    * @param acknowledged the client has received the results of all commands up to this number
-   * @param stamp the client's estimate of the log time; see {@link LogTime}
    * @param nonce the value from {@link Open}, which proves that the session is the sender's own: ids are public, and a
    *     restored or recreated group assigns them again. Only members may send 0, which matches any session
    */
-  record Header(long session, long acknowledged, long stamp, long nonce) {
-    Header(long session, long acknowledged, long stamp) {
-      this(session, acknowledged, stamp, 0);
-    }
-  }
+  record Header(long session, long acknowledged, long nonce) {}
 
   default Bytes encode() {
     ByteBuffer out;
     if (this instanceof Open open) {
-      out = begin(OPEN, SessionLimits.BYTES + 2 * Long.BYTES);
-      out.put(open.limits().encode()).putLong(open.nonce()).putLong(open.stamp());
+      out = begin(OPEN, SessionLimits.BYTES + Long.BYTES);
+      out.put(open.limits().encode()).putLong(open.nonce());
     } else if (this instanceof Numbered numbered) {
       out = begin(COMMAND, numbered.header(), Long.BYTES + numbered.command().size());
       numbered.command().writeTo(out.putLong(numbered.number()));
+    } else if (this instanceof Withdraw withdraw) {
+      out = begin(WITHDRAW, withdraw.header(), Long.BYTES).putLong(withdraw.number());
+    } else if (this instanceof ReportSilence report) {
+      out = begin(REPORT_SILENCE, 2 * Long.BYTES * report.sessions().size());
+      for (Silent silent : report.sessions()) {
+        out.putLong(silent.session()).putLong(silent.changedAt());
+      }
     } else if (this instanceof KeepAlive keepAlive) {
       out = begin(KEEP_ALIVE, keepAlive.header(), 0);
     } else if (this instanceof Close close) {
@@ -91,10 +109,9 @@ sealed interface SessionCommand {
   }
 
   private static ByteBuffer begin(byte kind, Header header, int restBytes) {
-    return begin(kind, 4 * Long.BYTES + restBytes)
+    return begin(kind, 3 * Long.BYTES + restBytes)
         .putLong(header.session())
         .putLong(header.acknowledged())
-        .putLong(header.stamp())
         .putLong(header.nonce());
   }
 
@@ -107,7 +124,7 @@ sealed interface SessionCommand {
       }
       byte version = in.get();
       byte kind = in.get();
-      if (version != FORMAT_VERSION || kind < OPEN || kind > WITHOUT_SESSION) {
+      if (version != FORMAT_VERSION || kind < OPEN || kind > REPORT_SILENCE) {
         throw new IllegalStateException(
             "a session's command has version "
                 + version
@@ -123,15 +140,25 @@ sealed interface SessionCommand {
 
   private static SessionCommand read(byte kind, ByteBuffer in) {
     return switch (kind) {
-      case OPEN -> new Open(SessionLimits.readFrom(in), in.getLong(), in.getLong());
+      case OPEN -> new Open(SessionLimits.readFrom(in), in.getLong());
       case COMMAND -> new Numbered(readHeader(in), in.getLong(), Bytes.copyOf(in));
+      case WITHDRAW -> new Withdraw(readHeader(in), in.getLong());
+      case REPORT_SILENCE -> readReport(in);
       case KEEP_ALIVE -> new KeepAlive(readHeader(in));
       case CLOSE -> new Close(readHeader(in));
       default -> new WithoutSession(Bytes.copyOf(in));
     };
   }
 
+  private static ReportSilence readReport(ByteBuffer in) {
+    List<Silent> sessions = new ArrayList<>();
+    while (in.hasRemaining()) {
+      sessions.add(new Silent(in.getLong(), in.getLong()));
+    }
+    return new ReportSilence(sessions);
+  }
+
   private static Header readHeader(ByteBuffer in) {
-    return new Header(in.getLong(), in.getLong(), in.getLong(), in.getLong());
+    return new Header(in.getLong(), in.getLong(), in.getLong());
   }
 }

@@ -10,7 +10,7 @@ public final class SessionException extends RuntimeException {
   private final boolean mayBeApplied;
 
   public enum Reason {
-    /** The session has expired: it was silent for its TTL, or a member has closed it. */
+    /** The session has expired: it was silent for its TTL, a member has closed it, or it owned something that its caller didn't receive. */
     EXPIRED("the session has expired"),
     RESULT_EVICTED("the command was applied, but its result was evicted"),
     /** The state machine has refused the command; the exception's message contains its explanation. */

@@ -17,15 +17,14 @@ import java.util.List;
 
 /**
  * Stores a session table in the rows of a durable state machine. The first rows are the whole table. Further rows list the
- * changes of each batch, about 50 bytes and the result per command. When the changes outgrow the table, it replaces all
+ * changes of each batch, about 65 bytes and the result per command. When the changes outgrow the table, it replaces all
  * rows, so the amortized cost of a command doesn't depend on the number of sessions. Not thread-safe.
  */
 final class SessionJournal {
-  private static final byte OPENED = 1;
-  private static final byte TOUCHED = 2;
+  private static final byte ADDED = 1;
+  private static final byte ADVANCED = 2;
   private static final byte APPLIED = 3;
   private static final byte REMOVED = 4;
-  private static final byte WHOLE = 5;
 
   private static final int CHANGE_BYTES_MIN = 16 << 10;
 
@@ -50,25 +49,13 @@ final class SessionJournal {
     this.rows = rows;
   }
 
-  void onOpened(long session, SessionCommand.Open request) {
-    add(
-        OPENED,
-        session,
-        out -> {
-          out.write(request.limits().encode());
-          out.writeLong(request.nonce());
-          out.writeLong(request.stamp());
-        });
+  /** The session must not change until it is saved. */
+  void onAdded(SessionState session) {
+    add(ADDED, session.id(), session::writeTo);
   }
 
-  void onTouched(SessionCommand.Header header) {
-    add(
-        TOUCHED,
-        header.session(),
-        out -> {
-          out.writeLong(header.acknowledged());
-          out.writeLong(header.stamp());
-        });
+  void onAdvanced(long session, SessionState.Progress progress) {
+    add(ADVANCED, session, progress::writeTo);
   }
 
   void onApplied(long session, long number, CommandOutcome outcome) {
@@ -107,8 +94,8 @@ final class SessionJournal {
       rows.delete(--rowCount);
     }
     changes.clear();
-    changes.add(table.withoutSessions()::writeTo);
-    table.forEach(session -> add(WHOLE, session.id(), session::writeTo));
+    changes.add(new SessionTable()::writeTo); // for the version of the format
+    table.forEach(this::onAdded);
     remainingBytes = Math.max(CHANGE_BYTES_MIN, appendChanges());
   }
 
@@ -159,15 +146,10 @@ final class SessionJournal {
     byte kind = in.readByte();
     long session = in.readLong();
     switch (kind) {
-      case OPENED ->
-          table.open(
-              session,
-              new SessionCommand.Open(SessionLimits.readFrom(in), in.readLong(), in.readLong()));
-      case TOUCHED ->
-          table.keepAlive(new SessionCommand.Header(session, in.readLong(), in.readLong()));
+      case ADDED -> table.add(SessionState.readFrom(in));
+      case ADVANCED -> table.advance(session, SessionState.Progress.readFrom(in));
       case APPLIED -> table.applied(session, in.readLong(), CommandOutcome.readFrom(in));
       case REMOVED -> table.remove(session);
-      case WHOLE -> table.add(SessionState.readFrom(in));
       default -> throw new IOException("a newer version of Balsa wrote the change " + kind);
     }
   }

@@ -10,7 +10,7 @@ import java.time.Duration;
  * The limits of a session. They are part of the entry that opens it, so all replicas use the same ones. They never
  * restrict or end another session.
  *
- * @param ttl the log time after which a silent session may expire. It expires later if another one has a longer TTL
+ * @param ttl the time after which the leader ends a silent session
  * @param sessionsMax the session isn't opened while the group has this many; it waits until one ends
  * @param commandsMax the maximum number of commands per session that are in flight at the same time; further ones wait
  * @param resultBytesMax the maximum size of unacknowledged results per session; beyond it, the oldest results are

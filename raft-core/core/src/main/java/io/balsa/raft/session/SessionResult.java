@@ -7,33 +7,40 @@ package io.balsa.raft.session;
  * @param <R> the result of a command
  */
 public sealed interface SessionResult<R> {
-  /** Returns the log time after this entry was applied, in nanoseconds since the log's first session. */
-  long logTime();
-
-  /** The command has taken effect, either through this entry or through an earlier entry. */
-  record Applied<R>(long logTime, R result) implements SessionResult<R> {}
+  /**
+   * The command has taken effect, either through this entry or through an earlier entry.
+   *
+   * @param usesSession whether the command has asked for {@link io.balsa.raft.spi.CommandContext#session}
+   */
+  record Applied<R>(R result, boolean usesSession) implements SessionResult<R> {}
 
   /** The state machine has refused the command, now or in an earlier entry. The command has no effect. */
-  record Refused<R>(long logTime, String reason) implements SessionResult<R> {}
+  record Refused<R>(String reason) implements SessionResult<R> {}
 
-  /** The command took effect through an earlier entry, but its result was evicted. */
-  record ResultEvicted<R>(long logTime) implements SessionResult<R> {}
+  /** An earlier entry has passed the command to the state machine, but its result was evicted. */
+  record ResultEvicted<R>(boolean usesSession) implements SessionResult<R> {}
 
-  /** The command took effect through an earlier entry, and its client has acknowledged the result. */
-  record AlreadyAcknowledged<R>(long logTime) implements SessionResult<R> {}
+  /** The client has withdrawn the command, or has acknowledged its result. This entry has applied nothing. */
+  record Skipped<R>() implements SessionResult<R> {}
+
+  /** The session's previous command hasn't arrived. This entry has applied nothing. */
+  record OutOfOrder<R>() implements SessionResult<R> {}
 
   /**
    * The session has expired, was closed, or never existed. This entry had no effect, and later entries of the session
    * won't have any effect either. An earlier attempt of the same command may have taken effect.
    */
-  record Expired<R>(long logTime) implements SessionResult<R> {}
+  record Expired<R>() implements SessionResult<R> {}
 
   /** The session has too many pending commands, or the table has no room for a new session. This entry had no effect. */
-  record TooManyPending<R>(long logTime) implements SessionResult<R> {}
+  record TooManyPending<R>() implements SessionResult<R> {}
 
-  /** A session was opened, kept alive or closed. */
-  record SessionUpdated<R>(long logTime, long session) implements SessionResult<R> {}
+  /** A session was opened with these limits. */
+  record Opened<R>(long session, SessionLimits limits) implements SessionResult<R> {}
+
+  /** A session was kept alive or closed, or silent sessions were reported. */
+  record SessionUpdated<R>() implements SessionResult<R> {}
 
   /** The entry wasn't encoded as a session command, and had no effect. */
-  record InvalidCommand<R>(long logTime) implements SessionResult<R> {}
+  record InvalidCommand<R>() implements SessionResult<R> {}
 }

@@ -5,54 +5,53 @@ import java.io.DataOutput;
 import java.io.IOException;
 import java.util.Iterator;
 import java.util.Map;
-import java.util.Optional;
-import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** The state of one session: which commands were applied, and their results. Not thread-safe. */
+/** The state of one session: which commands have arrived, and their results. Not thread-safe. */
 final class SessionState {
   /*
    *       number    1   2   3   4   5   6   7   8
-   *                 ───────────   ·   x   ·   x         ─ acknowledged   x applied   · missing
-   *                 acknowledged=3      results={5, 7…}
+   *                 ─────────   x   ·   x                 ─ acknowledged   x applied   · withdrawn
+   *            acknowledged=3       lastNumber=6          results={4, 6}
    *
-   * Forwarded proposals can be reordered or lost, so command 7 may be applied before commands 4 and 6. A single number
-   * for each session wouldn't be enough. If all commands through 7 counted as applied, command 4 would never be
-   * applied. If only the commands through 3 counted as applied, command 5 could be applied twice.
+   * Only number 7 is accepted next. Proposals can be reordered or lost, so the client sends 8 again if it arrives first.
    */
   private final long id;
   private final long nonce;
   private final SessionLimits limits;
 
-  /** The client has received the results of all commands up to this number, and never proposes them again. */
-  private long acknowledged;
-
-  /** The outcomes of the commands after {@code acknowledged}, at most commandsMax. An evicted outcome is empty. */
-  private final TreeMap<Long, Optional<CommandOutcome>> results;
+  /** The outcomes of the unacknowledged commands, at most commandsMax. */
+  private final TreeMap<Long, CommandOutcome> results = new TreeMap<>();
 
   private long resultBytes;
+  private Progress progress;
 
-  /** The log time at the session's last entry. */
-  private long lastEntryAt;
+  /**
+   * The part of the state that each entry of the session replaces.
+   *
+   * @param acknowledged the client has received the results of all commands up to this number
+   * @param lastNumber all commands up to this number were passed to the state machine or withdrawn
+   * @param changedAt the index of the entry
+   * @param silentInTerm the term of the entry if it has reported the session as silent, or else 0
+   */
+  record Progress(long acknowledged, long lastNumber, long changedAt, long silentInTerm) {
+    void writeTo(DataOutput out) throws IOException {
+      out.writeLong(acknowledged);
+      out.writeLong(lastNumber);
+      out.writeLong(changedAt);
+      out.writeLong(silentInTerm);
+    }
 
-  SessionState(long id, long nonce, SessionLimits limits, long lastEntryAt) {
-    this(id, nonce, limits, lastEntryAt, 0, new TreeMap<>());
+    static Progress readFrom(DataInput in) throws IOException {
+      return new Progress(in.readLong(), in.readLong(), in.readLong(), in.readLong());
+    }
   }
 
-  private SessionState(
-      long id,
-      long nonce,
-      SessionLimits limits,
-      long lastEntryAt,
-      long acknowledged,
-      SortedMap<Long, Optional<CommandOutcome>> results) {
+  SessionState(long id, long nonce, SessionLimits limits, Progress progress) {
     this.id = id;
     this.nonce = nonce;
     this.limits = limits;
-    this.lastEntryAt = lastEntryAt;
-    this.acknowledged = acknowledged;
-    this.results = new TreeMap<>(results);
-    results.values().forEach(result -> resultBytes += size(result));
+    this.progress = progress;
   }
 
   long id() {
@@ -67,81 +66,69 @@ final class SessionState {
     return limits.ttlNanos();
   }
 
-  long lastEntryAt() {
-    return lastEntryAt;
+  Progress progress() {
+    return progress;
   }
 
-  void onEntry(long logTime, long clientAcknowledged) {
-    lastEntryAt = logTime;
-    if (clientAcknowledged > acknowledged) {
-      acknowledged = clientAcknowledged;
-      while (!results.isEmpty() && results.firstKey() <= acknowledged) {
-        resultBytes -= size(results.pollFirstEntry().getValue());
+  void advance(Progress next) {
+    progress = next;
+    while (!results.isEmpty() && results.firstKey() <= next.acknowledged()) {
+      resultBytes -= results.pollFirstEntry().getValue().content().size();
+    }
+  }
+
+  DuplicateCheck check(long number, long acknowledged) {
+    if (number <= progress.lastNumber()) {
+      CommandOutcome outcome = number <= acknowledged ? null : results.get(number);
+      return outcome == null ? DuplicateCheck.SKIP : new DuplicateCheck.Applied(outcome);
+    }
+    if (number > progress.lastNumber() + 1) {
+      return DuplicateCheck.OUT_OF_ORDER;
+    }
+    return number - acknowledged > limits.commandsMax()
+        ? DuplicateCheck.TOO_MANY
+        : DuplicateCheck.APPLY;
+  }
+
+  void applied(long number, CommandOutcome outcome) {
+    results.put(number, outcome);
+    resultBytes += outcome.content().size();
+    Iterator<Map.Entry<Long, CommandOutcome>> lowest = results.entrySet().iterator();
+    while (resultBytes > limits.resultBytesMax()) {
+      Map.Entry<Long, CommandOutcome> entry = lowest.next();
+      if (entry.getValue().content().size() > 0) {
+        resultBytes -= entry.getValue().content().size();
+        entry.setValue(entry.getValue().evicted());
       }
     }
   }
 
-  DuplicateCheck check(long number) {
-    if (number <= acknowledged) {
-      return DuplicateCheck.ACKNOWLEDGED;
-    }
-    Optional<CommandOutcome> result = results.get(number);
-    if (result != null) {
-      return result
-          .<DuplicateCheck>map(DuplicateCheck.Applied::new)
-          .orElse(DuplicateCheck.RESULT_EVICTED);
-    }
-    int commandsMax = limits.commandsMax();
-    return number - acknowledged > commandsMax ? DuplicateCheck.TOO_MANY : DuplicateCheck.APPLY;
-  }
-
-  void applied(long number, CommandOutcome outcome) {
-    results.put(number, Optional.of(outcome));
-    resultBytes += outcome.content().size();
-    Iterator<Map.Entry<Long, Optional<CommandOutcome>>> lowest = results.entrySet().iterator();
-    while (resultBytes > limits.resultBytesMax()) {
-      Map.Entry<Long, Optional<CommandOutcome>> entry = lowest.next();
-      resultBytes -= size(entry.getValue());
-      entry.setValue(Optional.empty());
-    }
-  }
-
-  private static int size(Optional<CommandOutcome> result) {
-    return result.map(outcome -> outcome.content().size()).orElse(0);
-  }
-
   SessionState copy() {
-    return new SessionState(id, nonce, limits, lastEntryAt, acknowledged, results);
+    SessionState copy = new SessionState(id, nonce, limits, progress);
+    copy.results.putAll(results);
+    copy.resultBytes = resultBytes;
+    return copy;
   }
 
   void writeTo(DataOutput out) throws IOException {
     out.writeLong(id);
     out.writeLong(nonce);
     out.write(limits.encode());
-    out.writeLong(lastEntryAt);
-    out.writeLong(acknowledged);
+    progress.writeTo(out);
     out.writeInt(results.size());
-    for (Map.Entry<Long, Optional<CommandOutcome>> entry : results.entrySet()) {
+    for (Map.Entry<Long, CommandOutcome> entry : results.entrySet()) {
       out.writeLong(entry.getKey());
-      out.writeBoolean(entry.getValue().isPresent());
-      if (entry.getValue().isPresent()) {
-        entry.getValue().get().writeTo(out);
-      }
+      entry.getValue().writeTo(out);
     }
   }
 
   static SessionState readFrom(DataInput in) throws IOException {
-    long id = in.readLong();
-    long nonce = in.readLong();
-    SessionLimits limits = SessionLimits.readFrom(in);
-    long lastEntryAt = in.readLong();
-    long acknowledged = in.readLong();
-    TreeMap<Long, Optional<CommandOutcome>> results = new TreeMap<>();
+    SessionState session =
+        new SessionState(
+            in.readLong(), in.readLong(), SessionLimits.readFrom(in), Progress.readFrom(in));
     for (int i = in.readInt(); i > 0; i--) {
-      long number = in.readLong();
-      results.put(
-          number, in.readBoolean() ? Optional.of(CommandOutcome.readFrom(in)) : Optional.empty());
+      session.applied(in.readLong(), CommandOutcome.readFrom(in));
     }
-    return new SessionState(id, nonce, limits, lastEntryAt, acknowledged, results);
+    return session;
   }
 }

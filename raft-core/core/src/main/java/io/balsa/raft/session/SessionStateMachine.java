@@ -1,5 +1,7 @@
 package io.balsa.raft.session;
 
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.expiry.LeaseTimer;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
@@ -17,7 +19,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Wraps a state machine so that each command of a session takes effect only once, even if the log contains it
+ * Wraps a state machine so that each command of a session takes effect in order and only once, even if the log contains it
  * repeatedly (thesis §6.3). All members must use this class from the first entry on.
  *
  * <pre>{@code
@@ -40,10 +42,11 @@ import java.util.function.Consumer;
  *
  * @param <R> the result of a command
  */
-public sealed class SessionStateMachine<R> implements StateMachine<SessionResult<R>>
+public sealed class SessionStateMachine<R> implements StateMachine<SessionResult<R>>, RaftNode.Aware
     permits DurableSessions {
   private final StateMachine<R> stateMachine;
   private final ResultCodec<R> codec;
+  private final LeaseTimer<Long> expiry = SessionTable.newTimer();
   SessionTable table = new SessionTable();
   final CurrentCommand current = new CurrentCommand();
 
@@ -57,6 +60,7 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
     }
     this.stateMachine = stateMachine;
     this.codec = codec;
+    table.expireWith(expiry);
     stateMachine.attach(current);
   }
 
@@ -100,6 +104,20 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
   /** Returns the number of open sessions. Call this method only in a query, because it must run on the apply thread. */
   public int sessions() {
     return table.size();
+  }
+
+  final void replaceTable(SessionTable loaded) {
+    table = loaded;
+    table.expireWith(expiry);
+  }
+
+  /** Lets the node end silent sessions while it leads. */
+  @Override
+  public void onNodeCreated(RaftNode<?> node) {
+    expiry.start(node);
+    if (stateMachine instanceof RaftNode.Aware aware) {
+      aware.onNodeCreated(node);
+    }
   }
 
   /** Passes a command of a user to the wrapped state machine. */
@@ -180,7 +198,7 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
 
   @Override
   public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
-    table = SessionTable.readFrom(snapshot);
+    replaceTable(SessionTable.readFrom(snapshot));
     stateMachine.restore(meta, snapshot);
     current.onLoaded(meta.last());
   }
@@ -197,6 +215,14 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
     }
     if (decoded instanceof SessionCommand.KeepAlive keepAlive) {
       return "keep session %d alive".formatted(keepAlive.header().session());
+    }
+    if (decoded instanceof SessionCommand.Withdraw withdraw) {
+      return "withdraw command %d of session %d"
+          .formatted(withdraw.number(), withdraw.header().session());
+    }
+    if (decoded instanceof SessionCommand.ReportSilence report) {
+      return "report the silence of the sessions "
+          + report.sessions().stream().map(SessionCommand.Silent::session).toList();
     }
     if (decoded instanceof SessionCommand.Close close) {
       return "close session %d".formatted(close.header().session());

@@ -1,13 +1,18 @@
 package io.balsa.raft.session;
 
+import io.balsa.raft.expiry.LeaseTimer;
 import io.balsa.raft.invariant.Invariant;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.session.SessionCommand.Header;
+import io.balsa.raft.session.SessionState.Progress;
 import java.io.DataInput;
 import java.io.DataOutput;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -17,25 +22,18 @@ import org.jspecify.annotations.Nullable;
  */
 final class SessionTable {
   /*
-   * Sessions are ordered by the log time of their last entry, so the next ones to expire are at the front:
+   * A session expires with the second report of its silence in one term:
    *
-   *     front  [s7 at 90] [s2 at 95] [s9 at 130]  back
+   *     last entry of the client        first report         second report: the session ends
+   *               ├────── half the TTL ──────┼────── half the TTL ──────┤
    *
-   * For each entry, the table removes sessions from the front until it reaches one that may stay. This takes amortized
-   * constant time.
-   *
-   * All sessions expire after the same time, the longest TTL among them. With a TTL for each session, one stamp of a
-   * session with a long TTL could advance the log time so far that all sessions with a short TTL expire.
+   * Silence alone proves nothing, because the group may have been unable to commit the client's keep-alives. Such an outage also
+   * delays the first report. Once that is committed, the group is known to work, and the client has half a TTL to renew. A new
+   * term shows another interruption, so it begins with a first report again.
    */
-  private static final byte FORMAT_VERSION = 3;
+  private static final byte FORMAT_VERSION = 4;
 
-  /** The sessions by id, in the order of their last entries. Each entry of a session moves the session to the end. */
-  private final LinkedHashMap<Long, SessionState> sessions = new LinkedHashMap<>();
-
-  private final LogTime time;
-
-  /** The longest TTL of the sessions that were open when the latest one was opened. */
-  private long ttlNanos;
+  private final TreeMap<Long, SessionState> sessions = new TreeMap<>();
 
   /** The sessions that ended since {@link #takeEnded}, in this order. Empty between two entries. */
   private List<Long> ended = List.of();
@@ -43,52 +41,75 @@ final class SessionTable {
   /** Null unless the state machine is durable. */
   private @Nullable SessionJournal journal;
 
-  SessionTable() {
-    this(new LogTime(0), 0);
+  /** Null in a copy, and while the table is being loaded. */
+  private @Nullable LeaseTimer<Long> timer;
+
+  /** Returns a timer that proposes the reports of silent sessions. */
+  static LeaseTimer<Long> newTimer() {
+    return new LeaseTimer<>(SessionTable::report, status -> false);
   }
 
-  private SessionTable(LogTime time, long ttlNanos) {
-    this.time = time;
-    this.ttlNanos = ttlNanos;
+  private static Bytes report(List<LeaseTimer.Age<Long>> due) {
+    var silent = due.stream().map(age -> new SessionCommand.Silent(age.id(), age.state()));
+    return new SessionCommand.ReportSilence(silent.toList()).encode();
   }
 
   void reportTo(SessionJournal newJournal) {
     journal = newJournal;
   }
 
-  long logTime() {
-    return time.now();
+  /** Lets the timer watch the sessions of this table, instead of those of an earlier one. */
+  void expireWith(LeaseTimer<Long> newTimer) {
+    timer = newTimer;
+    newTimer.forgetAll();
+    forEach(this::watch);
+  }
+
+  private void watch(SessionState session) {
+    if (timer != null) {
+      timer.watch(session.id(), session.progress().changedAt(), session.ttlNanos() / 2);
+    }
   }
 
   int size() {
     return sessions.size();
   }
 
-  /** Opens a session, or returns false if the table is full. Never ends another session before its TTL. */
-  boolean open(long session, SessionCommand.Open request) {
-    if (journal != null) {
-      journal.onOpened(session, request);
-    }
-    time.advance(request.stamp(), ttlNanos); // All sessions of a full table may be abandoned.
-    expire();
+  /** Opens a session, or returns false if the table is full. */
+  boolean open(long index, SessionCommand.Open request) {
     if (sessions.size() >= request.limits().sessionsMax()) {
       return false;
     }
-    Invariant.check(!sessions.containsKey(session), "session %d was opened twice", session);
-    add(new SessionState(session, request.nonce(), request.limits(), time.now()));
-    long longest = sessions.values().stream().mapToLong(SessionState::ttlNanos).max().orElseThrow();
-    if (longest
-        < ttlNanos) { // The log time may have advanced in steps that are too long for the new TTL.
-      forEach(each -> each.onEntry(time.now(), 0));
-    }
-    ttlNanos = longest;
+    Invariant.check(!sessions.containsKey(index), "session %d was opened twice", index);
+    add(new SessionState(index, request.nonce(), request.limits(), new Progress(0, 0, index, 0)));
     return true;
   }
 
-  /** Processes a command's header, and decides whether to apply the command. */
-  DuplicateCheck check(SessionCommand.Header header, long number) {
-    SessionState session = touch(header);
-    return session == null ? DuplicateCheck.EXPIRED : session.check(number);
+  /** Returns whether {@link #accept} would read or discard results of the session. */
+  boolean dependsOnResults(Header header, long number) {
+    SessionState session = sessions.get(header.session());
+    return session != null
+        && (number <= session.progress().lastNumber()
+            || header.acknowledged() > session.progress().acknowledged());
+  }
+
+  /** Renews the session, and decides on a command. {@link DuplicateCheck#APPLY} uses up the command's number. */
+  DuplicateCheck accept(long index, Header header, long number) {
+    SessionState session = find(header);
+    if (session == null) {
+      return DuplicateCheck.EXPIRED;
+    }
+    Progress before = session.progress();
+    if (header.acknowledged() > before.lastNumber()) {
+      // A recovery or restore has lost commands whose results the client relies on.
+      remove(session.id());
+      return DuplicateCheck.EXPIRED;
+    }
+    long acknowledged = Math.max(before.acknowledged(), header.acknowledged());
+    DuplicateCheck check = session.check(number, acknowledged);
+    long lastNumber = check == DuplicateCheck.APPLY ? number : before.lastNumber();
+    advance(session.id(), new Progress(acknowledged, lastNumber, index, 0));
+    return check;
   }
 
   /** Stores the outcome of a command that was passed to the state machine. */
@@ -103,28 +124,64 @@ final class SessionTable {
   }
 
   /** Renews the session, and returns whether it exists. */
-  boolean keepAlive(SessionCommand.Header header) {
-    return touch(header) != null;
+  boolean keepAlive(long index, Header header) {
+    return accept(index, header, 0) != DuplicateCheck.EXPIRED;
   }
 
   /** Removes the session, and returns whether it existed. */
-  boolean close(SessionCommand.Header header) {
-    if (touch(header) == null) {
+  boolean close(Header header) {
+    if (find(header) == null) {
       return false;
     }
     remove(header.session());
     return true;
   }
 
+  void onSilent(EntryId report, SessionCommand.Silent silent) {
+    SessionState session = sessions.get(silent.session());
+    if (session == null || session.progress().changedAt() != silent.changedAt()) {
+      return;
+    }
+    Progress last = session.progress();
+    if (last.silentInTerm() == report.term()) {
+      remove(session.id());
+    } else {
+      advance(
+          session.id(),
+          new Progress(last.acknowledged(), last.lastNumber(), report.index(), report.term()));
+    }
+  }
+
+  private @Nullable SessionState find(Header header) {
+    SessionState known = sessions.get(header.session());
+    return known != null && (header.nonce() == 0 || header.nonce() == known.nonce()) ? known : null;
+  }
+
+  void add(SessionState session) {
+    if (journal != null) {
+      journal.onAdded(session.copy());
+    }
+    sessions.put(session.id(), session);
+    watch(session);
+  }
+
+  void advance(long id, Progress progress) {
+    if (journal != null) {
+      journal.onAdvanced(id, progress);
+    }
+    SessionState session = Objects.requireNonNull(sessions.get(id));
+    session.advance(progress);
+    watch(session);
+  }
+
   void remove(long session) {
     if (journal != null) {
       journal.onRemoved(session);
     }
+    if (timer != null) {
+      timer.forget(session);
+    }
     sessions.remove(session);
-    addEnded(session);
-  }
-
-  private void addEnded(long session) {
     if (ended.isEmpty()) {
       ended = new ArrayList<>();
     }
@@ -138,58 +195,18 @@ final class SessionTable {
     return taken;
   }
 
-  private @Nullable SessionState touch(SessionCommand.Header header) {
-    SessionState known = sessions.get(header.session());
-    if (known != null && header.nonce() != 0 && header.nonce() != known.nonce()) {
-      return null;
-    }
-    if (journal != null) {
-      journal.onTouched(header);
-    }
-    time.advance(header.stamp(), ttlNanos);
-    SessionState session = sessions.remove(header.session());
-    if (session != null) {
-      session.onEntry(time.now(), header.acknowledged());
-      sessions.put(session.id(), session);
-    }
-    expire();
-    return session;
-  }
-
-  private void expire() {
-    Iterator<SessionState> oldest = sessions.values().iterator();
-    while (oldest.hasNext()) {
-      SessionState session = oldest.next();
-      if (time.now() - session.lastEntryAt() <= ttlNanos) {
-        return;
-      }
-      oldest.remove();
-      addEnded(session.id());
-    }
-  }
-
-  void add(SessionState session) {
-    sessions.put(session.id(), session);
-  }
-
   void forEach(Consumer<SessionState> visitor) {
     sessions.values().forEach(visitor);
   }
 
-  SessionTable withoutSessions() {
-    return new SessionTable(new LogTime(time.now()), ttlNanos);
-  }
-
   SessionTable copy() {
-    SessionTable copy = withoutSessions();
+    SessionTable copy = new SessionTable();
     forEach(session -> copy.add(session.copy()));
     return copy;
   }
 
   void writeTo(DataOutput out) throws IOException {
     out.writeByte(FORMAT_VERSION);
-    out.writeLong(ttlNanos);
-    out.writeLong(time.now());
     out.writeInt(sessions.size());
     for (SessionState session : sessions.values()) {
       session.writeTo(out);
@@ -203,11 +220,9 @@ final class SessionTable {
       throw new IOException(
           "the snapshot's session table has version " + version + ", expected " + FORMAT_VERSION);
     }
-    long ttlNanos = in.readLong();
-    SessionTable table = new SessionTable(new LogTime(in.readLong()), ttlNanos);
+    SessionTable table = new SessionTable();
     for (int i = in.readInt(); i > 0; i--) {
-      SessionState session = SessionState.readFrom(in);
-      table.sessions.put(session.id(), session);
+      table.add(SessionState.readFrom(in));
     }
     return table;
   }

@@ -17,7 +17,13 @@ public interface CommandContext {
   /** Returns the group's finalized {@link StateMachine#version} at the command's position in the log. */
   int version();
 
-  /** Returns the id of the session that has sent the command, or that has ended; 0 for a command without a session. */
+  /**
+   * Returns the id of the session that has sent the command, or 0 for a command without a session. Store it with what the caller
+   * owns, and release that in {@link io.balsa.raft.session.SessionListener#onSessionEnded}.
+   *
+   * <p>Call it only in commands that need it. From then on, the client keeps its session alive while it is idle. If the result of
+   * such a command doesn't reach its caller, the client ends the session.
+   */
   long session();
 
   /** Publishes an event to the subscribers of the key and of its prefixes. A refused command publishes nothing. */

@@ -2,7 +2,7 @@ package io.balsa.raft.session;
 
 import java.util.PriorityQueue;
 
-/** A timer with a manual clock that can also be wrong. Used by one thread. */
+/** A timer with a manual clock . Used by one thread. */
 final class ManualTimer implements RaftSession.Timer {
   private record Alarm(long at, long order, Runnable task) implements Comparable<Alarm> {
     @Override
@@ -15,12 +15,9 @@ final class ManualTimer implements RaftSession.Timer {
   private long now;
   private long order;
 
-  /** The difference between the shown time and the time that has really passed. */
-  long error;
-
   @Override
   public long nanoTime() {
-    return now + error;
+    return now;
   }
 
   @Override

@@ -61,7 +61,7 @@ final class RaftSessionTest {
     attempts++;
     Fate fate = fates.isEmpty() ? Fate.COMMITTED : fates.remove();
     CompletableFuture<Outcome<SessionResult<String>>> future = new CompletableFuture<>();
-    switch (fate) {
+    switch (attempt.toUtf8().endsWith("invalid") ? Fate.REFUSED : fate) {
       case COMMITTED -> {
         SessionResult<String> result = replica.apply(attempt);
         future.complete(new Outcome.Committed<>(new EntryId(1, replica.index()), result));
@@ -103,6 +103,11 @@ final class RaftSessionTest {
     CompletableFuture<RaftSession<String>> opening = RaftSession.open(proposer, LIMITS, timer);
     timer.pass(SECOND);
     return opening.join();
+  }
+
+  private <T> CompletableFuture<T> settled(CompletableFuture<T> future) {
+    timer.pass(SECOND);
+    return future;
   }
 
   private static SessionException failure(CompletableFuture<?> future) {
@@ -148,6 +153,7 @@ final class RaftSessionTest {
     timer.pass(SECOND);
     assertThat(replica.journal.lines()).isEmpty();
     late.forEach(Runnable::run);
+    timer.pass(0);
     assertThat(replica.journal.lines()).containsExactly("y", "z");
   }
 
@@ -164,7 +170,7 @@ final class RaftSessionTest {
   void closeThatOvertakesKeepAliveIsNotReportedAsExpiry() {
     RaftSession<String> session = open();
     fates.addAll(List.of(Fate.LATE, Fate.UNKNOWN_COMMITTED));
-    timer.pass(5 * SECOND);
+    timer.pass(10 * SECOND);
     CompletableFuture<Void> closed = session.close();
     late.forEach(Runnable::run);
     timer.pass(SECOND);
@@ -206,7 +212,7 @@ final class RaftSessionTest {
   @Test
   void closeWithUnknownOutcomeIsNotReportedAsExpiry() {
     RaftSession<String> session = open();
-    timer.pass(4 * SECOND - 1); // The next keep-alive is due before the retry.
+    timer.pass(9 * SECOND - 1); // The next keep-alive is due before the retry.
     fates.add(Fate.UNKNOWN_COMMITTED);
     CompletableFuture<Void> closed = session.close();
     timer.pass(SECOND);
@@ -216,8 +222,10 @@ final class RaftSessionTest {
   @Test
   void refusalByOneNodeDoesNotDisproveAnEarlierAttempt() {
     RaftSession<String> session = open();
-    fates.addAll(List.of(Fate.REFUSED, Fate.UNKNOWN_COMMITTED, Fate.REFUSED));
-    assertThat(failure(session.propose(Bytes.utf8("x"))).mayBeApplied()).isFalse();
+    fates.addAll(
+        List.of(
+            Fate.REFUSED, Fate.COMMITTED, Fate.UNKNOWN_COMMITTED, Fate.COMMITTED, Fate.REFUSED));
+    assertThat(failure(settled(session.propose(Bytes.utf8("x")))).mayBeApplied()).isFalse();
     CompletableFuture<String> repeated = session.propose(Bytes.utf8("y"));
     timer.pass(SECOND);
     assertThat(failure(repeated).mayBeApplied()).isTrue();
@@ -230,7 +238,7 @@ final class RaftSessionTest {
     CompletableFuture<String> result = session.propose(Bytes.utf8("x"));
     timer.pass(SECOND);
     assertThat(result).isCompletedWithValue("1:x");
-    assertThat(session.propose(Bytes.utf8("y"))).isCompletedWithValue("2:y");
+    assertThat(settled(session.propose(Bytes.utf8("y")))).isCompletedWithValue("2:y");
     late.forEach(Runnable::run);
     assertThat(replica.journal.lines()).containsExactly("x", "y");
   }
@@ -242,21 +250,21 @@ final class RaftSessionTest {
     CompletableFuture<String> cancelled = session.propose(Bytes.utf8("x"));
     cancelled.cancel(false);
     timer.pass(SECOND);
-    assertThat(session.propose(Bytes.utf8("y"))).isCompletedWithValue("1:y");
+    assertThat(settled(session.propose(Bytes.utf8("y")))).isCompletedWithValue("1:y");
     assertThat(replica.journal.lines()).containsExactly("y");
-    assertThat(session.close()).isCompleted();
+    assertThat(settled(session.close())).isCompleted();
   }
 
   @Test
-  void concurrentCommandsAreAppliedOnceInAnyOrder() {
+  void concurrentCommandsAreAppliedOnceInOrder() {
     RaftSession<String> session = open();
     fates.addAll(List.of(Fate.UNKNOWN_LOST, Fate.UNKNOWN_COMMITTED, Fate.REJECTED, Fate.COMMITTED));
     List<CompletableFuture<String>> results =
         IntStream.rangeClosed(1, 4).mapToObj(i -> session.propose(Bytes.utf8("c" + i))).toList();
     timer.pass(SECOND);
     assertThat(results.stream().map(CompletableFuture::join))
-        .containsExactly("3:c1", "1:c2", "4:c3", "2:c4");
-    assertThat(replica.journal.lines()).containsExactly("c2", "c4", "c1", "c3");
+        .containsExactly("1:c1", "2:c2", "3:c3", "4:c4");
+    assertThat(replica.journal.lines()).containsExactly("c1", "c2", "c3", "c4");
   }
 
   @Test
@@ -270,7 +278,7 @@ final class RaftSessionTest {
     CompletableFuture<Void> closed = session.close();
     timer.pass(SECOND);
     assertThat(replica.journal.lines())
-        .containsExactly("c2", "c3", "c4", "c1", "c5", "c6", "c7", "c8", "c9");
+        .containsExactly("c1", "c2", "c3", "c4", "c5", "c6", "c7", "c8", "c9");
     assertThat(results.get(8)).isCompletedWithValue("9:c9");
     assertThat(closed).isCompleted();
   }
@@ -281,7 +289,7 @@ final class RaftSessionTest {
     fates.addAll(List.of(Fate.UNKNOWN_LOST, Fate.COMMITTED, Fate.COMMITTED, Fate.COMMITTED));
     List<CompletableFuture<String>> results =
         IntStream.rangeClosed(1, 5).mapToObj(i -> session.propose(Bytes.utf8("c" + i))).toList();
-    replica.close(session.id(), 0); // same effect as expiry
+    replica.close(session.id()); // same effect as expiry
     timer.pass(SECOND);
     assertThat(failure(results.get(0)).mayBeApplied()).isTrue();
     assertThat(failure(results.get(4)).mayBeApplied()).isFalse();
@@ -293,7 +301,7 @@ final class RaftSessionTest {
     Bytes large = Bytes.wrap(new byte[15 << 20]);
     fates.addAll(Collections.nCopies(4, Fate.NO_ANSWER));
     List<CompletableFuture<String>> results =
-        IntStream.rangeClosed(1, 8).mapToObj(i -> session.propose(large)).toList();
+        IntStream.rangeClosed(1, 8).mapToObj(i -> settled(session.propose(large))).toList();
     assertThat(results).noneMatch(CompletableFuture::isDone);
     SessionException refused = failure(session.propose(large));
     assertThat(refused.reason()).isEqualTo(SessionException.Reason.TOO_MANY_PENDING);
@@ -304,30 +312,42 @@ final class RaftSessionTest {
   }
 
   @Test
-  void manyInvalidCommandsCanWait() {
+  void refusedCommandsLeaveNoGaps() {
     RaftSession<String> session = open();
-    fates.add(Fate.UNKNOWN_LOST);
-    fates.addAll(Collections.nCopies(5_000, Fate.TOO_LARGE));
-    List<CompletableFuture<String>> results =
-        IntStream.rangeClosed(1, 5_000).mapToObj(i -> session.propose(Bytes.EMPTY)).toList();
-    timer.pass(SECOND);
-    assertThat(results.subList(1, 5_000)).allMatch(CompletableFuture::isCompletedExceptionally);
+    List<String> texts =
+        IntStream.range(0, 2_000).mapToObj(i -> i % 7 < 3 ? "invalid" : "c" + i).toList();
+    var results = texts.stream().map(text -> session.propose(Bytes.utf8(text))).toList();
+    timer.pass(0);
+    assertThat(results).allMatch(CompletableFuture::isDone);
+    assertThat(replica.journal.lines())
+        .isEqualTo(texts.stream().filter(text -> text.startsWith("c")).toList());
+    assertThat(attempts).isLessThan(3 * texts.size());
+  }
+
+  @Test
+  void cancelledCommandNeverLandsAfterALaterOne() {
+    RaftSession<String> session = open();
+    fates.add(Fate.UNKNOWN_LATE);
+    session.propose(Bytes.utf8("x")).cancel(false);
+    assertThat(settled(session.propose(Bytes.utf8("y")))).isCompletedWithValue("1:y");
+    late.forEach(Runnable::run);
+    assertThat(replica.journal.lines()).containsExactly("y");
   }
 
   @Test
   void expiredSessionReportsWhetherCommandMayBeApplied() {
     RaftSession<String> certain = open();
-    replica.close(certain.id(), 0); // same effect as expiry
-    SessionException notApplied = failure(certain.propose(Bytes.utf8("x")));
+    replica.close(certain.id()); // same effect as expiry
+    SessionException notApplied = failure(settled(certain.propose(Bytes.utf8("x"))));
     assertThat(notApplied.reason()).isEqualTo(SessionException.Reason.EXPIRED);
     assertThat(notApplied.mayBeApplied()).isFalse();
     assertThat(failure(certain.ended()).reason()).isEqualTo(SessionException.Reason.EXPIRED);
-    assertThat(failure(certain.propose(Bytes.utf8("y"))).mayBeApplied()).isFalse();
+    assertThat(failure(settled(certain.propose(Bytes.utf8("y")))).mayBeApplied()).isFalse();
 
     RaftSession<String> uncertain = open();
     fates.add(Fate.UNKNOWN_COMMITTED);
     CompletableFuture<String> result = uncertain.propose(Bytes.utf8("z"));
-    replica.close(uncertain.id(), 0);
+    replica.close(uncertain.id());
     timer.pass(SECOND);
     assertThat(failure(result).mayBeApplied()).isTrue();
     assertThat(replica.journal.lines()).containsExactly("z");
@@ -337,29 +357,30 @@ final class RaftSessionTest {
   void oversizedCommandFailsWithoutAffectingSession() {
     RaftSession<String> session = open();
     fates.add(Fate.TOO_LARGE);
-    SessionException failed = failure(session.propose(Bytes.utf8("x")));
+    SessionException failed = failure(settled(session.propose(Bytes.utf8("x"))));
     assertThat(failed.reason()).isEqualTo(SessionException.Reason.TOO_LARGE);
     assertThat(failed.mayBeApplied()).isFalse();
-    assertThat(session.propose(Bytes.utf8("y"))).isCompletedWithValue("1:y");
+    assertThat(settled(session.propose(Bytes.utf8("y")))).isCompletedWithValue("1:y");
   }
 
   @Test
   void commandsOfRemovedNodeFailUntilItIsAddedAgain() {
     RaftSession<String> session = open();
-    fates.addAll(List.of(Fate.NOT_A_MEMBER, Fate.COMMITTED, Fate.NOT_A_MEMBER));
-    SessionException failed = failure(session.propose(Bytes.utf8("x")));
+    fates.addAll(List.of(Fate.NOT_A_MEMBER, Fate.COMMITTED, Fate.COMMITTED, Fate.NOT_A_MEMBER));
+    SessionException failed = failure(settled(session.propose(Bytes.utf8("x"))));
     assertThat(failed.reason()).isEqualTo(SessionException.Reason.NOT_A_MEMBER);
     assertThat(failed.mayBeApplied()).isFalse();
-    assertThat(session.propose(Bytes.utf8("y"))).isCompletedWithValue("1:y");
-    assertThat(session.close()).isCompletedExceptionally();
+    assertThat(settled(session.propose(Bytes.utf8("y")))).isCompletedWithValue("1:y");
+    assertThat(settled(session.close())).isCompletedExceptionally();
   }
 
   @Test
   void stoppedNodeEndsSessionAndItsCommands() {
     RaftSession<String> session = open();
-    fates.addAll(List.of(Fate.REJECTED, Fate.NO_ANSWER, Fate.STOPPED));
+    fates.addAll(List.of(Fate.NO_ANSWER, Fate.REJECTED, Fate.STOPPED));
     List<CompletableFuture<String>> results =
         IntStream.rangeClosed(1, 3).mapToObj(i -> session.propose(Bytes.utf8("c" + i))).toList();
+    timer.pass(0);
     for (CompletableFuture<?> each : List.of(results.get(0), results.get(1), results.get(2))) {
       assertThatThrownBy(each::join).hasCauseInstanceOf(NodeStoppedException.class);
     }
@@ -378,12 +399,12 @@ final class RaftSessionTest {
     CompletableFuture<String> result = session.propose(Bytes.utf8("x"));
     CompletableFuture<Void> closed = session.close();
     assertThat(closed).isNotDone();
-    assertThat(failure(session.propose(Bytes.utf8("y"))).reason())
+    assertThat(failure(settled(session.propose(Bytes.utf8("y")))).reason())
         .isEqualTo(SessionException.Reason.CLOSED);
     timer.pass(SECOND);
     assertThat(result).isCompletedWithValue("1:x");
     assertThat(closed).isCompletedWithValue(null);
-    assertThat(session.close()).isCompletedWithValue(null);
+    assertThat(settled(session.close())).isCompletedWithValue(null);
     assertThat(replica.sessions()).isZero();
     int before = attempts;
     timer.pass(1000 * SECOND);
@@ -411,84 +432,13 @@ final class RaftSessionTest {
   }
 
   @Test
-  void openWaitsUntilAnAbandonedSessionHasExpired() {
-    open().abandon();
+  void openWaitsUntilTheTableHasRoom() {
+    RaftSession<String> first = open();
     var opening = RaftSession.open(this::propose, LIMITS.withSessionsMax(1), timer);
     timer.pass(39 * SECOND);
     assertThat(opening).isNotDone();
-    timer.pass(4 * SECOND);
+    replica.close(first.id());
+    timer.pass(SECOND);
     assertThat(opening).isCompleted();
-  }
-
-  @Test
-  void idleSessionIsKeptAliveAndAbandonedOneExpires() {
-    RaftSession<String> left = open();
-    RaftSession<String> kept = open();
-    left.abandon();
-    timer.pass(3600 * SECOND);
-    assertThat(kept.propose(Bytes.utf8("x"))).isCompletedWithValue("1:x");
-    assertThat(replica.sessions()).isEqualTo(1);
-  }
-
-  @Test
-  void failedKeepAlivesAreRetriedBeforeExpiry() {
-    RaftSession<String> session = open();
-    RaftSession<String> other = open();
-    for (int i = 0; i < 100; i++) {
-      fates.addAll(List.of(Fate.UNKNOWN_LOST, Fate.REJECTED, Fate.COMMITTED));
-    }
-    timer.pass(400 * SECOND);
-    fates.clear();
-    assertThat(session.propose(Bytes.utf8("x"))).isCompletedWithValue("1:x");
-    assertThat(other.propose(Bytes.utf8("y"))).isCompletedWithValue("2:y");
-  }
-
-  @Test
-  void sessionsSurviveClusterOutage() {
-    List<RaftSession<String>> sessions = List.of(open(), open());
-    for (int i = 0; i < 100_000; i++) {
-      fates.add(Fate.REJECTED);
-    }
-    CompletableFuture<String> waiting = sessions.get(0).propose(Bytes.utf8("x"));
-    timer.pass(3600 * SECOND);
-    fates.clear();
-    timer.pass(10 * SECOND);
-    assertThat(waiting).isCompletedWithValue("1:x");
-    assertThat(sessions.get(1).propose(Bytes.utf8("y"))).isCompletedWithValue("2:y");
-  }
-
-  @Test
-  void jumpingClientClockDoesNotExpireOtherSessions() {
-    RaftSession<String> honest = open();
-    ManualTimer wrong = new ManualTimer();
-    Function<Bytes, CompletableFuture<Outcome<SessionResult<String>>>> proposer = this::propose;
-    RaftSession<String> strobing = RaftSession.open(proposer, LIMITS, wrong).join();
-    long year = 365L * 86_400 * SECOND;
-    for (int i = 0; i < 1000; i++) {
-      wrong.error = (i % 3 - 1) * 10 * year + (i % 7) * year;
-      strobing.propose(Bytes.utf8("s" + i)).join();
-      wrong.error = (i % 5) * 2 * SECOND; // also small jumps in both directions
-      strobing.propose(Bytes.utf8("t" + i)).join();
-    }
-    assertThat(honest.propose(Bytes.utf8("x"))).isCompletedWithValue("2001:x");
-    long logTime = replica.keepAlive(honest.id(), 0).logTime();
-    assertThat(logTime).isLessThan(60 * SECOND);
-  }
-
-  @Test
-  void backwardsClientClockDoesNotStopLogTime() {
-    ManualTimer broken = new ManualTimer();
-    Function<Bytes, CompletableFuture<Outcome<SessionResult<String>>>> proposer = this::propose;
-    RaftSession<String> stuck = RaftSession.open(proposer, LIMITS, broken).join();
-    RaftSession<String> gone = open();
-    RaftSession<String> honest = open();
-    gone.abandon();
-    for (int second = 0; second < 100; second += 5) {
-      broken.error -= 1000 * SECOND;
-      stuck.propose(Bytes.utf8("x" + second)).join();
-      timer.pass(5 * SECOND);
-    }
-    assertThat(replica.sessions()).isEqualTo(2);
-    assertThat(replica.keepAlive(honest.id(), 0).logTime()).isGreaterThan(90 * SECOND);
   }
 }

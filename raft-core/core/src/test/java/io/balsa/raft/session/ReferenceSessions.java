@@ -1,7 +1,6 @@
 package io.balsa.raft.session;
 
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -14,7 +13,9 @@ final class ReferenceSessions {
   private static final class Session {
     final long id;
     final SessionLimits limits;
-    long lastSeenTime;
+    long changedAt;
+    boolean isReported;
+    final Set<Long> arrived = new HashSet<>(Set.of(0L));
     long acknowledged;
     final Map<Long, String> results = new HashMap<>();
     final Set<Long> evicted = new HashSet<>();
@@ -22,81 +23,70 @@ final class ReferenceSessions {
     Session(long id, SessionLimits limits) {
       this.limits = limits;
       this.id = id;
+      this.changedAt = id;
     }
   }
 
   private final List<Session> open = new ArrayList<>();
   private final List<String> journal = new ArrayList<>();
-  private long ttl;
-  private long time;
 
   List<String> journal() {
     return journal;
   }
 
   SessionResult<String> apply(long index, SessionCommand command) {
-    if (command instanceof SessionCommand.Open opened) {
-      return open(index, opened);
+    if (command instanceof SessionCommand.Open request) {
+      if (open.size() >= request.limits().sessionsMax()) {
+        return new SessionResult.TooManyPending<>();
+      }
+      open.add(new Session(index, request.limits()));
+      return new SessionResult.Opened<>(index, request.limits());
     } else if (command instanceof SessionCommand.WithoutSession without) {
-      return new SessionResult.Applied<>(time, append(without.command().toUtf8()));
-    } else if (command instanceof SessionCommand.Numbered numbered) {
-      Session session = touch(numbered.header());
-      return session == null
-          ? new SessionResult.Expired<>(time)
-          : numbered(session, numbered.number(), numbered.command().toUtf8());
-    } else if (command instanceof SessionCommand.KeepAlive keepAlive) {
-      Session session = touch(keepAlive.header());
-      return session == null
-          ? new SessionResult.Expired<>(time)
-          : new SessionResult.SessionUpdated<>(time, session.id);
-    } else {
-      Session session = touch(((SessionCommand.Close) command).header());
+      return new SessionResult.Applied<>(append(without.command().toUtf8()), false);
+    } else if (command instanceof SessionCommand.ReportSilence report) {
+      report.sessions().forEach(silent -> report(index, silent));
+      return new SessionResult.SessionUpdated<>();
+    }
+    SessionCommand.Header header = ((SessionCommand.InSession) command).header();
+    Session session = find(header.session());
+    if (session != null && command instanceof SessionCommand.Close) {
       open.remove(session);
-      return session == null
-          ? new SessionResult.Expired<>(time)
-          : new SessionResult.SessionUpdated<>(time, session.id);
+      return new SessionResult.SessionUpdated<>();
+    } else if (session == null || !session.arrived.contains(header.acknowledged())) {
+      open.remove(session);
+      return new SessionResult.Expired<>();
     }
+    session.changedAt = index;
+    session.isReported = false;
+    session.acknowledged = Math.max(session.acknowledged, header.acknowledged());
+    if (command instanceof SessionCommand.Numbered numbered) {
+      return numbered(session, numbered.number(), numbered.command().toUtf8());
+    }
+    return command instanceof SessionCommand.Withdraw withdraw
+        ? numbered(session, withdraw.number(), null)
+        : new SessionResult.SessionUpdated<>();
   }
 
-  private SessionResult<String> open(long index, SessionCommand.Open request) {
-    advance(request.stamp());
-    expire();
-    if (open.size() >= request.limits().sessionsMax()) {
-      return new SessionResult.TooManyPending<>(time);
-    }
-    Session session = new Session(index, request.limits());
-    open.add(session);
-    touch(session, 0);
-    if (open.stream().allMatch(s -> s.limits.ttlNanos() < ttl)) {
-      open.forEach(s -> touch(s, 0));
-    }
-    ttl = open.stream().map(s -> s.limits.ttlNanos()).max(Comparator.naturalOrder()).orElseThrow();
-    return new SessionResult.SessionUpdated<>(time, index);
-  }
-
-  private void advance(long stamp) {
-    time = stamp <= time + ttl / 4 ? Math.max(time, stamp) : time;
-  }
-
-  private SessionResult<String> numbered(Session session, long number, String text) {
+  private SessionResult<String> numbered(Session session, long number, @Nullable String text) {
     if (number <= session.acknowledged) {
-      return new SessionResult.AlreadyAcknowledged<>(time);
-    }
-    if (session.evicted.contains(number)) {
-      return new SessionResult.ResultEvicted<>(time);
-    }
-    if (session.results.containsKey(number)) {
-      return new SessionResult.Applied<>(time, session.results.get(number));
-    }
-    if (number > session.acknowledged + session.limits.commandsMax()) {
-      return new SessionResult.TooManyPending<>(time);
+      return new SessionResult.Skipped<>();
+    } else if (session.evicted.contains(number)) {
+      return new SessionResult.ResultEvicted<>(false);
+    } else if (session.results.containsKey(number)) {
+      return new SessionResult.Applied<>(session.results.get(number), false);
+    } else if (!session.arrived.contains(number - 1)) {
+      return new SessionResult.OutOfOrder<>();
+    } else if (number > session.acknowledged + session.limits.commandsMax()) {
+      return new SessionResult.TooManyPending<>();
+    } else if (!session.arrived.add(number) || text == null) {
+      return new SessionResult.Skipped<>();
     }
     String result = append(text);
     session.results.put(number, result);
     while (keptBytes(session) > session.limits.resultBytesMax()) {
       session.evicted.add(kept(session).get(0));
     }
-    return new SessionResult.Applied<>(time, result);
+    return new SessionResult.Applied<>(result, false);
   }
 
   private static List<Long> kept(Session session) {
@@ -115,22 +105,28 @@ final class ReferenceSessions {
     return journal.size() + ":" + text;
   }
 
-  private @Nullable Session touch(SessionCommand.Header header) {
-    advance(header.stamp());
-    Session session = open.stream().filter(s -> s.id == header.session()).findFirst().orElse(null);
-    if (session != null) {
-      touch(session, header.acknowledged());
+  private @Nullable Session find(long id) {
+    return open.stream().filter(session -> session.id == id).findFirst().orElse(null);
+  }
+
+  long lastNumber(long id) {
+    Session session = find(id);
+    return session == null ? 0 : session.arrived.size() - 1;
+  }
+
+  long changedAt(long id) {
+    Session session = find(id);
+    return session == null ? 0 : session.changedAt;
+  }
+
+  private void report(long index, SessionCommand.Silent silent) {
+    Session session = find(silent.session());
+    if (session != null && session.changedAt == silent.changedAt()) {
+      if (session.isReported) {
+        open.remove(session);
+      }
+      session.isReported = true;
+      session.changedAt = index;
     }
-    expire();
-    return session;
-  }
-
-  private void touch(Session session, long acknowledged) {
-    session.lastSeenTime = time;
-    session.acknowledged = Math.max(session.acknowledged, acknowledged);
-  }
-
-  private void expire() {
-    open.removeIf(session -> session.lastSeenTime + ttl < time);
   }
 }

@@ -20,6 +20,7 @@ final class Replica {
   private final SessionStateMachine<String> machine =
       new SessionStateMachine<>(journal, ResultCodec.UTF8);
   private long index;
+  long term = 1;
 
   static final SessionLimits LIMITS = SessionLimits.DEFAULT;
 
@@ -42,14 +43,13 @@ final class Replica {
   List<SessionResult<String>> applyAll(List<Bytes> commands) {
     List<Entry> entries = new ArrayList<>();
     for (Bytes command : commands) {
-      entries.add(Entry.command(new EntryId(1, ++index), command).withTime(1000 * index));
+      entries.add(Entry.command(new EntryId(term, ++index), command).withTime(1000 * index));
     }
-    return machine.applyAll(entries, new EntryId(1, index));
+    return machine.applyAll(entries, new EntryId(term, index));
   }
 
   long open(SessionLimits limits) {
-    return ((SessionResult.SessionUpdated<String>) apply(new SessionCommand.Open(limits, 7)))
-        .session();
+    return ((SessionResult.Opened<String>) apply(new SessionCommand.Open(limits, 7))).session();
   }
 
   long open() {
@@ -57,23 +57,35 @@ final class Replica {
   }
 
   /** Applies the command {@code number} of the session, whose text is unique. */
-  SessionResult<String> command(long session, long acknowledged, long stamp, long number) {
-    return apply(numbered(session, acknowledged, stamp, number));
+  SessionResult<String> command(long session, long acknowledged, long number) {
+    return apply(numbered(session, acknowledged, number));
   }
 
-  static SessionCommand numbered(long session, long acknowledged, long stamp, long number) {
+  static SessionCommand numbered(long session, long acknowledged, long number) {
     return new SessionCommand.Numbered(
-        new SessionCommand.Header(session, acknowledged, stamp),
+        new SessionCommand.Header(session, acknowledged, 0),
         number,
         Bytes.utf8("s" + session + "c" + number));
   }
 
-  SessionResult<String> keepAlive(long session, long stamp) {
-    return apply(new SessionCommand.KeepAlive(new SessionCommand.Header(session, 0, stamp)));
+  SessionResult<String> keepAlive(long session) {
+    return apply(new SessionCommand.KeepAlive(new SessionCommand.Header(session, 0, 0)));
   }
 
-  SessionResult<String> close(long session, long stamp) {
-    return apply(new SessionCommand.Close(new SessionCommand.Header(session, 0, stamp)));
+  SessionResult<String> close(long session) {
+    return apply(new SessionCommand.Close(new SessionCommand.Header(session, 0, 0)));
+  }
+
+  SessionResult<String> withdraw(long session, long number) {
+    return apply(new SessionCommand.Withdraw(new SessionCommand.Header(session, 0, 0), number));
+  }
+
+  void reportSilence(long session, long changedAt) {
+    apply(silence(session, changedAt));
+  }
+
+  static SessionCommand silence(long session, long changedAt) {
+    return new SessionCommand.ReportSilence(List.of(new SessionCommand.Silent(session, changedAt)));
   }
 
   Bytes capture() {
@@ -90,6 +102,7 @@ final class Replica {
   Replica restored() {
     Replica other = new Replica();
     other.index = index;
+    other.term = term;
     try {
       other.machine.restore(
           SnapshotMeta.NONE,

@@ -38,7 +38,7 @@ final class SessionModelTest {
     DurableReplica durable = new DurableReplica();
     List<Bytes> run = new ArrayList<>();
     List<SessionResult<String>> expectedOfRun = new ArrayList<>();
-    CommandGenerator generator = new CommandGenerator(random);
+    CommandGenerator generator = new CommandGenerator(random, model);
     for (int index = 1; index <= ENTRIES; index++) {
       SessionCommand command = generator.next();
       SessionResult<String> expected = model.apply(index, command);
@@ -72,22 +72,21 @@ final class SessionModelTest {
     assertThat(single.journal.lines()).isEqualTo(model.journal());
   }
 
-  /** Generates commands that clients might send: mostly valid, some late, duplicated or with a wrong timestamp. */
+  /** Generates commands that clients might send: mostly valid, some late, duplicated or out of order. */
   private static final class CommandGenerator {
     private final SplittableRandom random;
     private final List<Long> sessions = new ArrayList<>(List.of(999_999L));
     private final List<SessionCommand> written = new ArrayList<>();
-    private long time;
+    private final ReferenceSessions model;
 
-    CommandGenerator(SplittableRandom random) {
+    CommandGenerator(SplittableRandom random, ReferenceSessions model) {
+      this.model = model;
       this.random = random;
     }
 
     void onResult(SessionResult<String> result) {
-      time = result.logTime();
-      if (result instanceof SessionResult.SessionUpdated<String> heard
-          && !sessions.contains(heard.session())) {
-        sessions.add(heard.session());
+      if (result instanceof SessionResult.Opened<String> opened) {
+        sessions.add(opened.session());
       }
     }
 
@@ -109,31 +108,27 @@ final class SessionModelTest {
                 1 + random.nextInt(5),
                 1 + random.nextInt(6),
                 random.nextInt(60)),
-            7,
-            stamp());
+            7);
       }
       long recent = Math.max(0, sessions.size() - 1 - random.nextInt(5));
-      long acknowledged = random.nextInt(10) * (long) random.nextInt(3);
-      SessionCommand.Header header =
-          new SessionCommand.Header(sessions.get((int) recent), acknowledged, stamp());
-      if (kind < 80) {
-        long number = acknowledged + random.nextInt(8);
+      long session = sessions.get((int) recent);
+      long last = model.lastNumber(session);
+      long acknowledged =
+          random.nextInt(100) == 0 ? last + 1 : Math.max(0, last - random.nextInt(8));
+      long number = last + (random.nextBoolean() ? 1 : random.nextInt(-2, 4));
+      SessionCommand.Header header = new SessionCommand.Header(session, acknowledged, 7);
+      if (kind < 65) {
         return new SessionCommand.Numbered(header, number, Bytes.utf8("c" + number));
+      } else if (kind < 73) {
+        return new SessionCommand.Withdraw(header, number);
+      } else if (kind < 83) {
+        return Replica.silence(session, model.changedAt(session));
       } else if (kind < 90) {
         return new SessionCommand.KeepAlive(header);
       } else if (kind < 93) {
         return new SessionCommand.Close(header);
       }
       return new SessionCommand.WithoutSession(Bytes.utf8("w" + random.nextInt(10)));
-    }
-
-    private long stamp() {
-      return switch (random.nextInt(10)) {
-        case 0 -> Math.max(0, time - random.nextLong(TTL));
-        case 1 -> time + random.nextLong(10 * TTL);
-        case 2 -> time;
-        default -> time + random.nextLong(TTL / 10);
-      };
     }
   }
 }

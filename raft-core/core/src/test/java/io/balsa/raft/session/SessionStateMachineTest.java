@@ -22,55 +22,69 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class SessionStateMachineTest {
-  private static final long SECOND = 1_000_000_000L;
   private final Replica replica = new Replica();
 
-  private static SessionResult<String> applied(long logTime, String result) {
-    return new SessionResult.Applied<>(logTime, result);
+  private static SessionResult<String> applied(String result) {
+    return new SessionResult.Applied<>(result, false);
   }
 
   @Test
   void duplicateCommandIsAppliedOnceAndReturnsSameResult() {
     long session = replica.open();
-    assertThat(replica.command(session, 0, 0, 1)).isEqualTo(applied(0, "1:s1c1"));
-    assertThat(replica.command(session, 0, 0, 2)).isEqualTo(applied(0, "2:s1c2"));
-    assertThat(replica.command(session, 0, 0, 1)).isEqualTo(applied(0, "1:s1c1"));
+    assertThat(replica.command(session, 0, 1)).isEqualTo(applied("1:s1c1"));
+    assertThat(replica.command(session, 0, 2)).isEqualTo(applied("2:s1c2"));
+    assertThat(replica.command(session, 0, 1)).isEqualTo(applied("1:s1c1"));
     assertThat(replica.journal.lines()).containsExactly("s1c1", "s1c2");
   }
 
   @Test
   void commandKeepsTheTimeOfItsEntry() {
-    replica.command(replica.open(), 0, 0, 1);
+    replica.command(replica.open(), 0, 1);
     assertThat(replica.journal.lastTimeMillis).isEqualTo(2000);
   }
 
   @Test
   void duplicateCommandInOneBatchIsAppliedOnce() {
     long session = replica.open();
-    Bytes command = Replica.numbered(session, 0, 0, 1).encode();
+    Bytes command = Replica.numbered(session, 0, 1).encode();
     assertThat(replica.applyAll(List.of(command, command)))
-        .containsExactly(applied(0, "1:s1c1"), applied(0, "1:s1c1"));
+        .containsExactly(applied("1:s1c1"), applied("1:s1c1"));
     assertThat(replica.journal.lines()).containsExactly("s1c1");
   }
 
   @Test
-  void commandsOutOfOrderAreAppliedOnce() {
+  void commandsAreAppliedOnlyInOrder() {
     long session = replica.open();
-    for (long number : List.of(3L, 1L, 3L, 4L, 2L, 1L, 4L)) {
-      replica.command(session, 0, 0, number);
+    assertThat(replica.command(session, 0, 2)).isInstanceOf(SessionResult.OutOfOrder.class);
+    for (long number : List.of(3L, 1L, 3L, 2L, 1L, 4L, 3L)) {
+      replica.command(session, 0, number);
     }
-    assertThat(replica.journal.lines()).containsExactly("s1c3", "s1c1", "s1c4", "s1c2");
+    assertThat(replica.journal.lines()).containsExactly("s1c1", "s1c2", "s1c3");
+  }
+
+  @Test
+  void withdrawalFillsTheGapOrReturnsTheResult() {
+    long session = replica.open();
+    assertThat(replica.withdraw(session, 1)).isInstanceOf(SessionResult.Skipped.class);
+    replica.command(session, 0, 2);
+    assertThat(replica.command(session, 0, 1)).isInstanceOf(SessionResult.Skipped.class);
+    assertThat(replica.withdraw(session, 2)).isEqualTo(applied("1:s1c2"));
+  }
+
+  @Test
+  void sessionEndsIfTheGroupHasLostItsAcknowledgedCommands() {
+    assertThat(replica.command(replica.open(), 1, 2)).isInstanceOf(SessionResult.Expired.class);
+    assertThat(replica.sessions()).isZero();
   }
 
   @Test
   void acknowledgedCommandIsNotAppliedAgain() {
     long session = replica.open();
-    replica.command(session, 0, 0, 1);
-    replica.command(session, 0, 0, 2);
-    replica.command(session, 1, 0, 3);
-    assertThat(replica.command(session, 0, 0, 1))
-        .isInstanceOf(SessionResult.AlreadyAcknowledged.class);
-    assertThat(replica.command(session, 0, 0, 2)).isEqualTo(applied(0, "2:s1c2"));
+    replica.command(session, 0, 1);
+    replica.command(session, 0, 2);
+    replica.command(session, 1, 3);
+    assertThat(replica.command(session, 0, 1)).isInstanceOf(SessionResult.Skipped.class);
+    assertThat(replica.command(session, 0, 2)).isEqualTo(applied("2:s1c2"));
     assertThat(replica.journal.lines()).hasSize(3);
   }
 
@@ -78,32 +92,32 @@ final class SessionStateMachineTest {
   void sessionsNumberCommandsIndependently() {
     long one = replica.open();
     long two = replica.open();
-    replica.command(one, 0, 0, 1);
-    replica.command(two, 0, 0, 1);
+    replica.command(one, 0, 1);
+    replica.command(two, 0, 1);
     assertThat(replica.journal.lines()).containsExactly("s1c1", "s2c1");
   }
 
   @Test
   void unknownAndClosedSessionsAreReportedExpired() {
-    assertThat(replica.command(7, 0, 0, 1)).isInstanceOf(SessionResult.Expired.class);
+    assertThat(replica.command(7, 0, 1)).isInstanceOf(SessionResult.Expired.class);
     long session = replica.open();
-    replica.command(session, 0, 0, 1);
-    assertThat(replica.close(session, 0)).isInstanceOf(SessionResult.SessionUpdated.class);
-    assertThat(replica.close(session, 0)).isInstanceOf(SessionResult.Expired.class);
-    assertThat(replica.command(session, 0, 0, 1)).isInstanceOf(SessionResult.Expired.class);
-    assertThat(replica.keepAlive(session, 0)).isInstanceOf(SessionResult.Expired.class);
+    replica.command(session, 0, 1);
+    assertThat(replica.close(session)).isInstanceOf(SessionResult.SessionUpdated.class);
+    assertThat(replica.close(session)).isInstanceOf(SessionResult.Expired.class);
+    assertThat(replica.command(session, 0, 1)).isInstanceOf(SessionResult.Expired.class);
+    assertThat(replica.keepAlive(session)).isInstanceOf(SessionResult.Expired.class);
     assertThat(replica.journal.lines()).hasSize(1);
   }
 
   @Test
   void commandWithEvictedResultIsNotAppliedAgain() {
     long session = replica.open(Replica.LIMITS.withResultBytesMax(13));
-    replica.command(session, 0, 0, 1); // 6 bytes each
-    replica.command(session, 0, 0, 2);
-    assertThat(replica.command(session, 0, 0, 1)).isEqualTo(applied(0, "1:s1c1"));
-    replica.command(session, 0, 0, 3);
-    assertThat(replica.command(session, 0, 0, 1)).isInstanceOf(SessionResult.ResultEvicted.class);
-    assertThat(replica.command(session, 0, 0, 3)).isEqualTo(applied(0, "3:s1c3"));
+    replica.command(session, 0, 1); // 6 bytes each
+    replica.command(session, 0, 2);
+    assertThat(replica.command(session, 0, 1)).isEqualTo(applied("1:s1c1"));
+    replica.command(session, 0, 3);
+    assertThat(replica.command(session, 0, 1)).isInstanceOf(SessionResult.ResultEvicted.class);
+    assertThat(replica.command(session, 0, 3)).isEqualTo(applied("3:s1c3"));
     assertThat(replica.journal.lines()).hasSize(3);
   }
 
@@ -111,33 +125,41 @@ final class SessionStateMachineTest {
   void acknowledgementFreesResults() {
     long session = replica.open(Replica.LIMITS.withResultBytesMax(13));
     for (long number = 1; number <= 20; number++) {
-      replica.command(session, number - 1, 0, number);
-      assertThat(replica.command(session, number - 1, 0, number))
+      replica.command(session, number - 1, number);
+      assertThat(replica.command(session, number - 1, number))
           .isInstanceOf(SessionResult.Applied.class);
     }
   }
 
   @Test
   void commandNumberBeyondLimitIsRejectedAndCanBeRetried() {
-    long session = replica.open(Replica.LIMITS.withCommandsMax(2));
-    assertThat(replica.command(session, 0, 0, 3)).isInstanceOf(SessionResult.TooManyPending.class);
-    replica.command(session, 0, 0, 1);
-    assertThat(replica.command(session, 1, 0, 3)).isEqualTo(applied(0, "2:s1c3"));
+    long session = replica.open(Replica.LIMITS.withCommandsMax(1));
+    replica.command(session, 0, 1);
+    assertThat(replica.command(session, 0, 2)).isInstanceOf(SessionResult.TooManyPending.class);
+    assertThat(replica.command(session, 1, 2)).isEqualTo(applied("2:s1c2"));
   }
 
   @Test
-  void onlySessionsSilentForTheirTtlExpire() {
-    long silent = replica.open(Replica.LIMITS.withTtl(Duration.ofSeconds(40)));
-    long lively = replica.open(Replica.LIMITS.withTtl(Duration.ofSeconds(40)));
-    replica.command(silent, 0, 0, 1);
-    for (long second = 10; second <= 40; second += 10) {
-      replica.keepAlive(lively, second * SECOND);
-      assertThat(replica.sessions()).isEqualTo(2);
-    }
-    replica.keepAlive(lively, 41 * SECOND);
-    assertThat(replica.sessions()).isEqualTo(1);
-    assertThat(replica.command(silent, 0, 0, 1)).isInstanceOf(SessionResult.Expired.class);
-    assertThat(replica.command(lively, 0, 0, 1)).isEqualTo(applied(41 * SECOND, "2:s2c1"));
+  void secondReportInOneTermEndsTheSession() {
+    long session = replica.open();
+    replica.reportSilence(session, replica.index());
+    replica.term++;
+    replica.reportSilence(session, replica.index());
+    assertThat(replica.sessions()).isOne();
+    Replica restored = replica.restored();
+    restored.reportSilence(session, restored.index());
+    assertThat(restored.sessions()).isZero();
+  }
+
+  @Test
+  void renewalVoidsEarlierAndStaleReports() {
+    long session = replica.open();
+    replica.reportSilence(session, 1);
+    replica.keepAlive(session);
+    replica.reportSilence(session, 2);
+    replica.reportSilence(session, 3);
+    replica.reportSilence(session, 3);
+    assertThat(replica.sessions()).isOne();
   }
 
   @Test
@@ -146,56 +168,34 @@ final class SessionStateMachineTest {
     long first = replica.open(limits);
     assertThat(replica.apply(new SessionCommand.Open(limits, 7)))
         .isInstanceOf(SessionResult.TooManyPending.class);
-    assertThat(replica.keepAlive(first, 0)).isInstanceOf(SessionResult.SessionUpdated.class);
+    assertThat(replica.keepAlive(first)).isInstanceOf(SessionResult.SessionUpdated.class);
   }
 
   @Test
   void limitsOfOneSessionDoNotRestrictAnother() {
     long first = replica.open();
-    long strict = replica.open(new SessionLimits(Duration.ofSeconds(4), 2, 1, 0));
-    for (long second = 1; second <= 59; second++) {
-      replica.keepAlive(strict, second * SECOND);
-    }
-    replica.command(first, 0, 0, 2);
-    assertThat(replica.command(first, 0, 0, 2)).isEqualTo(applied(59 * SECOND, "1:s1c2"));
-  }
-
-  @Test
-  void stampOfSessionWithLongTtlDoesNotExpireOthers() {
-    long first = replica.open();
-    replica.close(replica.open(Replica.LIMITS.withTtl(Duration.ofHours(1))), 600 * SECOND);
-    replica.open();
-    replica.open();
-    assertThat(replica.keepAlive(first, 0)).isInstanceOf(SessionResult.SessionUpdated.class);
-  }
-
-  @Test
-  void implausibleTimestampsDoNotMoveLogTime() {
-    long session = replica.open(Replica.LIMITS.withTtl(Duration.ofSeconds(40)));
-    assertThat(replica.keepAlive(session, 10 * SECOND).logTime()).isEqualTo(10 * SECOND);
-    for (long wrong : List.of(21 * SECOND, Long.MAX_VALUE, Long.MIN_VALUE, -1L, 9 * SECOND)) {
-      assertThat(replica.keepAlive(session, wrong).logTime()).isEqualTo(10 * SECOND);
-    }
-    assertThat(replica.keepAlive(session, 20 * SECOND).logTime()).isEqualTo(20 * SECOND);
+    replica.open(new SessionLimits(Duration.ofSeconds(4), 2, 1, 0));
+    replica.command(first, 0, 1);
+    replica.command(first, 0, 2);
+    assertThat(replica.command(first, 0, 2)).isEqualTo(applied("2:s1c2"));
   }
 
   @Test
   void snapshotContainsWholeSessionTable() {
     long session = replica.open(Replica.LIMITS.withResultBytesMax(13).withCommandsMax(5));
-    replica.command(session, 0, 5 * SECOND, 1);
-    replica.command(session, 1, 6 * SECOND, 4);
-    replica.command(session, 1, 7 * SECOND, 2);
-    replica.command(session, 1, 7 * SECOND, 3);
+    replica.command(session, 0, 1);
+    replica.command(session, 1, 2);
+    replica.command(session, 1, 3);
+    replica.command(session, 1, 4);
     Replica restored = replica.restored();
     assertThat(restored.capture()).isEqualTo(replica.capture());
     for (Replica each : List.of(replica, restored)) {
-      long now = 7 * SECOND;
-      assertThat(each.command(session, 1, 0, 1))
-          .isInstanceOf(SessionResult.AlreadyAcknowledged.class);
-      assertThat(each.command(session, 1, 0, 2)).isInstanceOf(SessionResult.ResultEvicted.class);
-      assertThat(each.command(session, 1, 0, 4)).isEqualTo(applied(now, "2:s1c4"));
-      assertThat(each.command(session, 1, 0, 5)).isEqualTo(applied(now, "5:s1c5"));
-      assertThat(each.command(session, 1, 0, 7)).isInstanceOf(SessionResult.TooManyPending.class);
+
+      assertThat(each.command(session, 1, 1)).isInstanceOf(SessionResult.Skipped.class);
+      assertThat(each.command(session, 1, 2)).isInstanceOf(SessionResult.ResultEvicted.class);
+      assertThat(each.command(session, 1, 4)).isEqualTo(applied("4:s1c4"));
+      assertThat(each.command(session, 1, 5)).isEqualTo(applied("5:s1c5"));
+      assertThat(each.command(session, 1, 7)).isInstanceOf(SessionResult.OutOfOrder.class);
     }
     assertThat(restored.capture()).isEqualTo(replica.capture());
   }
@@ -205,15 +205,15 @@ final class SessionStateMachineTest {
     long session = replica.open();
     Bytes before = replica.capture();
     Replica copy = replica.restored();
-    replica.command(session, 0, 0, 1);
+    replica.command(session, 0, 1);
     assertThat(copy.capture()).isEqualTo(before).isNotEqualTo(replica.capture());
   }
 
   @Test
   void commandWithoutSessionIsAppliedEachTime() {
     Bytes command = SessionStateMachine.withoutSession(Bytes.utf8("x"));
-    assertThat(replica.apply(command)).isEqualTo(applied(0, "1:x"));
-    assertThat(replica.apply(command)).isEqualTo(applied(0, "2:x"));
+    assertThat(replica.apply(command)).isEqualTo(applied("1:x"));
+    assertThat(replica.apply(command)).isEqualTo(applied("2:x"));
   }
 
   @Test
@@ -238,7 +238,7 @@ final class SessionStateMachineTest {
                 machine.restore(
                     SnapshotMeta.NONE, new DataInputStream(new ByteArrayInputStream(newer))))
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("version 4");
+        .hasMessageContaining("version 5");
   }
 
   @Test
@@ -249,9 +249,9 @@ final class SessionStateMachineTest {
     }
     durable.writtenBytes = 0;
     for (int i = 0; i < 2000; i++) {
-      durable.run(List.of(Replica.numbered(1, i, 0, i + 1).encode()), false);
+      durable.run(List.of(Replica.numbered(1, i, i + 1).encode()), false);
       assertThat(durable.rows)
-          .hasSizeLessThan(230); // The changes count at most as much as the table.
+          .hasSizeLessThan(270); // The changes count at most as much as the table.
     }
     assertThat(durable.writtenBytes / 2000).isLessThan(400);
     assertThat(durable.rows.values()).allMatch(row -> row.size() <= 17 << 10);
@@ -338,13 +338,15 @@ final class SessionStateMachineTest {
     List<Entry> entries = new ArrayList<>();
     SessionLimits limits = Replica.LIMITS.withTtl(Duration.ofSeconds(40));
     add(entries, new SessionCommand.Open(limits, 7));
-    add(entries, Replica.numbered(1, 0, 0, 1));
+    add(entries, Replica.numbered(1, 0, 1));
     add(entries, new SessionCommand.Open(limits, 7));
     add(entries, new SessionCommand.Open(limits, 7));
-    for (long number = 1; number <= 4; number++) {
-      add(entries, Replica.numbered(3, 0, number * 10 * SECOND, number));
+    for (long number = 1; number <= 2; number++) {
+      add(entries, Replica.numbered(3, 0, number));
     }
-    add(entries, Replica.numbered(4, 0, 41 * SECOND, 1));
+    add(entries, Replica.silence(1, 2));
+    add(entries, Replica.silence(1, 7));
+    add(entries, Replica.numbered(4, 0, 1));
     add(entries, new SessionCommand.Close(new SessionCommand.Header(3, 0, 0)));
 
     SessionJournal one = new SessionJournal();
@@ -356,7 +358,7 @@ final class SessionStateMachineTest {
     entries.forEach(entry -> assertThat(single.apply(entry.id(), entry.payload())).isNotNull());
 
     assertThat(one.journal.lines())
-        .containsExactly("s1c1", "s3c1", "s3c2", "s3c3", "s3c4", "end of 1", "s4c1", "end of 3")
+        .containsExactly("s1c1", "s3c1", "s3c2", "end of 1", "s4c1", "end of 3")
         .isEqualTo(other.journal.lines());
   }
 
@@ -366,7 +368,7 @@ final class SessionStateMachineTest {
     List<Entry> entries = new ArrayList<>();
     add(entries, new SessionCommand.Open(Replica.LIMITS, 7));
     for (long number = 1; number <= 3; number++) {
-      add(entries, Replica.numbered(1, 0, 0, number));
+      add(entries, Replica.numbered(1, 0, number));
     }
     Journal journal = new Journal();
     List<Integer> appliedAtResults = new ArrayList<>();

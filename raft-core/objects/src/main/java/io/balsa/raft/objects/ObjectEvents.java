@@ -53,7 +53,7 @@ public final class ObjectEvents<T, E> {
           call.operation() + " is a command, but a subscriber must read with a @Query");
     }
     return selected.follow(
-        call.inSession(0),
+        call.bytes(),
         state -> onState.accept(decode(call.operation(), state)),
         event -> onEvent.accept(decode(event)));
   }

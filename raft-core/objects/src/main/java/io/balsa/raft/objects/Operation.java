@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Objects;
+import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /** A method of a replicated interface, with the encodings of its calls and results. Immutable. */
@@ -82,10 +83,6 @@ final class Operation {
 
   boolean isQuery() {
     return isQuery;
-  }
-
-  boolean hasCaller() {
-    return parameters.stream().anyMatch(parameter -> parameter.type() == Caller.class);
   }
 
   @Nullable Object zeroResult() {
@@ -163,6 +160,7 @@ final class Operation {
     }
     return Envelopes.encode(
         MethodResult.newBuilder()
+            .setIsLost(thrown instanceof LostResult)
             .setException(thrown.getClass().getName())
             .setMessage(Objects.requireNonNullElse(thrown.getMessage(), "")));
   }
@@ -170,6 +168,9 @@ final class Operation {
   /** Returns the result of the method, or throws its exception. */
   @Nullable Object decodeResult(Bytes encoded) throws Exception {
     MethodResult decoded = Envelopes.decode(MethodResult.parser(), encoded);
+    if (decoded.getIsLost()) {
+      throw new LostResult(decoded.getMessage());
+    }
     if (!decoded.getException().isEmpty()) {
       throw recreate(decoded.getException(), decoded.getMessage());
     }
@@ -182,9 +183,28 @@ final class Operation {
     }
   }
 
+  /** Like {@link #decodeResult}, as a decoder for {@link io.balsa.raft.session.RaftSession#propose(Bytes, java.util.function.Function)}. */
+  @Nullable Object receive(Bytes encoded) {
+    try {
+      return decodeResult(encoded);
+    } catch (LostResult e) {
+      throw e;
+    } catch (Exception e) {
+      throw new CompletionException(e);
+    }
+  }
+
+  /** The method has returned a value that can't reach the caller. */
+  private static final class LostResult extends IllegalStateException {
+    private static final long serialVersionUID = 1L;
+
+    LostResult(@Nullable String message) {
+      super(message);
+    }
+  }
+
   private IllegalStateException withoutResult(@Nullable String reason) {
-    return new IllegalStateException(
-        isQuery ? reason : "the command has taken effect, but " + reason);
+    return new LostResult(isQuery ? reason : "the command has taken effect, but " + reason);
   }
 
   private Exception recreate(String type, String message) {

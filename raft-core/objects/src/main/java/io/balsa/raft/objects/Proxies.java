@@ -17,8 +17,8 @@ record Proxies<T>(Operations<T> operations) {
       return new Encoded(operation, call.toBuilder().setTerm(term.number()).build());
     }
 
-    Bytes inSession(long session) {
-      return Envelopes.encode(call.toBuilder().setSession(session));
+    Bytes bytes() {
+      return Bytes.wrap(call.toByteArray());
     }
   }
 

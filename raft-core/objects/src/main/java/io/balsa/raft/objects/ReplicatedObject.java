@@ -14,7 +14,6 @@ import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -43,10 +42,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>for a query, the exceptions of {@link RaftGroup#query(ReadMode, Bytes, Duration)}
  * </ul>
  *
- * <p>If a command may have taken effect, its caller can own something without knowing it: a job that was taken by a call
- * without a result would remain assigned to this process until its session ends. Let the caller choose a key for each request, and store it in
- * the object: {@code take(key, Caller.SELF)}. After a timeout, call the method again with the same key, for which it returns
- * the same job.
+ * <p>The commands of a client take effect in the order of their calls. If one has asked for {@link ObjectContext#session}, but its
+ * result doesn't reach the caller, the session ends, so that the caller owns nothing unknowingly; see {@link RaftGroup#onSessionEnded}.
  *
  * @param <T> the interface of the object
  */
@@ -140,7 +137,7 @@ public final class ReplicatedObject<T> {
 
   /** Like {@link #sync()}, but with another consistency for queries. */
   public T sync(ReadMode mode) {
-    return proxies.create(call -> block(call, () -> send(call, mode, group.client().timeout())));
+    return proxies.create(call -> callAndWait(call, mode, group.client().timeout()));
   }
 
   /**
@@ -152,7 +149,7 @@ public final class ReplicatedObject<T> {
    */
   public T during(LeaderTerm term) {
     return proxies.create(
-        call -> block(call, () -> send(call.during(term), ReadMode.LINEARIZABLE, NO_TIMEOUT)));
+        call -> callAndWait(call.during(term), ReadMode.LINEARIZABLE, NO_TIMEOUT));
   }
 
   /**
@@ -168,7 +165,9 @@ public final class ReplicatedObject<T> {
 
   /** Like {@link #async(Call)}, but with another consistency for a query. */
   public <V> CompletableFuture<V> async(ReadMode mode, Call<T, V> call) {
-    return start(proxies.record(call, true), mode);
+    @SuppressWarnings("unchecked") // The method that the function calls determines both types.
+    Function<@Nullable Object, V> cast = result -> (V) result;
+    return start(proxies.record(call, true), mode, cast);
   }
 
   /** Like {@link #async(Call)}, for methods without a result: {@code jobs.runAsync(queue -> queue.finish(7))}. */
@@ -178,7 +177,7 @@ public final class ReplicatedObject<T> {
           call.on(object);
           return true;
         };
-    return start(proxies.record(function, false), ReadMode.LINEARIZABLE).thenApply(result -> null);
+    return start(proxies.record(function, false), ReadMode.LINEARIZABLE, result -> null);
   }
 
   /**
@@ -194,55 +193,47 @@ public final class ReplicatedObject<T> {
     return new ObjectEvents<>(group.events(), proxies, topic).prefix("");
   }
 
-  private <V> CompletableFuture<V> start(Encoded call, ReadMode mode) {
-    return decode(call, send(call, mode, group.client().timeout()));
-  }
-
-  private CompletableFuture<Bytes> send(Encoded call, ReadMode mode, Duration timeout) {
-    return send(call, mode, timeout, new TaskSession(group));
-  }
-
-  private CompletableFuture<Bytes> send(
-      Encoded call, ReadMode mode, Duration timeout, TaskSession task) {
+  /** Returns the command's own future, so that the session notices if the caller gives up. */
+  private <V> CompletableFuture<V> start(
+      Encoded call, ReadMode mode, Function<@Nullable Object, V> mapper) {
     TypedMachine.requireOutsideOfMethods(call.operation());
+    Function<Bytes, V> decoder = encoded -> mapper.apply(call.operation().receive(encoded));
     return call.operation().isQuery()
-        ? group.query(mode, call.inSession(0), timeout)
-        : task.propose(call, timeout);
+        ? group.query(mode, call.bytes()).thenApply(decoder)
+        : group.propose(call.bytes(), group.client().timeout(), decoder);
   }
 
-  @SuppressWarnings("unchecked") // The method that the function calls determines both types.
-  private static <V> CompletableFuture<V> decode(Encoded call, CompletableFuture<Bytes> result) {
-    return (CompletableFuture<V>)
-        result.thenApply(
-            encoded -> {
-              try {
-                return call.operation().decodeResult(encoded);
-              } catch (Exception e) {
-                throw new CompletionException(e);
-              }
-            });
-  }
-
-  private @Nullable Object block(Encoded call, Supplier<CompletableFuture<Bytes>> send)
+  /** The result of a query can be large, so the calling thread decodes it. */
+  private @Nullable Object callAndWait(Encoded call, ReadMode mode, Duration timeout)
       throws Throwable {
+    Operation operation = call.operation();
+    return operation.isQuery()
+        ? operation.decodeResult(block(call, () -> group.query(mode, call.bytes(), timeout)))
+        : block(call, () -> group.propose(call.bytes(), timeout, operation::receive));
+  }
+
+  private <V> V block(Encoded call, Supplier<CompletableFuture<V>> send) throws Throwable {
     RaftClient.requireMayBlock();
-    CompletableFuture<Bytes> result = send.get();
-    Bytes encoded;
+    TypedMachine.requireOutsideOfMethods(call.operation());
+    CompletableFuture<V> result = send.get();
     try {
       // Lets virtual time pass in the simulator.
       var unused = group.client().runtime().await(result, NO_TIMEOUT);
-      encoded = result.get();
-    } catch (ExecutionException e) {
-      throw withOwnStack(Objects.requireNonNullElse(e.getCause(), e));
     } catch (InterruptedException e) {
-      result.cancel(false);
       Thread.currentThread().interrupt();
-      throw new CancellationException(
-          "interrupted while waiting for "
-              + call.operation()
-              + (call.operation().isQuery() ? "" : ", which may still take effect"));
+      if (result.cancel(
+          false)) { // Otherwise, the result has just arrived, and must not be dropped.
+        throw new CancellationException(
+            "interrupted while waiting for "
+                + call.operation()
+                + (call.operation().isQuery() ? "" : ", which may still take effect"));
+      }
     }
-    return call.operation().decodeResult(encoded);
+    try {
+      return result.join();
+    } catch (CompletionException e) {
+      throw withOwnStack(Objects.requireNonNullElse(e.getCause(), e));
+    }
   }
 
   /** Makes a failure of another thread show the line that made the call. The calls of a session can share its exception. */

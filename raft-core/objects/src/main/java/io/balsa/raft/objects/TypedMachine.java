@@ -124,7 +124,7 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
     MethodCall call = Envelopes.decode(MethodCall.parser(), encoded);
     Operation operation = operation(call, isQuery);
     List<Object> arguments = operation.decodeArguments(call);
-    arguments.replaceAll(each -> Caller.SELF.equals(each) ? new Caller(call.getSession()) : each);
+
     return new Invocation(operation, arguments, call.getTerm());
   }
 
@@ -251,7 +251,7 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
     object.load(saved);
   }
 
-  /** Describes a call like {@code finish(7, Caller[session=2])}. */
+  /** Describes a call like {@code finish(7, done)}. */
   @Override
   public String describeCommand(Bytes command) {
     try {

@@ -6,10 +6,11 @@ import io.balsa.raft.model.ReadFailedException;
 import io.balsa.raft.server.client.GroupClient;
 import io.balsa.raft.server.events.Filter;
 import io.balsa.raft.session.RaftSession;
+import io.balsa.raft.session.SessionEvent;
 import io.balsa.raft.session.SessionException;
-import io.balsa.raft.session.SessionListener;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -44,29 +45,44 @@ public final class RaftGroup {
   /**
    * Proposes a command, and retries until its outcome is known. If the future completes with a result, the command has taken
    * effect exactly once. Otherwise, a {@link SessionException} tells why, and whether the command may have taken effect.
-   * Concurrent commands take effect in any order.
+   *
+   * <p>The commands of a client in one group take effect in the order of their calls. A command that fails, times out or is
+   * cancelled doesn't stop the later ones, and never takes effect after them. Queries don't wait for pending commands.
+   *
+   * <p>If a command has asked for {@link io.balsa.raft.spi.CommandContext#session}, but this future doesn't receive its result,
+   * the session ends; see {@link #onSessionEnded}.
    */
   public CompletableFuture<Bytes> propose(Bytes command, Duration timeout) {
-    return calls.propose(command, timeout);
+    return propose(command, timeout, result -> result);
+  }
+
+  /** Like {@link #propose(Bytes, Duration)}, and converts the result; see {@link RaftSession#propose(Bytes, Function)}. */
+  public <T> CompletableFuture<T> propose(
+      Bytes command, Duration timeout, Function<Bytes, T> decoder) {
+    return calls.commands().propose(command, timeout, decoder);
   }
 
   /**
-   * Like {@link #propose(Bytes, Duration)}, for a command that names its session, such as one that takes a job. From now on,
-   * the session stays open while it is idle, so a {@link SessionListener} learns when this process has ended.
-   *
-   * @param command called for each session that tries the command, so the last one has applied it. Must not block
+   * Runs a task each time this client learns that the group has released what it owned, for example to register again. Later
+   * commands use a new session. The task may block, and is repeated every second while it throws exceptions.
+   * It doesn't run when the client is closed, or for sessions in which no command
+   * has asked for {@link io.balsa.raft.spi.CommandContext#session}.
    */
-  public CompletableFuture<Bytes> proposeInSession(
-      Function<RaftSession<Bytes>, Bytes> command, Duration timeout) {
-    return calls.proposeInSession(command, timeout);
+  public void onSessionEnded(Runnable task) {
+    calls.commands().onSessionEnded(task);
+  }
+
+  /** Like {@link #onSessionEnded}, but also tells a client that is cut off, before the group can end its session. */
+  public void onSessionEvent(Consumer<SessionEvent> listener) {
+    calls.commands().onSessionEvent(listener);
   }
 
   /**
    * Opens a separate session, for state that ends with it. Retries until the future is cancelled. Closing the
-   * client also closes the session.
+   * client also closes the session. Its commands are ordered only among themselves.
    */
   public CompletableFuture<RaftSession<Bytes>> openSession() {
-    return calls.openSession();
+    return calls.commands().openSession();
   }
 
   /** Like {@link #query(ReadMode, Bytes, Duration)}, with the client's timeout. */

@@ -16,9 +16,10 @@ import io.balsa.raft.server.rpc.Response;
 import io.balsa.raft.server.rpc.SessionCodec;
 import io.balsa.raft.server.wire.ClientWire.Kind;
 import io.balsa.raft.server.wire.ClientWire.Rank;
+import io.balsa.raft.server.wire.ClientWire.WireOutcome;
+import io.balsa.raft.server.wire.ClientWire.WireOutcomes;
 import io.balsa.raft.server.wire.ClientWire.WireRequest;
 import io.balsa.raft.server.wire.ClientWire.WireResponse;
-import io.balsa.raft.server.wire.ClientWire.WireSessionResult;
 import io.balsa.raft.session.SessionLimits;
 import io.balsa.raft.session.SessionResult;
 import io.balsa.raft.spi.Transport;
@@ -28,7 +29,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -56,15 +56,18 @@ final class ClientProtocolTest {
               Bytes.utf8("query"),
               Duration.ofSeconds(1),
               Bytes.utf8("known"));
-      SessionResult<Bytes> result = new SessionResult.Applied<>(3, Bytes.ofLong(4));
-      Bytes body = SessionCodec.encode(result);
+      Outcome<SessionResult<Bytes>> result =
+          new Outcome.Committed<>(
+              EntryId.ZERO, new SessionResult.Opened<>(3, SessionLimits.DEFAULT));
+      Bytes body =
+          Protobuf.encode(WireOutcomes.newBuilder().addOutcomes(SessionCodec.encode(result)));
       var committed = new Outcome.Committed<>(new EntryId(1, 2), body);
       Response response = new Response(Rank.LEADER, -1, committed);
-      Bytes limits = SessionCodec.encodeLimits(SessionLimits.DEFAULT);
+
       if (!decode(request.encode(-1)).equals(request)
           || !Response.decode(response.encode()).equals(response)
-          || !SessionCodec.decode(body).equals(Optional.of(result))
-          || !SessionCodec.decodeLimits(limits).equals(SessionLimits.DEFAULT)) {
+          || !SessionCodec.decode(Protobuf.decode(WireOutcomes.parser(), body).getOutcomes(0))
+              .equals(result)) {
         throw new AssertionError("a message has changed");
       }
     }
@@ -101,18 +104,20 @@ final class ClientProtocolTest {
   void everySessionResultSurvives() {
     List<SessionResult<Bytes>> results =
         List.of(
-            new SessionResult.Applied<>(1, Bytes.EMPTY),
-            new SessionResult.Refused<>(2, ""),
-            new SessionResult.SessionUpdated<>(3, 0),
-            new SessionResult.ResultEvicted<>(4),
-            new SessionResult.AlreadyAcknowledged<>(5),
-            new SessionResult.Expired<>(6),
-            new SessionResult.TooManyPending<>(7),
-            new SessionResult.InvalidCommand<>(8));
+            new SessionResult.Applied<>(Bytes.EMPTY, true),
+            new SessionResult.Refused<>(""),
+            new SessionResult.Opened<>(1, SessionLimits.DEFAULT),
+            new SessionResult.ResultEvicted<>(true),
+            new SessionResult.SessionUpdated<>(),
+            new SessionResult.Skipped<>(),
+            new SessionResult.OutOfOrder<>(),
+            new SessionResult.Expired<>(),
+            new SessionResult.TooManyPending<>(),
+            new SessionResult.InvalidCommand<>());
     assertThat(results).hasSameSizeAs(SessionResult.class.getPermittedSubclasses());
     for (SessionResult<Bytes> result : results) {
-      Bytes encoded = SessionCodec.encode(result);
-      assertThat(SessionCodec.decode(encoded)).contains(result);
+      var outcome = new Outcome.Committed<>(EntryId.ZERO, result);
+      assertThat(SessionCodec.decode(SessionCodec.encode(outcome))).isEqualTo(outcome);
     }
   }
 
@@ -126,10 +131,8 @@ final class ClientProtocolTest {
     assertThat(Response.decode(Protobuf.encode(newReason)).outcome())
         .isInstanceOf(Outcome.Unknown.class);
 
-    Bytes newResult = Protobuf.encode(WireSessionResult.newBuilder().setUnknownFields(NEW_FIELD));
-    Outcome<SessionResult<Bytes>> outcome =
-        Response.map(new Outcome.Committed<>(EntryId.ZERO, newResult), SessionCodec::decode);
-    assertThat(outcome).isInstanceOf(Outcome.Unknown.class);
+    WireOutcome newResult = WireOutcome.newBuilder().setUnknownFields(NEW_FIELD).build();
+    assertThat(SessionCodec.decode(newResult)).isInstanceOf(Outcome.Unknown.class);
   }
 
   @Test

@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/** The pending commands and queries of a client, with their deadlines, retries and memory. Thread-safe. */
+/** The memory of a client's pending commands and queries, and the deadlines and retries of the queries. Thread-safe. */
 public final class Calls {
   private static final long BYTES_MAX = 64L << 20;
   static final long OVERHEAD_BYTES = 512;
@@ -26,7 +26,7 @@ public final class Calls {
 
   /** Creates the exception of a call that ends without an outcome. */
   interface Failure {
-    Throwable of(SessionException.Reason reason, boolean mayBeApplied);
+    Throwable of(SessionException.Reason reason);
   }
 
   Calls(RaftRuntime.Lane lane) {
@@ -43,17 +43,38 @@ public final class Calls {
     return Duration.ofMillis(4L << Math.min(attempts, 6));
   }
 
-  /** @param size the call's memory; 0 for a call that other calls need, which is never refused */
+  /**
+   * Returns the future for a call, which occupies memory until it completes. It has already failed if the call is refused.
+   *
+   * @param size the call's memory; 0 for a call that other calls need, which is never refused for lack of memory
+   */
+  synchronized <T> CompletableFuture<T> admit(long size, Failure failure) {
+    if (isClosed || (size > 0 && bytes > 0 && bytes + size > BYTES_MAX)) {
+      return CompletableFuture.failedFuture(
+          failure.of(
+              isClosed
+                  ? SessionException.Reason.CLOSED
+                  : SessionException.Reason.TOO_MANY_PENDING));
+    }
+    bytes += size;
+    CompletableFuture<T> result = new Result<>();
+    var unused = result.whenComplete((value, thrown) -> release(size));
+    return result;
+  }
+
+  private synchronized void release(long size) {
+    bytes -= size;
+  }
+
+  /** Like {@link #admit}, and makes the first attempt. The call fails after the timeout, or when the client is closed. */
   <T> CompletableFuture<T> start(
       long size, Duration timeout, Failure failure, Consumer<Call<T>> attempt) {
-    Call<T> call = new Call<>(failure, attempt);
+    Call<T> call;
     synchronized (this) {
-      if (isClosed || (size > 0 && bytes > 0 && bytes + size > BYTES_MAX)) {
-        call.abort(
-            isClosed ? SessionException.Reason.CLOSED : SessionException.Reason.TOO_MANY_PENDING);
+      call = new Call<>(admit(size, failure), failure, attempt);
+      if (call.result.isDone()) {
         return call.result;
       }
-      bytes += size;
       pending.add(call);
     }
     var timer = lane.schedule(timeout, () -> call.abort(SessionException.Reason.TIMED_OUT));
@@ -62,7 +83,6 @@ public final class Calls {
             (result, thrown) -> {
               timer.cancel();
               synchronized (this) {
-                bytes -= size;
                 pending.remove(call);
               }
             });
@@ -110,27 +130,19 @@ public final class Calls {
   }
 
   final class Call<T> {
-    final CompletableFuture<T> result = new Result<>();
+    final CompletableFuture<T> result;
     private final Failure failure;
     private final Consumer<Call<T>> attempt;
     private int attempts;
-    private boolean mayBeApplied;
-    private boolean isAborted;
 
-    private Call(Failure failure, Consumer<Call<T>> attempt) {
+    private Call(CompletableFuture<T> result, Failure failure, Consumer<Call<T>> attempt) {
+      this.result = result;
       this.failure = failure;
       this.attempt = attempt;
     }
 
-    /** Returns false if the command must not be sent, because its caller is told that it has no effect. */
-    synchronized boolean beginSending() {
-      mayBeApplied = true;
-      return !isAborted;
-    }
-
-    /** Schedules another attempt. The earlier ones must have had no effect. */
+    /** Schedules another attempt. */
     synchronized void retry() {
-      mayBeApplied = false;
       lane.schedule(
           backoff(attempts++),
           () -> {
@@ -141,12 +153,7 @@ public final class Calls {
     }
 
     private void abort(SessionException.Reason reason) {
-      Throwable cause;
-      synchronized (this) {
-        isAborted = true;
-        cause = failure.of(reason, mayBeApplied);
-      }
-      result.completeExceptionally(cause);
+      result.completeExceptionally(failure.of(reason));
     }
   }
 }

@@ -13,6 +13,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.Stream;
 
 /** What the groups of a client share: its connections, hosts, pending calls and sessions. Thread-safe. */
 public final class ClusterClient {
@@ -91,7 +92,11 @@ public final class ClusterClient {
     groups.values().forEach(GroupClient::closeSubscribers);
     callbacks.close();
     calls.close();
-    var closed = sessions.stream().map(RaftSession::close).toArray(CompletableFuture<?>[]::new);
+    var closed =
+        Stream.concat(
+                groups.values().stream().map(group -> group.commands().close()),
+                sessions.stream().map(RaftSession::close))
+            .toArray(CompletableFuture<?>[]::new);
     runtime.awaitQuietly(
         CompletableFuture.allOf(closed),
         Duration.ofNanos(Math.max(0, deadlineNanos - runtime.nanoTime())));

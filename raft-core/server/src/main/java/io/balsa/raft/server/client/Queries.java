@@ -42,7 +42,7 @@ final class Queries {
     return calls.start(
         Calls.memoryOf(group, body.size()),
         timeout,
-        (reason, sent) -> failure(reason),
+        this::failure,
         call -> {
           var unused =
               route

@@ -55,7 +55,6 @@ final class Route {
 
   /** Makes one attempt. The future never fails. */
   CompletableFuture<Outcome<Bytes>> send(Request request) {
-    Kind kind = request.kind();
     if (request.body().size() > Request.BODY_BYTES_MAX) {
       return CompletableFuture.completedFuture(Response.rejected(RejectReason.TOO_LARGE));
     }
@@ -75,7 +74,8 @@ final class Route {
                     failure == null
                         ? onResponse(host, response)
                         : onFailure(host, Failures.unwrap(failure)));
-    if (kind == Kind.PROPOSE) { // A query may be slow itself.
+    if (request.kind() == Kind.PROPOSE
+        || request.kind() == Kind.REMAINDER) { // A query may be slow itself.
       var timer = lane.repeat(SILENCE, () -> onSilence(host, attempt));
       var unused = attempt.whenComplete((outcome, failure) -> timer.cancel());
     }

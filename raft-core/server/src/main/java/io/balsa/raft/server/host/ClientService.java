@@ -41,11 +41,13 @@ final class ClientService implements ClientHandler, LocalServer {
 
   private final ServerContext server;
   private final AdminService admin;
+  private final CommandResponses responses;
   private final Map<String, Served> groups = new ConcurrentHashMap<>();
 
   ClientService(ServerContext server, AdminService admin) {
     this.server = server;
     this.admin = admin;
+    this.responses = new CommandResponses(server.runtime());
   }
 
   @Override
@@ -111,12 +113,16 @@ final class ClientService implements ClientHandler, LocalServer {
       case LOCATE ->
           CompletableFuture.completedFuture(
               answer(Bytes.utf8(String.join("\n", server.metadataForClients().endpoints()))));
-      case SESSION_LIMITS ->
+      case PROPOSE ->
           inGroup(
               request,
               served ->
-                  CompletableFuture.completedFuture(answer(SessionCodec.encodeLimits(limits()))));
-      case PROPOSE -> inGroup(request, served -> served.propose(request.body()));
+                  served
+                      .gateway()
+                      .propose(SessionCodec.decodeCommands(request.body()))
+                      .thenApply(responses::first));
+      case REMAINDER ->
+          CompletableFuture.completedFuture(responses.next(request.body().getLong(0)));
       case LINEARIZABLE -> inGroup(request, served -> served.query(ReadMode.LINEARIZABLE, request));
       case LEASE -> inGroup(request, served -> served.query(ReadMode.LEASE, request));
       case LOCAL -> inGroup(request, served -> served.queryLocally(request));
@@ -152,12 +158,6 @@ final class ClientService implements ClientHandler, LocalServer {
 
   private record Served(
       RaftNode<SessionResult<Bytes>> node, SessionGateway<Bytes> gateway, EventFeed events) {
-    CompletableFuture<Outcome<Bytes>> propose(Bytes command) {
-      return gateway
-          .propose(command)
-          .thenApply(
-              outcome -> Response.map(outcome, result -> Optional.of(SessionCodec.encode(result))));
-    }
 
     CompletableFuture<Outcome<Bytes>> queryLocally(Request request) {
       NodeStatus status = node.status();

@@ -13,9 +13,7 @@ import io.balsa.raft.model.RaftException;
 import io.balsa.raft.server.controller.Controller;
 import io.balsa.raft.server.events.EventBuffer;
 import io.balsa.raft.server.events.EventFeed;
-import io.balsa.raft.server.locks.JobLeaseAging;
 import io.balsa.raft.server.locks.JobLeaseMachine;
-import io.balsa.raft.server.locks.LockExpiry;
 import io.balsa.raft.server.locks.LockMachine;
 import io.balsa.raft.server.metadata.MetadataMachine;
 import io.balsa.raft.server.rpc.Failures;
@@ -233,11 +231,9 @@ public final class Host implements AutoCloseable {
         StateMachine<Bytes> machine,
         EventBuffer events) {
       Predicate<Bytes> isReserved = command -> false;
-      if (machine instanceof LockMachine locks) {
-        LockExpiry.start(node, locks);
+      if (machine instanceof LockMachine) {
         isReserved = LockMachine::isExpiry;
-      } else if (machine instanceof JobLeaseMachine jobs) {
-        JobLeaseAging.start(node, jobs);
+      } else if (machine instanceof JobLeaseMachine) {
         isReserved = JobLeaseMachine::isAging;
       }
       onOpen.accept(name, node);

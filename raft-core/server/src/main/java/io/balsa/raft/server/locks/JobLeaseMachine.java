@@ -1,12 +1,20 @@
 package io.balsa.raft.server.locks;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.expiry.LeaseTimer;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.server.rpc.Protobuf;
 import io.balsa.raft.server.wire.JobLeasesWire.JobCommand;
 import io.balsa.raft.server.wire.JobLeasesWire.JobCommand.Action;
 import io.balsa.raft.server.wire.JobLeasesWire.JobLease;
 import io.balsa.raft.server.wire.JobLeasesWire.JobSnapshot;
+import io.balsa.raft.session.SessionStateMachine;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.spi.StateMachine.CommandRefusedException;
@@ -17,13 +25,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 
-/** The state of {@code JobLeases}; see decision 74. It has no clock: {@link JobLeaseAging} reports the ages of the leases. */
-public final class JobLeaseMachine implements StateMachine<Bytes> {
+/** The state of {@code JobLeases}; see decision 74. The leader reports the age of a lease when it reaches a limit, and at checkpoints, which outlast restarts. */
+public final class JobLeaseMachine implements RaftNode.Aware, StateMachine<Bytes> {
   public static final Bytes GRANTED = Bytes.wrap(new byte[] {1});
   private static final int LEASES_MAX = 10_000;
+  private static final long CHECKPOINT_MILLIS_MIN = 1_000;
+  private static final long CHECKPOINT_MILLIS_MAX = 10_000;
 
   private final Map<Long, JobLease> byId = new ConcurrentSkipListMap<>();
   private final Map<String, JobLease> byJob = new HashMap<>();
+  private final LeaseTimer<Long> expiry = new LeaseTimer<>(this::report, this::isNewEpoch);
   private volatile long epoch;
   private long lastId;
 
@@ -35,9 +46,47 @@ public final class JobLeaseMachine implements StateMachine<Bytes> {
     return List.copyOf(byId.values());
   }
 
-  /** Returns the epoch of the last command. Thread-safe. */
-  long epoch() {
-    return epoch;
+  @Override
+  public void onNodeCreated(RaftNode<?> node) {
+    expiry.start(node);
+    node.addListener(status -> expiry.wake());
+  }
+
+  /** Any command starts the barrier of a new epoch, which shouldn't wait for the first request. Thread-safe. */
+  private boolean isNewEpoch(NodeStatus status) {
+    return new EntryId(status.term(), 0).epoch() != epoch;
+  }
+
+  /** A checkpoint reports all leases, so that they share the next one. Thread-safe. */
+  private Bytes report(List<LeaseTimer.Age<Long>> due) {
+    JobCommand.Builder report = JobCommand.newBuilder().setAction(Action.AGE);
+    for (var age : due.stream().anyMatch(this::isBelowLimit) ? expiry.ages() : due) {
+      report.addAgesBuilder().setId(age.id()).setAgeMillis(NANOSECONDS.toMillis(age.nanos()));
+    }
+    return SessionStateMachine.withoutSession(Protobuf.encode(report));
+  }
+
+  private boolean isBelowLimit(LeaseTimer.Age<Long> age) {
+    JobLease lease = byId.get(age.id());
+    return lease != null && NANOSECONDS.toMillis(age.nanos()) < nextLimitMillis(lease);
+  }
+
+  private static long nextLimitMillis(JobLease lease) {
+    return lease.getAgeMillis() < lease.getAtLeastMillis()
+        ? lease.getAtLeastMillis()
+        : lease.getAtMostMillis();
+  }
+
+  private void watch(JobLease lease) {
+    // Checkpoints come sooner at first, in case the replicas keep restarting.
+    long checkpoint =
+        Math.min(
+            Math.max(expiry.uptime().toMillis(), CHECKPOINT_MILLIS_MIN), CHECKPOINT_MILLIS_MAX);
+    long dueAge = Math.min(nextLimitMillis(lease), lease.getAgeMillis() + checkpoint);
+    var reported =
+        new LeaseTimer.Age<>(
+            lease.getId(), lease.getId(), MILLISECONDS.toNanos(lease.getAgeMillis()));
+    expiry.watch(reported, MILLISECONDS.toNanos(dueAge));
   }
 
   /** Returns whether a command makes leases older, which no client may do. */
@@ -55,6 +104,7 @@ public final class JobLeaseMachine implements StateMachine<Bytes> {
     if (id.epoch() != epoch) {
       epoch = id.epoch();
       byId.remove(barrierId);
+      expiry.forget(barrierId);
       barrierId = ++lastId;
       put(JobLease.newBuilder().setId(barrierId).setAtMostMillis(Long.MAX_VALUE).build());
     }
@@ -112,6 +162,7 @@ public final class JobLeaseMachine implements StateMachine<Bytes> {
       return;
     }
     byId.put(lease.getId(), lease);
+    watch(lease);
     if (lease.getId() != barrierId) {
       byJob.put(lease.getJob(), lease);
     }
@@ -119,6 +170,7 @@ public final class JobLeaseMachine implements StateMachine<Bytes> {
 
   private void remove(JobLease lease) {
     byId.remove(lease.getId());
+    expiry.forget(lease.getId());
     byJob.remove(lease.getJob());
   }
 
@@ -150,6 +202,7 @@ public final class JobLeaseMachine implements StateMachine<Bytes> {
   @Override
   public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
     JobSnapshot state = JobSnapshot.parseDelimitedFrom(snapshot);
+    expiry.forgetAll();
     byId.clear();
     byJob.clear();
     epoch = state.getEpoch();

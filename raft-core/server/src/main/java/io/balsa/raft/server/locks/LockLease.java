@@ -162,8 +162,11 @@ final class LockLease {
     long sentAt = clock.nanoTime();
     var unused =
         group
-            .propose(command, Duration.ofNanos(trustNanos))
-            .thenApply(result -> LockMachine.decode(UpdateResult.parser(), result))
+            .commands()
+            .propose(
+                command,
+                Duration.ofNanos(trustNanos),
+                result -> LockMachine.decode(UpdateResult.parser(), result))
             .whenComplete(
                 (result, failure) ->
                     clock.execute(

@@ -3,6 +3,9 @@ package io.balsa.raft.server.locks;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.expiry.LeaseTimer;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.SnapshotMeta;
@@ -16,6 +19,7 @@ import io.balsa.raft.server.wire.LocksWire.SnapshotHeader;
 import io.balsa.raft.server.wire.LocksWire.Ticket;
 import io.balsa.raft.server.wire.LocksWire.Update;
 import io.balsa.raft.server.wire.LocksWire.UpdateResult;
+import io.balsa.raft.session.SessionStateMachine;
 import io.balsa.raft.spi.CommandContext;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
@@ -30,7 +34,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The state machine of {@code ReplicatedLocks}; see {@code locks.proto} and decision 74. */
-public final class LockMachine implements StateMachine<Bytes> {
+public final class LockMachine implements RaftNode.Aware, StateMachine<Bytes> {
   /*
    * A recovery or a restore starts a new epoch, and loses the last entries of the old one. These may have granted any lock, so
    * the first command of an epoch ends all leases and opens a barrier: a lease without an owner, which outlasts every hold of
@@ -60,23 +64,35 @@ public final class LockMachine implements StateMachine<Bytes> {
   private static final long LOST_GRANTS_MAX = 100_000_000;
 
   private final long bytesMax;
-  private volatile LockTable table;
+  private final LeaseTimer<Lease> expiry = new LeaseTimer<>(LockMachine::report, this::isNewEpoch);
+  private LockTable table;
   private volatile long epoch;
   private @Nullable CommandContext context;
 
   public LockMachine(long bytesMax) {
     this.bytesMax = bytesMax;
-    this.table = new LockTable(bytesMax);
+    this.table = new LockTable(bytesMax, expiry);
   }
 
-  /** Thread-safe. */
   List<Lease> leases() {
     return table.leases();
   }
 
-  /** Returns the epoch of the last command. Thread-safe. */
-  long epoch() {
-    return epoch;
+  @Override
+  public void onNodeCreated(RaftNode<?> node) {
+    expiry.start(node);
+    node.addListener(status -> expiry.wake());
+  }
+
+  /** Any command starts the barrier of a new epoch, which shouldn't wait for the first request. Thread-safe. */
+  private boolean isNewEpoch(NodeStatus status) {
+    return new EntryId(status.term(), 0).epoch() != epoch;
+  }
+
+  private static Bytes report(List<LeaseTimer.Age<Lease>> due) {
+    LocksWire.Command.Builder command = LocksWire.Command.newBuilder();
+    command.getExpireBuilder().addAllLeases(due.stream().map(LeaseTimer.Age::state).toList());
+    return SessionStateMachine.withoutSession(Protobuf.encode(command));
   }
 
   @Override
@@ -119,7 +135,7 @@ public final class LockMachine implements StateMachine<Bytes> {
     return result;
   }
 
-  /** Returns whether a command ends leases. Only {@link LockExpiry} may do so, or a client could end the barrier. */
+  /** Returns whether a command ends leases. Only the leader may do so, or a client could end the barrier. */
   public static boolean isExpiry(Bytes command) {
     try {
       return decode(LocksWire.Command.parser(), command).hasExpire();
@@ -140,7 +156,7 @@ public final class LockMachine implements StateMachine<Bytes> {
   }
 
   private void startEpoch(EntryId entry, long micros) {
-    LockTable next = new LockTable(bytesMax);
+    LockTable next = new LockTable(bytesMax, expiry);
     next.lastToken = Math.max(table.lastToken + LOST_GRANTS_MAX, micros + CLOCK_MARGIN_MICROS);
     next.barrier = 0L;
     next.put(
@@ -238,7 +254,7 @@ public final class LockMachine implements StateMachine<Bytes> {
   @Override
   public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
     SnapshotHeader header = read(SnapshotHeader.parser(), snapshot);
-    LockTable restored = new LockTable(bytesMax);
+    LockTable restored = new LockTable(bytesMax, expiry);
     restored.lastToken = header.getLastToken();
     restored.lastPosition = header.getLastPosition();
     restored.barrier = header.hasBarrier() ? header.getBarrier() : null;

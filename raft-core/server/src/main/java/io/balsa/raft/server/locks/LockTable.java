@@ -1,5 +1,6 @@
 package io.balsa.raft.server.locks;
 
+import io.balsa.raft.expiry.LeaseTimer;
 import io.balsa.raft.server.wire.LocksWire.Grant;
 import io.balsa.raft.server.wire.LocksWire.Lease;
 import io.balsa.raft.server.wire.LocksWire.Refusal;
@@ -14,19 +15,19 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The leases of all processes, and a queue of tickets for each name in use. Adding, granting or removing a ticket takes
- * logarithmic time. Used by the apply thread, but any thread may call {@link #leases}.
+ * logarithmic time. Used only by the apply thread.
  */
 final class LockTable {
   /** The estimated heap for a ticket and its queue, without the strings. */
   private static final int TICKET_BYTES = 512;
 
   private final long bytesMax;
-  private final Map<Long, Owner> owners = new ConcurrentSkipListMap<>();
+  private final LeaseTimer<Lease> expiry;
+  private final Map<Long, Owner> owners = new TreeMap<>();
   private final Map<String, Queue> queues = new HashMap<>();
 
   /** The leases with new grants since {@link #takeWoken}. Not part of the replicated state. */
@@ -44,7 +45,7 @@ final class LockTable {
 
   /** A lease with its tickets. */
   static final class Owner {
-    volatile Lease lease = Lease.getDefaultInstance();
+    Lease lease = Lease.getDefaultInstance();
 
     /** By the number of the request. */
     final TreeMap<Long, Ticket> tickets = new TreeMap<>();
@@ -64,7 +65,10 @@ final class LockTable {
     }
   }
 
-  LockTable(long bytesMax) {
+  /** Takes over the timer from an earlier table. */
+  LockTable(long bytesMax, LeaseTimer<Lease> expiry) {
+    this.expiry = expiry;
+    expiry.forgetAll();
     this.bytesMax = bytesMax;
   }
 
@@ -78,11 +82,13 @@ final class LockTable {
     owner.lease = lease;
     owner.unseen.headMap(lease.getSeenToken(), true).clear();
     owners.put(lease.getId(), owner);
+    expiry.watch(lease.getId(), lease, lease.getTtlNanos());
   }
 
   /** Removes a lease, and passes its permits on. */
   void end(Owner owner) {
     List<Ticket> tickets = List.copyOf(owner.tickets.values());
+    expiry.forget(owner.lease.getId());
     tickets.forEach(this::remove);
     owners.remove(owner.lease.getId());
     woken.remove(owner.lease.getId());

@@ -8,7 +8,6 @@ import io.balsa.raft.server.wire.ClientWire.Rank;
 import io.balsa.raft.server.wire.ClientWire.Rejection;
 import io.balsa.raft.server.wire.ClientWire.WireResponse;
 import java.util.Optional;
-import java.util.function.Function;
 
 /**
  * A host's response. Each one tells the client whether to look for a better host.
@@ -27,16 +26,10 @@ public record Response(Rank rank, long cluster, Outcome<Bytes> outcome) {
         : new Outcome.Committed<>(last, result);
   }
 
-  /** Converts the result of a committed command. If the mapper returns empty, the outcome is unknown. */
-  public @SuppressWarnings("unchecked") // Only Committed contains a result.
-  static <A, B> Outcome<B> map(Outcome<A> outcome, Function<A, Optional<B>> mapper) {
-    if (!(outcome instanceof Outcome.Committed<A> committed)) {
-      return (Outcome<B>) outcome;
-    }
-    Optional<B> result = mapper.apply(committed.result());
-    return result.isPresent()
-        ? new Outcome.Committed<>(committed.id(), result.get())
-        : new Outcome.Unknown<>();
+  /** Returns an outcome that isn't committed, with another type of result. */
+  @SuppressWarnings("unchecked") // Only Committed contains a result.
+  public static <T> Outcome<T> uncommitted(Outcome<?> outcome) {
+    return (Outcome<T>) outcome;
   }
 
   public Bytes encode() {
@@ -73,7 +66,7 @@ public record Response(Rank rank, long cluster, Outcome<Bytes> outcome) {
     return new Outcome.Committed<>(id, Protobuf.unwrap(wire.getResult()));
   }
 
-  private static Outcome<Bytes> outcomeOf(Rejection rejection) {
+  static <T> Outcome<T> outcomeOf(Rejection rejection) {
     return rejection == Rejection.UNRECOGNIZED || rejection == Rejection.REJECTION_UNSPECIFIED
         ? new Outcome.Unknown<>()
         : rejected(RejectReason.valueOf(rejection.name()));

@@ -1,29 +1,74 @@
 package io.balsa.raft.server.rpc;
 
+import io.balsa.raft.Outcome;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.server.wire.ClientWire.Rejection;
+import io.balsa.raft.server.wire.ClientWire.WireOutcome;
 import io.balsa.raft.server.wire.ClientWire.WireSessionLimits;
-import io.balsa.raft.server.wire.ClientWire.WireSessionResult;
 import io.balsa.raft.session.SessionLimits;
 import io.balsa.raft.session.SessionResult;
+import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.Optional;
+import java.util.ArrayList;
+import java.util.List;
 
-/** Encodes the results and the limits of sessions for clients. */
+/** Encodes the commands of sessions and their outcomes, between a client and a host. */
 public final class SessionCodec {
+  private static final int COMMANDS_MAX = 1024;
+
   private SessionCodec() {}
 
-  public static Bytes encode(SessionResult<Bytes> result) {
-    var wire = WireSessionResult.newBuilder().setLogTimeNanos(result.logTime());
+  public static Bytes encodeCommands(List<Bytes> commands) {
+    ByteBuffer out =
+        ByteBuffer.allocate(
+            commands.stream().mapToInt(command -> Integer.BYTES + command.size()).sum());
+    commands.forEach(command -> command.writeTo(out.putInt(command.size())));
+    return Bytes.wrap(out.array());
+  }
+
+  /** Throws a {@link RuntimeException} if the body is malformed. */
+  public static List<Bytes> decodeCommands(Bytes body) {
+    List<Bytes> commands = new ArrayList<>();
+    ByteBuffer sizes = body.asByteBuffer();
+    for (int end = 0; end < body.size(); ) {
+      if (commands.size() == COMMANDS_MAX) {
+        throw new IllegalArgumentException("a request has more than " + COMMANDS_MAX + " commands");
+      }
+      int start = end + Integer.BYTES;
+      end = start + sizes.getInt(end);
+      commands.add(body.slice(start, end));
+    }
+    return commands;
+  }
+
+  public static WireOutcome encode(Outcome<SessionResult<Bytes>> outcome) {
+    WireOutcome.Builder wire = WireOutcome.newBuilder();
+    if (outcome instanceof Outcome.Committed<SessionResult<Bytes>> committed) {
+      encode(committed.result(), wire);
+    } else if (outcome instanceof Outcome.Refused<?> refused) {
+      wire.setRefusedByHost(refused.reason());
+    } else if (outcome instanceof Outcome.Rejected<?> rejected) {
+      wire.setRejected(Rejection.valueOf(rejected.reason().name()));
+    }
+    return wire.build();
+  }
+
+  private static void encode(SessionResult<Bytes> result, WireOutcome.Builder wire) {
     if (result instanceof SessionResult.Applied<Bytes> applied) {
-      wire.setApplied(Protobuf.wrap(applied.result()));
+      wire.setApplied(Protobuf.wrap(applied.result())).setUsesSession(applied.usesSession());
     } else if (result instanceof SessionResult.Refused<Bytes> refused) {
       wire.setRefused(refused.reason());
-    } else if (result instanceof SessionResult.SessionUpdated<Bytes> updated) {
-      wire.setSessionUpdated(updated.session());
-    } else if (result instanceof SessionResult.ResultEvicted) {
-      wire.setResultEvicted(true);
-    } else if (result instanceof SessionResult.AlreadyAcknowledged) {
-      wire.setAlreadyAcknowledged(true);
+    } else if (result instanceof SessionResult.Opened<Bytes> opened) {
+      wire.getOpenedBuilder().setSession(opened.session()).setLimits(encodeLimits(opened.limits()));
+    } else if (result instanceof SessionResult.ResultEvicted<Bytes> evicted) {
+      wire.setResultEvicted(true).setUsesSession(evicted.usesSession());
+    } else if (result instanceof SessionResult.SessionUpdated) {
+      wire.setSessionUpdated(true);
+    } else if (result instanceof SessionResult.Skipped) {
+      wire.setSkipped(true);
+    } else if (result instanceof SessionResult.OutOfOrder) {
+      wire.setOutOfOrder(true);
     } else if (result instanceof SessionResult.Expired) {
       wire.setExpired(true);
     } else if (result instanceof SessionResult.TooManyPending) {
@@ -31,40 +76,46 @@ public final class SessionCodec {
     } else if (result instanceof SessionResult.InvalidCommand) {
       wire.setInvalidCommand(true);
     }
-    return Protobuf.encode(wire);
   }
 
-  /** Returns empty for a kind of result that only a newer host knows. */
-  public static Optional<SessionResult<Bytes>> decode(Bytes encoded) {
-    WireSessionResult wire = Protobuf.decode(WireSessionResult.parser(), encoded);
-    long time = wire.getLogTimeNanos();
-    SessionResult<Bytes> result =
-        switch (wire.getResultCase()) {
-          case APPLIED -> new SessionResult.Applied<>(time, Protobuf.unwrap(wire.getApplied()));
-          case REFUSED -> new SessionResult.Refused<>(time, wire.getRefused());
-          case SESSION_UPDATED ->
-              new SessionResult.SessionUpdated<>(time, wire.getSessionUpdated());
-          case RESULT_EVICTED -> new SessionResult.ResultEvicted<>(time);
-          case ALREADY_ACKNOWLEDGED -> new SessionResult.AlreadyAcknowledged<>(time);
-          case EXPIRED -> new SessionResult.Expired<>(time);
-          case TOO_MANY_PENDING -> new SessionResult.TooManyPending<>(time);
-          case INVALID_COMMAND -> new SessionResult.InvalidCommand<>(time);
-          case RESULT_NOT_SET -> null;
-        };
-    return Optional.ofNullable(result);
+  /** A committed outcome has {@link EntryId#ZERO}, because sessions don't need the ids of their entries. */
+  public static Outcome<SessionResult<Bytes>> decode(WireOutcome wire) {
+    return switch (wire.getOutcomeCase()) {
+      case APPLIED ->
+          committed(
+              new SessionResult.Applied<>(
+                  Protobuf.unwrap(wire.getApplied()), wire.getUsesSession()));
+      case REFUSED -> committed(new SessionResult.Refused<>(wire.getRefused()));
+      case OPENED ->
+          committed(
+              new SessionResult.Opened<>(
+                  wire.getOpened().getSession(), decodeLimits(wire.getOpened().getLimits())));
+      case RESULT_EVICTED -> committed(new SessionResult.ResultEvicted<>(wire.getUsesSession()));
+      case SESSION_UPDATED -> committed(new SessionResult.SessionUpdated<>());
+      case SKIPPED -> committed(new SessionResult.Skipped<>());
+      case OUT_OF_ORDER -> committed(new SessionResult.OutOfOrder<>());
+      case EXPIRED -> committed(new SessionResult.Expired<>());
+      case TOO_MANY_PENDING -> committed(new SessionResult.TooManyPending<>());
+      case INVALID_COMMAND -> committed(new SessionResult.InvalidCommand<>());
+      case REFUSED_BY_HOST -> new Outcome.Refused<>(wire.getRefusedByHost());
+      case REJECTED -> Response.outcomeOf(wire.getRejected());
+      case OUTCOME_NOT_SET -> new Outcome.Unknown<>();
+    };
   }
 
-  public static Bytes encodeLimits(SessionLimits limits) {
-    return Protobuf.encode(
-        WireSessionLimits.newBuilder()
-            .setTtlNanos(limits.ttl().toNanos())
-            .setSessionsMax(limits.sessionsMax())
-            .setCommandsMax(limits.commandsMax())
-            .setResultBytesMax(limits.resultBytesMax()));
+  private static Outcome<SessionResult<Bytes>> committed(SessionResult<Bytes> result) {
+    return new Outcome.Committed<>(EntryId.ZERO, result);
   }
 
-  public static SessionLimits decodeLimits(Bytes encoded) {
-    WireSessionLimits wire = Protobuf.decode(WireSessionLimits.parser(), encoded);
+  private static WireSessionLimits.Builder encodeLimits(SessionLimits limits) {
+    return WireSessionLimits.newBuilder()
+        .setTtlNanos(limits.ttl().toNanos())
+        .setSessionsMax(limits.sessionsMax())
+        .setCommandsMax(limits.commandsMax())
+        .setResultBytesMax(limits.resultBytesMax());
+  }
+
+  private static SessionLimits decodeLimits(WireSessionLimits wire) {
     return new SessionLimits(
         Duration.ofNanos(wire.getTtlNanos()),
         wire.getSessionsMax(),

@@ -49,7 +49,7 @@ final class Chain {
     return anyPrefix(chain -> chain.last.number() == command.number());
   }
 
-  private boolean anyPrefix(Predicate<Chain> condition) {
+  boolean anyPrefix(Predicate<Chain> condition) {
     Chain chain = this;
     while (chain != null && !condition.test(chain)) {
       chain = chain.parent;

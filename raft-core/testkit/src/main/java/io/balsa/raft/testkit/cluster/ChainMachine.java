@@ -5,6 +5,7 @@ import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.session.SessionListener;
 import io.balsa.raft.spi.CommandContext;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
@@ -18,7 +19,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** A state machine whose state is a hash chain of its commands. It shows each step to the {@link Histories}. */
-class ChainMachine implements StateMachine<Bytes>, AutoCloseable {
+class ChainMachine implements StateMachine<Bytes>, SessionListener, AutoCloseable {
   final Histories histories;
   final Host host;
   final Directory directory;
@@ -110,7 +111,13 @@ class ChainMachine implements StateMachine<Bytes>, AutoCloseable {
     for (String key : Watcher.keysOf(chain.last)) {
       Objects.requireNonNull(context).publish(Bytes.utf8(key), Bytes.ofLong(chain.hash));
     }
+    histories.owners.onApply(this, chain.last, Objects.requireNonNull(context)::session);
     return Bytes.ofLong(chain.hash);
+  }
+
+  @Override
+  public void onSessionEnded(long ended) {
+    histories.owners.onEnded(this, ended);
   }
 
   /** Returns the hash, and the number of the era in which this replica runs. */

@@ -4,6 +4,7 @@ import io.balsa.raft.NodeStatus;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.server.RaftService;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -34,14 +35,20 @@ final class Histories {
   private final Set<Long> applied = new HashSet<>();
   private final Set<Long> withoutEffect = new HashSet<>();
   private final List<ChainMachine> replicas = new ArrayList<>();
+  private final Map<Long, RaftService> callers = new HashMap<>();
   private long commands;
+
+  final SessionOwners owners;
 
   Histories(Datacenter center) {
     this.center = center;
+    this.owners = new SessionOwners(center);
   }
 
-  Command newCommand(Site site, String group, int version) {
-    return new Command(site.cluster, group, ++commands, version);
+  /** The caller must propose the command before it asks for another one. */
+  Command newCommand(RaftService caller, Site site, String group, int version) {
+    callers.put(++commands, caller);
+    return new Command(site.cluster, group, commands, version);
   }
 
   Chain chain(long hash) {
@@ -194,6 +201,14 @@ final class Histories {
         !withoutEffect.contains(command.number()),
         "ExactlyOnce",
         () -> replica + " applies " + command + ", whose client was told that it has no effect");
+    RaftService caller = callers.get(command.number());
+    center.check(
+        !replica.chain.anyPrefix(
+            chain ->
+                chain.last.number() > command.number()
+                    && callers.get(chain.last.number()) == caller),
+        "CallOrder",
+        () -> replica + " applies " + command + " after a later call of its client");
     applied.add(command.number());
     Chain next = replica.chain.then(command);
     if (chains.putIfAbsent(next.hash, next) == null && replica.isRunning()) {

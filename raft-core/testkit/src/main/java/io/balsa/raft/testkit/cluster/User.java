@@ -66,6 +66,9 @@ final class User {
       client.process.spawn(
           () -> {
             ReadMode mode = center.oneIn(2) ? ReadMode.LOCAL : ReadMode.LINEARIZABLE;
+            while (center.oneIn(4)) {
+              var unused = propose(client.raft, client.process, group);
+            }
             var call =
                 center.oneIn(3) ? query(group, mode) : propose(client.raft, client.process, group);
             var unused = call.thenRun(() -> pending--);
@@ -99,7 +102,11 @@ final class User {
   /** The future completes with the era that has answered, or empty after a failure. */
   private CompletableFuture<Optional<Era>> propose(
       RaftService service, SimProcess process, String group) {
-    Command command = histories.newCommand(site(), group, center.oneIn(2) ? site().release : 1);
+    Command command =
+        histories.newCommand(service, site(), group, center.oneIn(2) ? site().release : 1);
+    if (center.oneIn(8)) {
+      histories.owners.markAsTake(command);
+    }
     Map<Era, Chain> before = acknowledged();
     return service
         .group(group)
@@ -182,7 +189,7 @@ final class User {
         List<String> failures = new ArrayList<>();
         // The first command may find that its session has ended.
         for (int attempt = 0; attempt < 3 && last.isEmpty(); attempt++) {
-          Command command = histories.newCommand(site(), group, 1);
+          Command command = histories.newCommand(client.raft, site(), group, 1);
           var proposal =
               client
                   .raft
@@ -200,6 +207,7 @@ final class User {
             "Serves",
             () -> client.process + " can't use " + group + " of the ready cluster: " + failures);
         last.ifPresent(this::checkIsLatest);
+        last.ifPresent(era -> histories.owners.checkOnce(client, group));
       }
     }
     List.copyOf(watchers).forEach(watcher -> watcher.awaitAll(live));

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -19,22 +20,33 @@ final class LedgerOutcomes {
   private final List<Long> neverApplied = new ArrayList<>();
   private final List<Long> appliedWithoutResult = new ArrayList<>();
 
+  /** The commands of each session, in the order of their calls. */
+  private final TreeMap<Long, List<Long>> calls = new TreeMap<>();
+
   LedgerOutcomes(Simulation<?> simulation) {
     this.simulation = simulation;
   }
 
-  CompletableFuture<?> propose(RaftSession<Long> session) {
+  CompletableFuture<?> propose(RaftSession<Long> session, SplittableRandom random) {
     long command = simulation.nextNumber();
-    return session
-        .propose(SessionWorkload.command(command))
-        .whenComplete(
-            (result, failure) -> {
-              if (failure instanceof SessionException reason) {
-                failed(command, reason);
-              } else if (failure == null) {
-                results.put(command, result);
-              }
-            });
+    calls.computeIfAbsent(session.id(), id -> new ArrayList<>()).add(command);
+    CompletableFuture<Long> call = session.propose(SessionWorkload.command(command));
+    if (random.nextInt(10) == 0) {
+      var timeout = new SessionException(SessionException.Reason.TIMED_OUT, true);
+      simulation
+          .world()
+          .after(
+              1 + random.nextLong(simulation.swarm().electionNanos),
+              () -> call.completeExceptionally(timeout));
+    }
+    return call.whenComplete(
+        (result, failure) -> {
+          if (failure instanceof SessionException reason) {
+            failed(command, reason);
+          } else if (failure == null) {
+            results.put(command, result);
+          }
+        });
   }
 
   private void failed(long command, SessionException failure) {
@@ -72,7 +84,20 @@ final class LedgerOutcomes {
             "EffectOnce", command + " was reported as applied, but hasn't been applied");
       }
     }
+    calls.values().forEach(commands -> checkOrder(node, commands));
     countDuplicates();
+  }
+
+  private static void checkOrder(SimNode<?> node, List<Long> commands) {
+    long last = 0;
+    for (long command : commands) {
+      long position = SessionWorkload.position(node, command).orElse(last);
+      if (position < last) {
+        throw new PropertyViolation(
+            "CallOrder", command + " was applied before an earlier call of its session");
+      }
+      last = position;
+    }
   }
 
   private void countDuplicates() {

@@ -1,5 +1,6 @@
 package io.balsa.raft.testkit.simulator;
 
+import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
@@ -20,7 +21,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 
 /** Checks that the driver passes exactly the committed commands to a state machine, and passes the applier's crash points. */
-class ObservedMachine<S extends StateMachine<?>> implements StateMachine<Object> {
+class ObservedMachine<S extends StateMachine<?>> implements StateMachine<Object>, RaftNode.Aware {
   private final Incarnation life;
   private final Simulation<S> simulation;
   private final Machines<S> machines;
@@ -69,6 +70,14 @@ class ObservedMachine<S extends StateMachine<?>> implements StateMachine<Object>
   @Override
   public void validate(Bytes command) {
     state.validate(command);
+    simulation.sessionExpiry().onProposed(command);
+  }
+
+  @Override
+  public void onNodeCreated(RaftNode<?> created) {
+    if (state instanceof RaftNode.Aware aware) {
+      aware.onNodeCreated(created);
+    }
   }
 
   @Override

@@ -94,6 +94,7 @@ final class Run<S extends StateMachine<?>> {
     healAll();
     awaitConvergence();
     makeAllVoters();
+    sessions.ifPresent(SessionClients::awaitExpiry);
     finishApplication();
     if (simulation.swarm().has(FaultKind.STALLED_PARTS) && random.nextInt(4) == 0) {
       new StalledLeaderPhase<>(simulation, this::probe).run();

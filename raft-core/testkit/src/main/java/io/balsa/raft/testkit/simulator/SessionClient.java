@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A client process that uses several sessions in succession. It proposes commands to any node and can have several
- * commands in flight. The process may have a wrong clock, pause for a long time, or abandon a session without closing
+ * commands in flight. The process may pause for a long time, or abandon a session without closing
  * it.
  */
 final class SessionClient<R> implements RaftSession.Timer {
@@ -37,19 +37,17 @@ final class SessionClient<R> implements RaftSession.Timer {
   /** The maximum number of commands that wait in the session. More could take too long after all faults have ended. */
   private static final int QUEUED_MAX = 5;
 
-  private static final long YEAR_NANOS = 365L * 86_400 * 1_000_000_000;
-
   private final Simulation<?> simulation;
   private final Work<R> work;
   private final SessionLimits limits;
   private final SplittableRandom random;
-  private final boolean clockJumps;
+
   private final boolean stalls;
 
   private @Nullable RaftSession<R> session;
   private CompletableFuture<?> opening = CompletableFuture.completedFuture(null);
   private boolean stopped;
-  private long clockError;
+
   private int pendingWork;
 
   /** The time at which a long pause of the process ends. No timer fires during the pause. */
@@ -61,7 +59,7 @@ final class SessionClient<R> implements RaftSession.Timer {
     this.work = work;
     this.limits = limits;
     this.random = random;
-    this.clockJumps = random.nextInt(3) == 0;
+
     this.stalls = random.nextBoolean();
   }
 
@@ -73,8 +71,7 @@ final class SessionClient<R> implements RaftSession.Timer {
   void stop() {
     stopped = true;
     stalledUntil = 0;
-    opening.cancel(
-        false); // With a stopped clock, the client would wait forever for room in the table.
+    opening.cancel(false);
     endSession();
   }
 
@@ -92,9 +89,7 @@ final class SessionClient<R> implements RaftSession.Timer {
     if (stopped) {
       return;
     }
-    if (clockJumps && random.nextInt(20) == 0) {
-      clockError = random.nextLong(-20 * YEAR_NANOS, 20 * YEAR_NANOS);
-    }
+
     if (stalls && random.nextInt(200) == 0) {
       stalledUntil = simulation.world().now() + random.nextLong(2 * limits.ttl().toNanos());
     }
@@ -159,7 +154,7 @@ final class SessionClient<R> implements RaftSession.Timer {
 
   @Override
   public long nanoTime() {
-    return simulation.world().now() + clockError;
+    return simulation.world().now();
   }
 
   @Override
@@ -170,6 +165,10 @@ final class SessionClient<R> implements RaftSession.Timer {
 
   private CompletableFuture<Outcome<SessionResult<R>>> proposeAnywhere(Bytes attempt) {
     CompletableFuture<Outcome<SessionResult<R>>> future = new CompletableFuture<>();
+    long sentAt = simulation.world().now();
+    var unused =
+        future.thenAccept(
+            outcome -> simulation.sessionExpiry().onOutcome(attempt, sentAt, outcome));
     choose().ifPresent(node -> propose(attempt, node, future));
     simulation
         .world()

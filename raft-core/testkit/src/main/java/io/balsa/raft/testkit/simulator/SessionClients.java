@@ -18,6 +18,7 @@ final class SessionClients {
 
   private final Simulation<?> simulation;
   private final Runnable check;
+  private final SessionLimits limits;
   private final List<SessionClient<?>> clients = new ArrayList<>();
 
   /** @param check checks the results of the clients after the run */
@@ -28,7 +29,7 @@ final class SessionClients {
       Runnable check) {
     this.simulation = simulation;
     this.check = check;
-    SessionLimits limits = limits(random);
+    this.limits = limits(random);
     for (int i = Math.min(1 + random.nextInt(CLIENTS_MAX), simulation.clientsMax()); i > 0; i--) {
       clients.add(new SessionClient<>(simulation, work, limits, random.split()));
     }
@@ -43,7 +44,7 @@ final class SessionClients {
       Simulation<?> simulation, SimWorkload<?> workload, SplittableRandom root) {
     if (workload instanceof SessionWorkload) {
       LedgerOutcomes ledger = new LedgerOutcomes(simulation);
-      SessionClient.Work<Long> work = (session, random) -> ledger.propose(session);
+      SessionClient.Work<Long> work = ledger::propose;
       return Optional.of(new SessionClients(simulation, root.split(), work, ledger::check));
     }
     if (workload instanceof SimSessionWorkload<?, ?> sessions) {
@@ -109,6 +110,10 @@ final class SessionClients {
   /** Returns whether all work is done and all sessions have ended. */
   boolean isIdle() {
     return clients.stream().allMatch(SessionClient::isIdle);
+  }
+
+  void awaitExpiry() {
+    simulation.sessionExpiry().awaitExpiry(limits.ttl().toNanos());
   }
 
   void check() {

@@ -30,9 +30,8 @@ final class SessionHistory {
     recorder.isCalled = false;
     recorder.ended.clear();
     Object result = EntryResult.apply(sessions, entry);
-    if (result instanceof SessionResult.SessionUpdated<?> updated
-        && updated.session() == entry.index()) {
-      open.add(updated.session());
+    if (result instanceof SessionResult.Opened<?> opened) {
+      open.add(opened.session());
     }
     open.removeAll(recorder.ended);
     isDuplicate = result instanceof SessionResult.Applied && !recorder.isCalled;

@@ -43,6 +43,7 @@ final class Simulation<S extends StateMachine<?>> implements ClusterView {
   private final MembershipChangeCounter changes = new MembershipChangeCounter(this);
   private final PossibleMemberships memberships = new PossibleMemberships(this);
   private final ClientHistory history = new ClientHistory();
+  private final SessionExpiryCheck sessionExpiry = new SessionExpiryCheck(this);
   private final CrashInjector crashPoints = new CrashInjector();
   private final List<SimNode<S>> nodes = new ArrayList<>();
   private final long[] counts = new long[Coverage.values().length];
@@ -178,6 +179,10 @@ final class Simulation<S extends StateMachine<?>> implements ClusterView {
 
   ClientHistory history() {
     return history;
+  }
+
+  SessionExpiryCheck sessionExpiry() {
+    return sessionExpiry;
   }
 
   CrashInjector crashPoints() {

@@ -10,14 +10,14 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import com.google.protobuf.ByteString;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.ReadMode;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.server.LockHold;
 import io.balsa.raft.server.RaftClient;
-import io.balsa.raft.server.RaftGroup;
 import io.balsa.raft.server.RaftServer;
+import io.balsa.raft.server.rpc.Protobuf;
+import io.balsa.raft.server.rpc.SessionCodec;
 import io.balsa.raft.server.wire.ClientWire.Kind;
 import io.balsa.raft.server.wire.ClientWire.WireRequest;
 import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
@@ -42,11 +42,9 @@ final class MisuseTest {
   private final ManualRuntime runtime = cluster.runtime;
 
   @Test
-  void clientCannotKeepAbandonedSessionsFromExpiring() {
+  void clientCannotChooseItsTtl() {
     cluster.install(builder -> builder.group("g", directory -> new Servers.Counter()), "a");
-    RaftGroup group = cluster.connect("a").group("g");
-    RaftSession<Bytes> abandoned = runtime.join(group.openSession());
-    abandoned.abandon();
+    long before = cluster.node("a", "g").status().lastIndex();
 
     var unused =
         RaftSession.open(
@@ -54,12 +52,11 @@ final class MisuseTest {
             SessionLimits.DEFAULT.withTtl(ofDays(3650)),
             RaftSession.Timer.on(runtime, runtime.lane("session")));
     runtime.advance(ofSeconds(1));
-    runtime.join(group.openSession());
+    assertThat(cluster.node("a", "g").status().lastIndex()).isGreaterThan(before);
     runtime.advance(ofSeconds(80));
 
     assertThat(
-            runtime.join(
-                cluster.node("a", "g").propose(SessionStateMachine.closing(abandoned.id()))))
+            runtime.join(cluster.node("a", "g").propose(SessionStateMachine.closing(before + 1))))
         .isInstanceOfSatisfying(
             Outcome.Committed.class,
             committed -> assertThat(committed.result()).isInstanceOf(SessionResult.Expired.class));
@@ -70,7 +67,7 @@ final class MisuseTest {
         WireRequest.newBuilder()
             .setKind(Kind.PROPOSE)
             .setGroup("g")
-            .setBody(ByteString.copyFrom(command.toByteArray()))
+            .setBody(Protobuf.wrap(SessionCodec.encodeCommands(List.of(command))))
             .build();
     var unused =
         cluster.network.dialer().request("a", Bytes.wrap(request.toByteArray()), ofSeconds(1));
@@ -268,7 +265,10 @@ final class MisuseTest {
         WireRequest.newBuilder()
             .setKind(Kind.PROPOSE)
             .setGroup("balsa.locks")
-            .setBody(ByteString.copyFrom(SessionStateMachine.withoutSession(expire).toByteArray()))
+            .setBody(
+                Protobuf.wrap(
+                    SessionCodec.encodeCommands(
+                        List.of(SessionStateMachine.withoutSession(expire)))))
             .build();
     runtime.join(
         cluster.network.dialer().request("c", Bytes.wrap(bare.toByteArray()), ofSeconds(1)));

@@ -3,8 +3,6 @@ package io.balsa.raft.testkit.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
-import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.ReadMode;
 import io.balsa.raft.memory.MemoryNetwork;
@@ -16,12 +14,12 @@ import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.server.RaftClient;
 import io.balsa.raft.server.RaftGroup;
 import io.balsa.raft.server.RaftServer;
+import io.balsa.raft.server.rpc.Protobuf;
+import io.balsa.raft.server.rpc.SessionCodec;
 import io.balsa.raft.server.wire.ClientWire.Kind;
 import io.balsa.raft.server.wire.ClientWire.WireRequest;
 import io.balsa.raft.session.RaftSession;
 import io.balsa.raft.session.SessionException;
-import io.balsa.raft.session.SessionGateway;
-import io.balsa.raft.session.SessionLimits;
 import io.balsa.raft.session.SessionResult;
 import io.balsa.raft.session.SessionStateMachine;
 import io.balsa.raft.spi.Snapshot;
@@ -121,8 +119,8 @@ final class RaftClientTest {
     runtime.advance(Duration.ofSeconds(1));
     dialed.clear();
     var commands = Stream.generate(() -> group.propose(DRAW)).limit(256).toList();
-    assertThat(dialed).hasSize(256).containsOnly(find(true));
     assertThat(commands.stream().map(runtime::join)).doesNotHaveDuplicates();
+    assertThat(dialed).hasSizeLessThan(4).containsOnly(find(true));
   }
 
   /** A client that waits for the timeout of its attempt loses its locks. */
@@ -213,53 +211,14 @@ final class RaftClientTest {
         WireRequest.newBuilder()
             .setKind(Kind.PROPOSE)
             .setGroup(GROUP)
-            .setBody(ByteString.copyFrom(SessionStateMachine.closing(victim.id()).toByteArray()))
+            .setBody(
+                Protobuf.wrap(
+                    SessionCodec.encodeCommands(List.of(SessionStateMachine.closing(victim.id())))))
             .build();
     Bytes response =
         runtime.join(request("a", Bytes.wrap(closing.toByteArray()), client.timeout()));
     assertThat(response.toUtf8()).contains("only close its own session");
     assertThat(runtime.join(victim.propose(DRAW)).getLong(0)).isEqualTo(2);
-  }
-
-  @Test
-  void fastClockOfClientExpiresNoSession() {
-    start("a");
-    RaftSession<Bytes> victim = runtime.join(group.openSession());
-    RaftSession.Timer fast =
-        new RaftSession.Timer() {
-          private long now;
-
-          @Override
-          public long nanoTime() {
-            return now += Duration.ofSeconds(2).toNanos();
-          }
-
-          @Override
-          public void after(long nanos, Runnable task) {}
-        };
-    RaftSession<Bytes> hasty =
-        runtime.join(
-            RaftSession.open(
-                new SessionGateway<>(node("a"), SessionLimits.DEFAULT, command -> false)::propose,
-                SessionLimits.DEFAULT,
-                fast));
-    for (int i = 0; i < 50; i++) {
-      runtime.join(hasty.propose(DRAW));
-    }
-    assertThat(runtime.join(victim.propose(DRAW)).getLong(0)).isEqualTo(52);
-  }
-
-  @Test
-  void abandonedSessionOfClientExpires() {
-    start("a");
-    RaftSession<Bytes> abandoned = runtime.join(group.openSession());
-    abandoned.abandon();
-    runtime.join(group.openSession());
-    runtime.advance(Duration.ofSeconds(80));
-    assertThat(runtime.join(node("a").propose(SessionStateMachine.closing(abandoned.id()))))
-        .isInstanceOfSatisfying(
-            Outcome.Committed.class,
-            committed -> assertThat(committed.result()).isInstanceOf(SessionResult.Expired.class));
   }
 
   @Test
@@ -330,7 +289,7 @@ final class RaftClientTest {
     start("a");
     losesResponses = true;
     var command = group.propose(DRAW, Duration.ofMinutes(5));
-    runtime.advance(Duration.ofSeconds(100));
+    runtime.advance(Duration.ofSeconds(50));
     losesResponses = false;
     assertThat(runtime.join(command).getLong(0)).isEqualTo(2);
     runtime.advance(Duration.ofSeconds(61));
@@ -362,21 +321,6 @@ final class RaftClientTest {
     dialed.clear();
     runtime.advance(Duration.ofSeconds(11));
     assertThat(dialed).containsOnly("a");
-  }
-
-  @Test
-  void sessionThatACommandHasNamedOutlastsIdleTime() {
-    start("a");
-    List<RaftSession<Bytes>> named = new ArrayList<>();
-    runtime.join(
-        group.proposeInSession(
-            session -> named.add(session) ? DRAW : Bytes.EMPTY, client.timeout()));
-    runtime.advance(Duration.ofSeconds(130));
-    assertThat(named.get(0).ended()).isNotDone();
-
-    var closed = named.get(0).close();
-    assertThat(draw()).isEqualTo(3);
-    assertThat(closed).isCompleted();
   }
 
   @Test

@@ -1,0 +1,80 @@
+package io.balsa.raft.session;
+
+import java.util.Optional;
+
+/** What a client knows about its session. The monitor of its {@link OrderedProposer} guards the fields. */
+final class OpenSession {
+  /*
+   *    renewal sent   keep-alive        first report    suspended      earliest expiry
+   *        ├──────────────┼──────────────────┼──────────────┼────────────────┼──►
+   *        0        3/16 to 5/16            1/2        5/8 to 3/4            1    TTL
+   *
+   * The client looks at the time eight times per TTL. It closes a session that owns nothing before the first report.
+   */
+  final long id;
+  final SessionLimits limits;
+  private final long nonce;
+
+  /** Whether the session stays open without commands, because it may own a part of the state. */
+  boolean isKept;
+
+  /** Whether the session may own something that its caller hasn't received. It must then be closed. */
+  boolean hasLostResult;
+
+  /** Whether the group has reported the end of the session. */
+  boolean hasEnded;
+
+  /** Whether the commands wait until a keep-alive has succeeded. */
+  boolean isProbing;
+
+  int keepAlivesInFlight;
+  private boolean isSuspended;
+
+  /** The time at which the latest request that the group has committed was sent. */
+  private long renewedAt;
+
+  OpenSession(SessionResult.Opened<?> opened, long nonce, long sentAt) {
+    this.id = opened.session();
+    this.limits = opened.limits();
+    this.nonce = nonce;
+    this.renewedAt = sentAt;
+  }
+
+  SessionCommand.Header header(long acknowledged) {
+    return new SessionCommand.Header(id, acknowledged, nonce);
+  }
+
+  long tickNanos() {
+    return limits.ttlNanos() / 8;
+  }
+
+  void onRenewed(long sentAt) {
+    renewedAt = Math.max(renewedAt, sentAt);
+  }
+
+  /** Concurrent keep-alives bypass a member that hangs. If none has helped within the TTL, they only add load. */
+  boolean needsKeepAlive(long now) {
+    return isOlderThan(3, now) && (keepAlivesInFlight == 0 || !mayHaveExpired(now));
+  }
+
+  boolean isUnused(long now) {
+    return !isKept && isOlderThan(5, now);
+  }
+
+  boolean mayHaveExpired(long now) {
+    return isOlderThan(16, now);
+  }
+
+  /** Returns the event if the session was suspended or resumed since the last call. */
+  Optional<SessionEvent> takeEvent(long now) {
+    if (isSuspended == (isKept && isOlderThan(10, now))) {
+      return Optional.empty();
+    }
+    isSuspended = !isSuspended;
+    return Optional.of(isSuspended ? SessionEvent.SUSPENDED : SessionEvent.RESUMED);
+  }
+
+  private boolean isOlderThan(int sixteenthsOfTtl, long now) {
+    return now - renewedAt >= limits.ttlNanos() / 16 * sixteenthsOfTtl;
+  }
+}

@@ -1,0 +1,97 @@
+package io.balsa.raft.testkit.cluster;
+
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.server.RaftGroup;
+import io.balsa.raft.session.RaftSession;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
+
+/** Follows the commands that take something for their session, and checks that the group releases it. */
+final class SessionOwners {
+  private record Owner(long group, long session) {}
+
+  private final Datacenter center;
+
+  // Used only for lookups, never iterated.
+  private final Set<Command> takes = new HashSet<>();
+  private final Map<Command, Owner> owners = new HashMap<>();
+  private final Map<Owner, Long> endedAt = new HashMap<>();
+
+  private boolean isChecked;
+
+  SessionOwners(Datacenter center) {
+    this.center = center;
+  }
+
+  void markAsTake(Command command) {
+    takes.add(command);
+  }
+
+  void onApply(ChainMachine replica, Command command, LongSupplier session) {
+    if (takes.contains(command)) {
+      Owner owner = new Owner(replica.group, session.getAsLong());
+      if (owners.putIfAbsent(command, owner) == null) {
+        endedAt.remove(owner); // A lost history may have used the same id.
+      }
+    }
+  }
+
+  void onEnded(ChainMachine replica, long session) {
+    endedAt.putIfAbsent(new Owner(replica.group, session), center.world.now());
+  }
+
+  /** Tries one group of a ready cluster, unless sessions last too long for a run. Blocks. */
+  void checkOnce(Client client, String name) {
+    long ttl = center.sessionTtl.toNanos();
+    if (isChecked || ttl > Client.TIMEOUT.toNanos()) {
+      return;
+    }
+    isChecked = true;
+    RaftGroup group = client.raft.group(name);
+    RaftSession<Bytes> crashing = center.world.join(group.openSession());
+    Command abandoned = newTake(client, name);
+    long sentAt = center.world.now();
+    center.world.join(crashing.propose(abandoned.encode()));
+    crashing.abandon();
+    // A move of the leader prolongs the session by half a TTL.
+    center.await(
+        () -> isReleased(abandoned),
+        2 * ttl,
+        "TimelyExpiry",
+        () -> "the silent session of " + abandoned + " outlasts its TTL");
+    center.check(
+        endedAt.getOrDefault(owners.get(abandoned), 0L) - sentAt >= ttl * 9 / 10,
+        "NoEarlyExpiry",
+        () -> "the session of " + abandoned + " ends within its TTL");
+
+    Command unread = newTake(client, name);
+    AtomicBoolean isTold = new AtomicBoolean();
+    group.onSessionEnded(() -> isTold.set(true));
+    var unused =
+        group.propose(
+            unread.encode(),
+            Client.TIMEOUT,
+            result -> {
+              throw new IllegalStateException("the client can't decode the result");
+            });
+    center.await(
+        () -> isReleased(unread) && isTold.get(),
+        2 * ttl,
+        "NoUnknownOwner",
+        () -> client.process + " still owns " + unread + ", or isn't told of the release");
+  }
+
+  private Command newTake(Client client, String group) {
+    Command take = center.histories.newCommand(client.raft, client.site, group, 1);
+    markAsTake(take);
+    return take;
+  }
+
+  private boolean isReleased(Command take) {
+    return endedAt.containsKey(owners.get(take));
+  }
+}
