@@ -33,7 +33,7 @@ public final class MemoryNetwork implements Transport.Network {
 
   /** Creates a network that delivers messages on daemon threads, which end when they are idle. */
   public MemoryNetwork() {
-    this(new ThreadRuntime());
+    this(ThreadRuntime.daemon());
   }
 
   /** Creates a network that delivers messages on lanes of this runtime. */

@@ -19,11 +19,22 @@ import org.jspecify.annotations.Nullable;
 public final class ThreadRuntime implements RaftRuntime, AutoCloseable {
   private final long origin = System.nanoTime();
   private final Workers workers = new Workers();
-  private final TimerThread timers = new TimerThread();
+  private final TimerThread timers;
   private @Nullable SecureRandom secureRandom;
 
   /** Creates a runtime, which has no threads yet. */
-  public ThreadRuntime() {}
+  public ThreadRuntime() {
+    this(new TimerThread(false));
+  }
+
+  private ThreadRuntime(TimerThread timers) {
+    this.timers = timers;
+  }
+
+  /** Returns a runtime that needn't be closed: it never keeps the JVM alive, and has no threads while it is idle. */
+  public static ThreadRuntime daemon() {
+    return new ThreadRuntime(new TimerThread(true));
+  }
 
   @Override
   public long nanoTime() {

@@ -21,21 +21,25 @@ final class TimerThread {
   /** The pause after an {@link OutOfMemoryError}. */
   static final long RETRY_NANOS = Duration.ofMillis(10).toNanos();
 
-  private final ScheduledThreadPoolExecutor thread =
-      new ScheduledThreadPoolExecutor(
-          1, TimerThread::newThread, new ThreadPoolExecutor.DiscardPolicy());
+  private final ScheduledThreadPoolExecutor thread;
 
   // Only the timer thread accesses these fields.
   private CountDownLatch previousEnded = new CountDownLatch(0);
   private long previousDueAt;
 
-  TimerThread() {
+  /** @param isDaemon whether the thread lets the JVM exit, and ends while there are no timers */
+  TimerThread(boolean isDaemon) {
+    thread =
+        new ScheduledThreadPoolExecutor(
+            1, body -> newThread(body, isDaemon), new ThreadPoolExecutor.DiscardPolicy());
+    thread.setKeepAliveTime(1, TimeUnit.SECONDS);
+    thread.allowCoreThreadTimeOut(isDaemon);
     thread.setRemoveOnCancelPolicy(true);
   }
 
-  private static Thread newThread(Runnable body) {
+  private static Thread newThread(Runnable body, boolean isDaemon) {
     Thread created = new Thread(body, "balsa-timer");
-    created.setDaemon(false);
+    created.setDaemon(isDaemon);
     return created;
   }
 

@@ -45,7 +45,7 @@ final class ExhaustedHeapTest {
             throw new OutOfMemoryError("thrown by the test");
           }
         };
-    TimerThread timers = new TimerThread();
+    TimerThread timers = new TimerThread(false);
     try {
       assertThat(timers.schedule(Duration.ZERO, lane, runs::incrementAndGet))
           .succeedsWithin(Duration.ofMinutes(1));
@@ -80,7 +80,7 @@ final class ExhaustedHeapTest {
 
   static final class Flood {
     public static void main(String[] args) {
-      TaskQueue lane = new TaskQueue("flooded", 1, new Workers(), new TimerThread());
+      TaskQueue lane = new TaskQueue("flooded", 1, new Workers(), new TimerThread(false));
       AtomicLong pending = new AtomicLong();
       Runnable task = pending::decrementAndGet;
       Object gate = new Object();
@@ -145,7 +145,7 @@ final class ExhaustedHeapTest {
     private static volatile @Nullable Thread starved;
 
     public static void main(String[] args) throws InterruptedException {
-      TaskQueue lane = new TaskQueue("periodic", 1, new Workers(), new TimerThread());
+      TaskQueue lane = new TaskQueue("periodic", 1, new Workers(), new TimerThread(false));
       Ballast ballast = new Ballast();
       CountDownLatch runs = new CountDownLatch(10);
       // Loads the classes that the loop below needs.
@@ -172,8 +172,8 @@ final class ExhaustedHeapTest {
   static final class NoThread {
     public static void main(String[] args) throws InterruptedException {
       Workers workers = new Workers();
-      TaskQueue lane = new TaskQueue("starved", 1, workers, new TimerThread());
-      TaskQueue busy = new TaskQueue("busy", 1, workers, new TimerThread());
+      TaskQueue lane = new TaskQueue("starved", 1, workers, new TimerThread(false));
+      TaskQueue busy = new TaskQueue("busy", 1, workers, new TimerThread(false));
       CountDownLatch runs = new CountDownLatch(2);
       Runnable task = runs::countDown;
       Ballast ballast = new Ballast();

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 final class TaskQueueLincheckTest {
   @Test
   void laneEndsAfterItHasRunEachAcceptedTaskAlone() {
-    TimerThread timers = new TimerThread();
+    TimerThread timers = new TimerThread(false);
     Lincheck.runConcurrentTest(
         3_000,
         () -> {

@@ -57,7 +57,7 @@ final class ThreadRuntimeTest {
             throw new OutOfMemoryError("thrown by the test");
           }
         };
-    TimerThread timers = new TimerThread();
+    TimerThread timers = new TimerThread(false);
     try {
       assertThat(timers.schedule(Duration.ZERO, failing, runs::incrementAndGet))
           .succeedsWithin(Duration.ofSeconds(20));
@@ -133,5 +133,17 @@ final class ThreadRuntimeTest {
     release.join();
     lane.close();
     assertThat(runs).hasValue(2);
+  }
+
+  @Test
+  void daemonTimerLetsTheJvmExitAndEndsWhenIdle() throws InterruptedException {
+    CompletableFuture<Thread> timer = new CompletableFuture<>();
+    var unused =
+        new TimerThread(true)
+            .schedule(Duration.ZERO, Runnable::run, () -> timer.complete(Thread.currentThread()));
+
+    assertThat(timer.join().isDaemon()).isTrue();
+    timer.join().join(30_000);
+    assertThat(timer.join().isAlive()).isFalse();
   }
 }
