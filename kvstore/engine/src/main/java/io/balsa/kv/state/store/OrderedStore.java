@@ -1,6 +1,7 @@
 package io.balsa.kv.state.store;
 
 import io.balsa.raft.spi.Snapshot;
+import io.balsa.raft.storage.rocksdb.database.RowRange;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.List;

@@ -1,6 +1,7 @@
 package io.balsa.kv.state.store;
 
 import io.balsa.kv.state.store.OrderedReader.Direction;
+import io.balsa.raft.storage.rocksdb.database.Tombstones;
 import java.util.Arrays;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
@@ -49,7 +50,7 @@ final class RocksCursor implements StoreCursor {
                 caching == Caching.MEMORY_ONLY ? ReadTier.BLOCK_CACHE_TIER : ReadTier.READ_ALL_TIER)
             .setIterateLowerBound(lower)
             .setIterateUpperBound(upper);
-    this.skippedBefore = skippedByThread();
+    this.skippedBefore = Tombstones.skippedByThread(snapshot.database());
     this.rows = snapshot.database().db().newIterator(range.column(), options);
   }
 
@@ -122,11 +123,6 @@ final class RocksCursor implements StoreCursor {
     return bytes;
   }
 
-  /** Returns the number of tombstones that all cursors of this thread have stepped over. */
-  private long skippedByThread() {
-    return snapshot.database().db().getPerfContext().getInternalDeleteSkippedCount();
-  }
-
   private void ensureOpen() {
     if (closed) {
       throw new IllegalStateException("the cursor is closed");
@@ -140,7 +136,8 @@ final class RocksCursor implements StoreCursor {
     }
     closed = true;
     if (Thread.currentThread() == opener) {
-      snapshot.database().garbage().onScanned(range, steps, skippedByThread() - skippedBefore);
+      long skipped = Tombstones.skippedByThread(snapshot.database()) - skippedBefore;
+      snapshot.database().garbage().onScanned(range, steps, skipped);
     }
     rows.close();
     options.close();

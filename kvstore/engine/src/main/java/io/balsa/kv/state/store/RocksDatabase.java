@@ -7,10 +7,10 @@ import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.storage.rocksdb.database.Database;
 import io.balsa.raft.storage.rocksdb.database.PageCacheLoader;
+import io.balsa.raft.storage.rocksdb.database.RowRange;
 import io.balsa.raft.storage.rocksdb.log.RocksFailures;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -19,8 +19,6 @@ import org.rocksdb.BloomFilter;
 import org.rocksdb.Cache;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
-import org.rocksdb.CompactRangeOptions;
-import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
 import org.rocksdb.DBOptions;
 import org.rocksdb.LRUCache;
 import org.rocksdb.RocksDB;
@@ -59,10 +57,6 @@ final class RocksDatabase extends Database implements Prefetcher {
   private final AtomicLong unadjustedBytes = new AtomicLong();
   private final long memtableBytes;
 
-  // The following fields are guarded by `this`.
-  private final List<CompactRangeOptions> runningReclaims = new ArrayList<>();
-  private boolean reclaimsCancelled;
-
   /**
    * @param create whether to create a missing database
    * @param damaged completed exceptionally when a read detects damage
@@ -100,7 +94,7 @@ final class RocksDatabase extends Database implements Prefetcher {
     this.cache = cache;
     this.memtableBytes = settings.memtableBytes();
     this.columns = new ColumnFamilies(column(0), column(1), settings);
-    this.garbage = new RocksGarbage(db(), columns);
+    this.garbage = new RocksGarbage(this, columns);
   }
 
   private static List<ColumnFamilyDescriptor> families(long memtableBytes, Cache cache) {
@@ -183,47 +177,11 @@ final class RocksDatabase extends Database implements Prefetcher {
   /** Rewrites the files of the ranges to drop deleted rows. Blocks, and throws {@link NodeStoppedException} if cancelled. */
   void reclaim(List<RowRange> ranges) {
     flush();
-    try (CompactRangeOptions compactOptions =
-        new CompactRangeOptions()
-            .setBottommostLevelCompaction(BottommostLevelCompaction.kForceOptimized)
-            .setExclusiveManualCompaction(false)) {
-      register(compactOptions);
-      try {
-        for (RowRange range : ranges) {
-          for (ColumnFamilies.ColumnRange part : columns.split(range.fromKey(), range.toKey())) {
-            db().compactRange(part.column(), part.fromKey(), part.toKey(), compactOptions);
-          }
-        }
-      } finally {
-        unregister(compactOptions);
+    for (RowRange range : ranges) {
+      for (ColumnFamilies.ColumnRange part : columns.split(range.fromKey(), range.toKey())) {
+        reclaim(part.column(), new RowRange(part.fromKey(), part.toKey()));
       }
-    } catch (RocksDBException e) {
-      ensureNotCancelled();
-      throw RocksFailures.ofRepeatable("can't reclaim space in " + path(), e);
     }
-  }
-
-  private synchronized void register(CompactRangeOptions reclaim) {
-    ensureNotCancelled();
-    runningReclaims.add(reclaim);
-  }
-
-  /** Unregisters the options, so that they can be freed: {@link #cancelLongCalls} no longer uses them. */
-  private synchronized void unregister(CompactRangeOptions reclaim) {
-    runningReclaims.remove(reclaim);
-  }
-
-  private synchronized void ensureNotCancelled() {
-    if (reclaimsCancelled) {
-      throw new NodeStoppedException("the store is closed");
-    }
-  }
-
-  /** Cancels running reclaims and rejects further ones. */
-  @Override
-  protected synchronized void cancelLongCalls() {
-    reclaimsCancelled = true;
-    runningReclaims.forEach(reclaim -> reclaim.setCanceled(true));
   }
 
   long cacheBytes() {

@@ -4,6 +4,7 @@ import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.storage.rocksdb.database.ActiveDatabase;
+import io.balsa.raft.storage.rocksdb.database.RowRange;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -6,6 +6,7 @@ import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.storage.rocksdb.database.RefCount;
+import io.balsa.raft.storage.rocksdb.database.RowRange;
 import io.balsa.raft.testkit.disk.MemoryFileSet;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;

@@ -8,6 +8,7 @@ import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.spi.Snapshot;
+import io.balsa.raft.storage.rocksdb.database.RowRange;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;

@@ -2,6 +2,7 @@ package io.balsa.kv.state.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.balsa.raft.storage.rocksdb.database.RowRange;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;

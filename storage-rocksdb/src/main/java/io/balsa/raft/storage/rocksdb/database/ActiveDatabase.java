@@ -203,7 +203,7 @@ public final class ActiveDatabase<D extends Database> implements AutoCloseable {
       return;
     }
     database = null;
-    last.cancelLongCalls();
+    last.cancelReclaims();
     last.release();
     if (!last.awaitFreed(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
       LOG.warn(

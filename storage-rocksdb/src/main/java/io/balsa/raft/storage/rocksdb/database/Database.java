@@ -2,6 +2,7 @@ package io.balsa.raft.storage.rocksdb.database;
 
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.file.format.FileCalls;
+import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.PrivateFiles;
 import io.balsa.raft.storage.rocksdb.log.LiveFiles;
@@ -13,6 +14,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -20,6 +23,7 @@ import org.rocksdb.AbstractWriteBatch;
 import org.rocksdb.Checkpoint;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.DBOptions;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.InfoLogLevel;
@@ -57,6 +61,11 @@ public class Database {
   private final FileStore disk;
   private final RocksDB db;
   private final LiveFiles liveFiles;
+  private final Map<ColumnFamilyHandle, FileTotals> fileTotals = new ConcurrentHashMap<>();
+
+  // Guarded by this object.
+  private final List<CompactRangeOptions> runningReclaims = new ArrayList<>();
+  private boolean reclaimsCancelled;
 
   /**
    * Opens a database with one reference. Takes ownership of all options, also if it fails.
@@ -143,8 +152,50 @@ public class Database {
     options.close();
   }
 
-  /** Called before {@link ActiveDatabase#close} waits for the last reference. By default, does nothing. */
-  protected void cancelLongCalls() {}
+  /**
+   * Rewrites the files of a range to drop its deleted rows; call {@link #flush} first. Blocks, while reads and writes continue.
+   *
+   * @throws NodeStoppedException if the database is being closed
+   */
+  public final void reclaim(ColumnFamilyHandle column, RowRange range) {
+    try (CompactRangeOptions compaction =
+        new CompactRangeOptions()
+            .setBottommostLevelCompaction(
+                CompactRangeOptions.BottommostLevelCompaction.kForceOptimized)
+            .setExclusiveManualCompaction(false)) {
+      register(compaction);
+      try {
+        db.compactRange(column, range.fromKey(), range.toKey(), compaction);
+      } finally {
+        unregister(compaction);
+      }
+    } catch (RocksDBException e) {
+      ensureNotCancelled();
+      throw RocksFailures.ofRepeatable("can't reclaim space in " + path, e);
+    }
+  }
+
+  private synchronized void register(CompactRangeOptions reclaim) {
+    ensureNotCancelled();
+    runningReclaims.add(reclaim);
+  }
+
+  /** Unregisters the options, so that they can be freed: {@link #cancelReclaims} no longer uses them. */
+  private synchronized void unregister(CompactRangeOptions reclaim) {
+    runningReclaims.remove(reclaim);
+  }
+
+  private synchronized void ensureNotCancelled() {
+    if (reclaimsCancelled) {
+      throw new NodeStoppedException("the store is closed");
+    }
+  }
+
+  /** Cancels running reclaims and rejects further ones. */
+  synchronized void cancelReclaims() {
+    reclaimsCancelled = true;
+    runningReclaims.forEach(reclaim -> reclaim.setCanceled(true));
+  }
 
   /** Waits for the last reference to be released. Returns false on timeout. */
   boolean awaitFreed(long timeout, TimeUnit unit) {
@@ -248,6 +299,21 @@ public class Database {
       throw StorageException.isShortage(e)
           ? new StorageException.Retryable(failure + ": " + e, e)
           : new StorageException(failure + ": " + e, e);
+    }
+  }
+
+  /** Returns the sums over a column family's files. May read each file, but only if the files have changed since the last call. */
+  public final FileTotals fileTotals(ColumnFamilyHandle column) {
+    try {
+      long version = db.getLongProperty(column, "rocksdb.current-super-version-number");
+      FileTotals totals = fileTotals.get(column);
+      if (totals == null || totals.version() != version) {
+        totals = FileTotals.read(db, column, version);
+        fileTotals.put(column, totals);
+      }
+      return totals;
+    } catch (RocksDBException e) {
+      throw RocksFailures.of("can't read the properties of the files in " + path, e);
     }
   }
 

@@ -59,7 +59,7 @@ public final class RocksMemory {
     return cache.getUsage() + databases.stream().mapToLong(RocksMemory::memtableBytes).sum();
   }
 
-  Database open(Path path, boolean create) {
+  StateDatabase open(Path path, boolean create) {
     // By default, each database starts 16 threads when it opens, and reserves 4 MiB on disk.
     DBOptions options =
         new DBOptions()
@@ -80,7 +80,7 @@ public final class RocksMemory {
                     .setFilterPolicy(filter)
                     .setCacheIndexAndFilterBlocks(true));
     var families = List.of(new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY, family));
-    Database database = new Database(path, create, options, families);
+    StateDatabase database = new StateDatabase(path, create, options, families);
     databases.add(database);
     database.whenFreed(() -> databases.remove(database));
     return database;

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract class RocksStateMachine<R>
     implements DurableStateMachine<R>, SessionListener, AutoCloseable {
-  private final ActiveDatabase<Database> database;
+  private final ActiveDatabase<StateDatabase> database;
   private final StateWriter writer;
   private @Nullable CommandContext context;
 
@@ -174,7 +174,7 @@ public abstract class RocksStateMachine<R>
     database.restore(snapshot, incoming -> setLastApplied(incoming, meta.last()));
   }
 
-  private static void setLastApplied(Database incoming, EntryId last) {
+  private static void setLastApplied(StateDatabase incoming, EntryId last) {
     incoming.tryRetain();
     try (Rows rows = new Rows(incoming)) {
       if (!rows.lastApplied().equals(last)) {

@@ -4,7 +4,8 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.StorageException;
-import io.balsa.raft.storage.rocksdb.database.Database;
+import io.balsa.raft.storage.rocksdb.database.RowRange;
+import io.balsa.raft.storage.rocksdb.database.Tombstones;
 import io.balsa.raft.storage.rocksdb.log.RocksFailures;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -35,7 +36,7 @@ final class Rows implements Batch, AutoCloseable {
   /** A memtable's overhead per row. */
   private static final int ROW_BYTES = 32;
 
-  private final Database database;
+  private final StateDatabase database;
   private final ReadOptions options = new ReadOptions();
   private final WriteBatchWithIndex changes = new WriteBatchWithIndex(true);
   private org.rocksdb.@Nullable Snapshot snapshot;
@@ -52,7 +53,7 @@ final class Rows implements Batch, AutoCloseable {
   }
 
   /** Takes ownership of the caller's reference to the database. */
-  Rows(Database database) {
+  Rows(StateDatabase database) {
     this.database = database;
   }
 
@@ -97,16 +98,24 @@ final class Rows implements Batch, AutoCloseable {
   @Override
   public NavigableMap<Bytes, Bytes> scan(Bytes prefix, Bytes fromKey, int rowsMax) {
     NavigableMap<Bytes, Bytes> found = new TreeMap<>();
-    try (Slice end = new Slice(prefixEnd(key(APPLICATION, prefix)));
+    byte[] first = key(APPLICATION, fromKey.compareTo(prefix) > 0 ? fromKey : prefix);
+    byte[] limit = prefixEnd(key(APPLICATION, prefix));
+    long skippedBefore = Tombstones.skippedByThread(database);
+    try (Slice end = new Slice(limit);
         ReadOptions bounded = new ReadOptions(options).setIterateUpperBound(end);
         RocksIterator rows =
             changes.newIteratorWithBase(
                 database.column(0), database.db().newIterator(bounded), bounded)) {
-      rows.seek(key(APPLICATION, fromKey.compareTo(prefix) > 0 ? fromKey : prefix));
+      rows.seek(first);
       for (; rows.isValid() && found.size() < rowsMax; rows.next()) {
         found.put(Bytes.wrap(rows.key()).slice(1), Bytes.wrap(rows.value()));
       }
       run(rows::status);
+      long skipped = Tombstones.skippedByThread(database) - skippedBefore;
+      if (skipped > 0) {
+        database.onScanned(
+            new RowRange(first, rows.isValid() ? rows.key() : limit), found.size(), skipped);
+      }
     }
     return found;
   }

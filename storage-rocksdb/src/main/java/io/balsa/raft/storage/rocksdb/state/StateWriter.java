@@ -5,7 +5,6 @@ import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.DurableStateMachine.SessionRows;
 import io.balsa.raft.storage.rocksdb.database.ActiveDatabase;
-import io.balsa.raft.storage.rocksdb.database.Database;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -13,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Combines consecutive commands, their sessions and the applied index into one write. Holds its lock while commands run. */
 final class StateWriter implements SessionRows {
-  private final ActiveDatabase<Database> database;
+  private final ActiveDatabase<StateDatabase> database;
   private final RocksMemory memory;
 
   /** The changes that aren't written yet. On a full disk, they wait here for the repeated call. */
@@ -22,7 +21,7 @@ final class StateWriter implements SessionRows {
   private EntryId applied = EntryId.ZERO;
   private boolean isCollecting;
 
-  StateWriter(ActiveDatabase<Database> database, RocksMemory memory) {
+  StateWriter(ActiveDatabase<StateDatabase> database, RocksMemory memory) {
     this.database = database;
     this.memory = memory;
   }

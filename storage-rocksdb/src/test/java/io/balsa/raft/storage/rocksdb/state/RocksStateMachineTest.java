@@ -16,6 +16,8 @@ import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.SnapshotStore;
 import io.balsa.raft.spi.StateMachine;
+import io.balsa.raft.storage.rocksdb.database.ActiveDatabase;
+import io.balsa.raft.storage.rocksdb.database.Tombstones;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -35,11 +37,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
 @Execution(ExecutionMode.CONCURRENT)
@@ -347,6 +353,32 @@ final class RocksStateMachineTest {
       return true;
     } catch (StorageException.Retryable e) {
       return false;
+    }
+  }
+
+  /** With many other rows, the tombstones are too few for a rewrite of everything, so the slow scans must cause one. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 20_000})
+  void scansStopSteppingOverDeletedRows(int otherRows) {
+    try (var active = new ActiveDatabase<>(dir, RocksMemory.DEFAULT::open);
+        Rows reader = new Rows(active.retain())) {
+      try (Rows writer = new Rows(active.retain())) {
+        LongStream.range(0, 2_000).forEach(i -> writer.delete(Bytes.ofLong(i)));
+        LongStream.rangeClosed(0, otherRows).forEach(i -> writer.put(Bytes.ofLong(2_000 + i), A));
+        writer.write(new EntryId(1, 1));
+      }
+      LongSupplier skips =
+          () -> {
+            long before = active.call(Tombstones::skippedByThread);
+            assertThat(reader.scan(Bytes.EMPTY, Bytes.EMPTY, 1))
+                .containsOnlyKeys(Bytes.ofLong(2_000));
+            return active.call(Tombstones::skippedByThread) - before;
+          };
+
+      assertThat(skips.getAsLong()).isEqualTo(2_000);
+      while (skips.getAsLong() > 0) {
+        assertThat(Thread.interrupted()).as("timed out").isFalse();
+      }
     }
   }
 }

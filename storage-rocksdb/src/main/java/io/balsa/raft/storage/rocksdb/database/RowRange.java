@@ -1,4 +1,4 @@
-package io.balsa.kv.state.store;
+package io.balsa.raft.storage.rocksdb.database;
 
 import java.util.Arrays;
 

@@ -1,0 +1,87 @@
+package io.balsa.raft.storage.rocksdb.state;
+
+import io.balsa.raft.model.NodeStoppedException;
+import io.balsa.raft.model.StorageException;
+import io.balsa.raft.runtime.ThreadRuntime;
+import io.balsa.raft.storage.rocksdb.database.Database;
+import io.balsa.raft.storage.rocksdb.database.FileTotals;
+import io.balsa.raft.storage.rocksdb.database.RowRange;
+import io.balsa.raft.storage.rocksdb.database.Tombstones;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import org.rocksdb.ColumnFamilyDescriptor;
+import org.rocksdb.DBOptions;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The database of a state machine. It drops the deleted rows that slow down its scans, in the background. Thread-safe. */
+final class StateDatabase extends Database {
+  private static final Logger LOG = LoggerFactory.getLogger(StateDatabase.class);
+
+  /** A scan over fewer tombstones takes less time than the flush of its command to the log. */
+  private static final long TOMBSTONES_MIN = 1_000;
+
+  /** Shared by all databases. It has several threads, so that one large rewrite doesn't delay the other groups. */
+  private static final Executor RECLAIMS = ThreadRuntime.daemon().pool("balsa-reclaim", 4);
+
+  private final Tombstones policy = new Tombstones();
+  private final AtomicLong uncheckedSkips = new AtomicLong();
+  private final AtomicBoolean isReclaiming = new AtomicBoolean();
+  private volatile long reclaimedSequence;
+
+  StateDatabase(
+      Path path, boolean create, DBOptions options, List<ColumnFamilyDescriptor> families) {
+    super(path, create, options, families);
+  }
+
+  /** Records a finished scan. Never blocks. */
+  void onScanned(RowRange range, long rows, long tombstones) {
+    policy.onScanned(range, rows, tombstones);
+    if (uncheckedSkips.addAndGet(tombstones) >= TOMBSTONES_MIN
+        && isReclaiming.compareAndSet(false, true)) {
+      uncheckedSkips.set(0);
+      RECLAIMS.execute(this::reclaimExcess);
+    }
+  }
+
+  private void reclaimExcess() {
+    if (!tryRetain()) {
+      return;
+    }
+    try {
+      if (hasOldReader()) {
+        return;
+      }
+      for (RowRange range : takeRanges()) {
+        reclaimedSequence = db().getLatestSequenceNumber();
+        flush();
+        reclaim(column(0), range);
+      }
+    } catch (StorageException | NodeStoppedException e) {
+      LOG.debug(
+          "can't drop the deleted rows of {}; its next write or flush reports a lasting failure",
+          path(),
+          e);
+    } finally {
+      isReclaiming.set(false);
+      release();
+    }
+  }
+
+  private List<RowRange> takeRanges() {
+    FileTotals totals = fileTotals(column(0));
+    return policy.takeRanges(
+        totals.rows() + property("rocksdb.num-entries-active-mem-table"),
+        totals.tombstones() + property("rocksdb.num-deletes-active-mem-table"),
+        TOMBSTONES_MIN);
+  }
+
+  /** Returns whether a read that was open at the last rewrite still is. Another rewrite would keep the same tombstones for it. */
+  private boolean hasOldReader() {
+    long oldest = property("rocksdb.oldest-snapshot-sequence");
+    return oldest != 0 && oldest < reclaimedSequence;
+  }
+}
