@@ -70,7 +70,7 @@ final class WireRoundTripTest {
                     return position < super.messages.size();
                   }
                 });
-    assertThat(properties(options)).contains("DamagedFrameRejected");
+    assertThat(isViolated("DamagedFrameRejected", options)).isTrue();
   }
 
   @Test
@@ -85,7 +85,7 @@ final class WireRoundTripTest {
                         new GroupMessage(sent.group(), withoutCommit(sent), HostIdentity.NONE));
                   }
                 });
-    assertThat(properties(options)).contains("WireRoundTrip");
+    assertThat(isViolated("WireRoundTrip", options)).isTrue();
   }
 
   private static Message withoutCommit(GroupMessage sent) {
@@ -95,12 +95,11 @@ final class WireRoundTripTest {
         : sent.message();
   }
 
-  private static List<String> properties(SimOptions<?> options) {
+  private static boolean isViolated(String property, SimOptions<?> options) {
     SimulatorSeeds seeds = new SimulatorSeeds(options);
     return LongStream.rangeClosed(1, 20)
         .mapToObj(seed -> seeds.run(seed, SCOPE))
         .flatMap(Optional::stream)
-        .map(SeedRunner.Finding::property)
-        .toList();
+        .anyMatch(finding -> finding.property().equals(property));
   }
 }
