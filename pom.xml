@@ -56,11 +56,7 @@
     <!-- The sources of the public API, for the Javadoc and for each module's api.txt (ApiTest). All other sources are internal. -->
     <api.sources>
       io/balsa/raft/*.java,
-      io/balsa/raft/failpoint/*.java,
       io/balsa/raft/file/*.java,
-      io/balsa/raft/file/disk/*.java,
-      io/balsa/raft/invariant/*.java,
-      io/balsa/raft/lifecycle/*.java,
       io/balsa/raft/memory/*.java,
       io/balsa/raft/message/*.java,
       io/balsa/raft/model/*.java,
@@ -77,7 +73,8 @@
       io/balsa/raft/testkit/simulator/*.java,
       io/balsa/raft/transport/netty/*.java,
       io/balsa/raft/transport/netty/tls/*.java,
-      io/balsa/raft/storage/rocksdb/*/*.java,
+      io/balsa/raft/storage/rocksdb/log/*.java,
+      io/balsa/raft/storage/rocksdb/state/*.java,
       io/balsa/spring/*.java,
       io/balsa/kv/api/*.java,
       io/balsa/kv/client/*.java,

@@ -14,11 +14,7 @@ module io.balsa.raft {
   uses io.balsa.raft.spi.Transport.Network;
 
   exports io.balsa.raft;
-  exports io.balsa.raft.failpoint;
   exports io.balsa.raft.file;
-  exports io.balsa.raft.file.disk;
-  exports io.balsa.raft.invariant;
-  exports io.balsa.raft.lifecycle;
   exports io.balsa.raft.memory;
   exports io.balsa.raft.message;
   exports io.balsa.raft.model;
@@ -27,6 +23,29 @@ module io.balsa.raft {
   exports io.balsa.raft.spi;
   exports io.balsa.raft.expiry to
       io.balsa.raft.server;
+
+  exports io.balsa.raft.failpoint to
+      io.balsa.kv,
+      io.balsa.kv.cli,
+      io.balsa.kv.engine,
+      io.balsa.raft.storage.rocksdb;
+  exports io.balsa.raft.invariant to
+      io.balsa.kv.engine,
+      io.balsa.raft.storage.rocksdb,
+      io.balsa.raft.testkit,
+      io.balsa.raft.transport.netty;
+  exports io.balsa.raft.lifecycle to
+      io.balsa.kv,
+      io.balsa.raft.server;
+  exports io.balsa.raft.file.disk to
+      io.balsa.kv,
+      io.balsa.kv.cli,
+      io.balsa.kv.engine,
+      io.balsa.raft.archive,
+      io.balsa.raft.server,
+      io.balsa.raft.storage.rocksdb,
+      io.balsa.raft.testkit,
+      io.balsa.spring;
   exports io.balsa.raft.file.format to
       io.balsa.raft.storage.rocksdb,
       io.balsa.raft.testkit;

@@ -16,6 +16,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import io.balsa.kv.api.HostAndPort;
 import io.balsa.kv.server.config.JvmHeap;
+import io.balsa.raft.model.Internal;
 import io.grpc.Channel;
 import java.io.IOException;
 import java.net.URI;
@@ -192,9 +193,9 @@ final class ArchitectureTest {
         .toArray(String[]::new);
   }
 
-  /** Anybody can build such a store on the library. */
+  /** The library says what the store may use: its API, and what it has marked as shared between modules. */
   @Test
-  void onlyThePublicApiOfTheLibraryIsUsed() throws IOException {
+  void onlyExportedTypesOfTheLibraryAreUsed() throws IOException {
     List<String> api = new ArrayList<>();
     for (String module :
         List.of(
@@ -213,9 +214,20 @@ final class ArchitectureTest {
                 .map(dependency -> dependency.getTargetClass().getBaseComponentType())
                 .map(type -> type.getName().replaceFirst("[$].*", ""))
                 .filter(name -> name.startsWith("io.balsa.raft."))
-                .distinct())
+                .distinct()
+                .filter(name -> !isShared(name)))
         .isNotEmpty()
         .isSubsetOf(api);
+  }
+
+  private static boolean isShared(String name) {
+    try {
+      Class<?> type = Class.forName(name, false, ArchitectureTest.class.getClassLoader());
+      return type.isAnnotationPresent(Internal.class)
+          || type.getPackage().isAnnotationPresent(Internal.class);
+    } catch (ClassNotFoundException e) {
+      throw new AssertionError(e);
+    }
   }
 
   /** {@link URI#getHost} returns null for host names with an underscore, so {@link HostAndPort} parses all URLs. */

@@ -2,6 +2,7 @@ package io.balsa.raft;
 
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.MayGrow;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.Participation;
@@ -32,6 +33,7 @@ import java.util.SortedSet;
  * @param lastForVoting the entry that a candidate's log must reach to get this node's vote. After a loss of data, it can lie beyond
  *     this node's log
  */
+@MayGrow
 public record NodeStatus(
     NodeId self,
     GroupId group,

@@ -1,5 +1,6 @@
 package io.balsa.raft;
 
+import io.balsa.raft.model.Internal;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.balsa.raft.driver.GroupDriver;
 import io.balsa.raft.driver.HostDriver;
@@ -243,7 +244,8 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /** Replaces the protocol's trace log. Only for Balsa's test kit, because {@code CoreObserver} isn't exported. */
-    public Builder observer(CoreObserver observer) {
+    @Internal
+public Builder observer(CoreObserver observer) {
       this.observer = observer;
       return this;
     }

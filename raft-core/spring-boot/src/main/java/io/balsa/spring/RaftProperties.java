@@ -1,5 +1,6 @@
 package io.balsa.spring;
 
+import io.balsa.raft.model.MayGrow;
 import io.balsa.raft.server.RaftClient;
 import io.balsa.raft.server.RaftServer;
 import io.balsa.raft.transport.netty.tls.CertificateNames;
@@ -36,6 +37,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param leaderRoles the roles for which Spring Integration's leadership events are published
  */
 @ConfigurationProperties(prefix = "balsa.raft", ignoreUnknownFields = false)
+@MayGrow
 public record RaftProperties(
     @DefaultValue("") String name,
     @DefaultValue("") String seeds,

@@ -26,7 +26,8 @@ import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 
 /**
- * The public and protected types and members of source files, as text. It only parses the files, so the modules needn't be built.
+ * The public and protected types and members of source files that aren't marked as internal, as text.
+ * It only parses the files, so the modules needn't be built.
  * The text is sorted and has no names of parameters: it changes only if the API does.
  */
 final class ApiListing {
@@ -58,7 +59,9 @@ final class ApiListing {
                   files.getJavaFileObjectsFromPaths(sources));
       for (CompilationUnitTree file : parser.parse()) {
         for (Tree declaration : file.getTypeDecls()) {
-          if (declaration instanceof ClassTree type && has(type.getModifiers(), Modifier.PUBLIC)) {
+          if (declaration instanceof ClassTree type
+              && has(type.getModifiers(), Modifier.PUBLIC)
+              && !isMarked(type.getModifiers(), "Internal")) {
             listing.add(String.valueOf(file.getPackageName()), type);
           }
         }
@@ -90,6 +93,11 @@ final class ApiListing {
         members.add(signature(method));
       }
     }
+    if (isMarked(type.getModifiers(), "MayGrow")) {
+      instanceFields(type).stream()
+          .filter(field -> !isMarked(field.getModifiers(), "Internal"))
+          .forEach(field -> members.add(field.getName() + "(): " + field.getType()));
+    }
     if (type.getKind() == Tree.Kind.CLASS
         && type.getMembers().stream().noneMatch(ApiListing::isConstructor)) {
       members.add("new()");
@@ -114,6 +122,9 @@ final class ApiListing {
   }
 
   private static String components(ClassTree record) {
+    if (isMarked(record.getModifiers(), "MayGrow")) {
+      return " that may grow";
+    }
     return instanceFields(record).stream()
         .map(field -> typeOf(field).replaceFirst("\\bfinal ", "") + " " + field.getName())
         .collect(joining(", ", "(", ")"));
@@ -177,9 +188,17 @@ final class ApiListing {
   }
 
   private static boolean isVisible(ModifiersTree member, ClassTree owner) {
+    if (isMarked(member, "Internal")) {
+      return false;
+    }
     return isInterface(owner)
         ? !has(member, Modifier.PRIVATE)
         : has(member, Modifier.PUBLIC) || has(member, Modifier.PROTECTED);
+  }
+
+  private static boolean isMarked(ModifiersTree modifiers, String annotation) {
+    return modifiers.getAnnotations().stream()
+        .anyMatch(each -> each.getAnnotationType().toString().equals(annotation));
   }
 
   private static boolean isInterface(ClassTree type) {

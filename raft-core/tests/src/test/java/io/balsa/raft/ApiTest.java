@@ -10,7 +10,11 @@ import java.nio.file.Path;
 import java.nio.file.PathMatcher;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -49,6 +53,50 @@ final class ApiTest {
     assertThat(apiSources(ROOT.resolve(folder)))
         .map(file -> sources.relativize(file.getParent()).toString().replaceAll("[/\\\\]", "."))
         .hasSameElementsAs(find("exports (\\S+);", sources.resolve("module-info.java")));
+  }
+
+  /** Otherwise, applications would need a type that any release may change. */
+  @Test
+  void apiNamesNoInternalType() throws IOException {
+    Map<String, String> api = new TreeMap<>();
+    for (Path module : publishedModules()) {
+      for (String type : ApiListing.of(apiSources(module)).text().split("\n\n")) {
+        api.put(type.strip().replaceFirst("(?s):.*", ""), type);
+      }
+    }
+    Map<String, Path> sources = new TreeMap<>();
+    matching(ROOT, "**/src/main/java/io/**").forEach(file -> sources.put(typeOf(file), file));
+    List<String> leaks = new ArrayList<>();
+    for (Map.Entry<String, String> type : api.entrySet()) {
+      Path file = sources.get(type.getKey().replaceFirst("(\\.[A-Z]\\w*).*", "$1"));
+      for (String name : file == null ? Set.<String>of() : namedTypes(type.getValue(), file)) {
+        if (sources.containsKey(name) && !api.containsKey(name)) {
+          leaks.add(type.getKey() + " names " + name);
+        }
+      }
+    }
+    assertThat(leaks).isEmpty();
+  }
+
+  private static String typeOf(Path source) {
+    return source.toString().replaceAll("[/\\\\]", ".").replaceFirst(".*main.java.(.*).java", "$1");
+  }
+
+  /** Qualifies the names in a type's listing with the imports of its source, or else with its package. */
+  private static Set<String> namedTypes(String listing, Path source) throws IOException {
+    List<String> imports = find("import (\\S+);", source);
+    String ownPackage = typeOf(source).replaceFirst("\\.\\w+$", "");
+    return Pattern.compile("(?<![.\\w]|permits )[A-Z]\\w+")
+        .matcher(listing)
+        .results()
+        .map(name -> "." + name.group())
+        .map(
+            name ->
+                imports.stream()
+                    .filter(each -> each.endsWith(name))
+                    .findAny()
+                    .orElse(ownPackage + name))
+        .collect(Collectors.toSet());
   }
 
   @Test

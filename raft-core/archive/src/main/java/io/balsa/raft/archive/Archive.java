@@ -2,6 +2,7 @@ package io.balsa.raft.archive;
 
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.spi.RaftRuntime;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -34,12 +35,14 @@ public final class Archive {
   }
 
   /** Returns a view whose readers fetch up to 16 objects or 16 MiB at the same time, to hide the latency of a remote store. */
+  @Internal
   public Archive withReadAhead(RaftRuntime runtime) {
     RaftRuntime.Pool pool = runtime.pool("balsa-archive-read-ahead", ReadAhead.OBJECTS_MAX);
     return new Archive(store, envelope, Optional.of(new ReadAhead.Threads(runtime, pool)));
   }
 
   /** Returns a view that uses the store through a decorator, for example to limit the duration of calls. */
+  @Internal
   public Archive through(UnaryOperator<ObjectStore> decorator) {
     return new Archive(decorator.apply(store), envelope, readAhead);
   }
@@ -49,11 +52,13 @@ public final class Archive {
   }
 
   /** Reads which timeline owns the archive. */
+  @Internal
   public Ownership ownership() throws IOException {
     return new Ownership(this);
   }
 
   /** Returns the ids of all timelines, also of those whose head is damaged or missing. */
+  @Internal
   public SortedSet<String> timelineIds() throws IOException {
     SortedSet<String> ids = new TreeSet<>();
     for (String kind : List.of(ObjectNames.HEADS, ObjectNames.SNAPSHOTS)) {
@@ -64,11 +69,13 @@ public final class Archive {
   }
 
   /** Returns a reader for a timeline, without accessing the store. */
+  @Internal
   public TimelineReader read(String timelineId) {
     return new TimelineReader(this, new ObjectNames(timelineId));
   }
 
   /** Returns readers for all timelines except for rehearsals, the oldest first, even if their heads are damaged. */
+  @Internal
   public List<TimelineReader> readAll() throws IOException {
     Ownership ownership = ownership();
     List<TimelineReader> timelines = new ArrayList<>();
@@ -81,6 +88,7 @@ public final class Archive {
   }
 
   /** Like {@link #readAt}, for the present owner. */
+  @Internal
   public TimelineReader readLatest() throws IOException {
     return read(ownership().lineage().get(0));
   }
@@ -90,6 +98,7 @@ public final class Archive {
    *
    * @throws IOException if the archive is empty, or if it is uncertain which timeline has the latest data
    */
+  @Internal
   public TimelineReader readAt(long timeMillis) throws IOException {
     Ownership ownership = ownership();
     List<String> lineage = ownership.lineage();
@@ -128,6 +137,7 @@ public final class Archive {
    *
    * @throws IOException also if this archive lacks the timeline
    */
+  @Internal
   public void markMoved(String timelineId, String location) throws IOException {
     TimelineReader timeline = read(timelineId);
     if (timeline.snapshots().isEmpty()) {

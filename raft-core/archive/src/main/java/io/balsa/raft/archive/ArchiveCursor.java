@@ -4,6 +4,7 @@ import io.balsa.raft.LogBatch;
 import io.balsa.raft.archive.ObjectCodec.SegmentBody;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.Membership.Versions;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** Reads each entry of a timeline once and in order. For one thread at a time. A failed call can be repeated. */
+@Internal
 public final class ArchiveCursor {
 
   private final TimelineReader reader;

@@ -1,5 +1,7 @@
 package io.balsa.raft.archive;
 
+import io.balsa.raft.model.Internal;
+import io.balsa.raft.model.MayGrow;
 import io.balsa.raft.spi.StateMachine;
 import java.io.IOException;
 import java.time.Instant;
@@ -21,6 +23,7 @@ public final class ArchiveVerifier<S> {
   private final Replay<S> replay;
 
   /** A scratch state, for applications that replay an archive in their own way. An {@code IOException} fails one period. */
+  @Internal
   public interface Replay<S> {
     /** Replaces the state with a snapshot. */
     void restore(TimelineReader timeline, ArchivedObject snapshot) throws IOException;
@@ -32,6 +35,7 @@ public final class ArchiveVerifier<S> {
   }
 
   /** A snapshot with the entries up to the next one, all of which were restored. */
+  @MayGrow
   public record Period<S>(String timeline, LogPoint first, LogPoint last, S summary) {}
 
   /**
@@ -39,11 +43,14 @@ public final class ArchiveVerifier<S> {
    *
    * @param snapshot the start of the affected period; empty if the timeline has no snapshot
    */
+  @MayGrow
   public record Problem(String timeline, Optional<LogPoint> snapshot, String description) {}
 
   /** The result of a verification, which has passed if there are no problems. Both lists begin with the oldest item. */
+  @MayGrow
   public record Report<S>(List<Period<S>> periods, List<Problem> problems) {}
 
+  @Internal
   public ArchiveVerifier(Replay<S> replay) {
     this.replay = replay;
   }
@@ -75,7 +82,8 @@ public final class ArchiveVerifier<S> {
   }
 
   /** Like {@link #verify(Archive, Instant)}, for some timelines, the oldest first. */
-  public Report<S> verify(List<TimelineReader> timelines, Instant since) throws IOException {
+  @Internal
+public Report<S> verify(List<TimelineReader> timelines, Instant since) throws IOException {
     long sinceMillis = since.isBefore(Instant.EPOCH) ? 0 : since.toEpochMilli();
     Report<S> report = new Report<>(new ArrayList<>(), new ArrayList<>());
     for (int i = 0; i < timelines.size(); i++) {

@@ -1,5 +1,7 @@
 package io.balsa.raft.archive;
 
+import io.balsa.raft.model.Internal;
+
 /**
  * A snapshot or a segment of the log, as its name describes it.
  *
@@ -7,6 +9,7 @@ package io.balsa.raft.archive;
  * @param sizeBytes the size of the entries or of the state
  * @param writer the leader that has uploaded it
  */
+@Internal
 public record ArchivedObject(
     String name, long firstIndex, LogPoint last, long sizeBytes, Writer writer) {
   /** Returns the first entry of a segment, or the last one of a snapshot. */

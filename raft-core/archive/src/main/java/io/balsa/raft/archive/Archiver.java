@@ -3,6 +3,8 @@ package io.balsa.raft.archive;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Internal;
+import io.balsa.raft.model.MayGrow;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.util.List;
@@ -82,6 +84,7 @@ public final class Archiver implements AutoCloseable {
   private boolean isClosed;
 
   /** How a leader begins a timeline in an archive that has others. */
+  @Internal
   public enum Mode {
     /** Begins it. It becomes the owner if the other timelines stay silent. */
     BEGIN,
@@ -97,6 +100,7 @@ public final class Archiver implements AutoCloseable {
    * @param registry without one, a copy of the group stays unnoticed if it writes only entries that the group has compacted,
    *     and a leader whose location lacks the timeline begins it there again
    */
+  @Internal
   public record Target(Timeline timeline, Mode mode, Optional<Writer.Registry> registry) {}
 
   /**
@@ -112,6 +116,7 @@ public final class Archiver implements AutoCloseable {
    * @param isRefused whether an operator can end the error by giving this group the archive in its location
    * @param hasDiverged whether the timeline contains another log, so that this group needs a new one
    */
+  @MayGrow
   public record Status(
       Optional<String> timeline,
       boolean isReached,
@@ -149,6 +154,7 @@ public final class Archiver implements AutoCloseable {
    * @param target is polled on any thread. Nothing is archived while it returns empty
    * @param checkpoint describes the current state in a few bytes, such as a hash. Called on the apply thread
    */
+  @Internal
   public static Archiver start(
       RaftNode<?> node,
       Archive archive,

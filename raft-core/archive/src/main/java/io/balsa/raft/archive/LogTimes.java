@@ -1,6 +1,7 @@
 package io.balsa.raft.archive;
 
 import io.balsa.raft.model.Entry;
+import io.balsa.raft.model.Internal;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
@@ -11,6 +12,7 @@ import java.util.stream.IntStream;
  * back, and a jump ahead of at least the same size. The side on which this jump lies shows which entries have wrong times.
  * Stateless.
  */
+@Internal
 public final class LogTimes {
   private LogTimes() {}
 

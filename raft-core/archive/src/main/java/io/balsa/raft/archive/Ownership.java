@@ -1,5 +1,6 @@
 package io.balsa.raft.archive;
 
+import io.balsa.raft.model.Internal;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -15,6 +16,7 @@ import java.util.stream.Stream;
  * Which timeline owns an archive, as of one reading of its claims and heartbeats (decision 78). No clock decides it.
  * Thread-safe. Methods block while they read.
  */
+@Internal
 public final class Ownership {
   private final Archive archive;
   private final SortedSet<String> ids;

@@ -1,5 +1,6 @@
 package io.balsa.raft.archive;
 
+import io.balsa.raft.model.Internal;
 import java.util.Optional;
 
 /**
@@ -9,6 +10,7 @@ import java.util.Optional;
  * @param history the id of the first timeline among the ancestors. An archive contains only one history
  * @param branchIndex the parent's last entry that the initial state contains
  */
+@Internal
 public record Timeline(String id, String history, Optional<String> parent, long branchIndex) {
   public Timeline {
     ObjectNames.checkId(id);

@@ -1,5 +1,7 @@
 package io.balsa.raft.archive;
 
+import io.balsa.raft.model.Internal;
+
 /**
  * The record that the archiver rewrites after each segment, and about once a minute.
  *
@@ -9,6 +11,7 @@ package io.balsa.raft.archive;
  * @param beat a random number that each write changes, and thus a sign of life that needs no clock
  * @param provenMillis a time of the leader's clock at which the archive was found to restore all committed entries; 0 if none
  */
+@Internal
 public record TimelineHead(
     Timeline timeline,
     long cluster,

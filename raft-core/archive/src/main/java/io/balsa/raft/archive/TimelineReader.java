@@ -6,6 +6,7 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.SnapshotMeta;
@@ -30,6 +31,7 @@ import org.slf4j.LoggerFactory;
  * Lists and restores one timeline. Thread-safe. Methods block while they read, and call a state machine on the calling
  * thread. After an exception, discard the state machine's state.
  */
+@Internal
 public final class TimelineReader {
   private static final Logger logger = LoggerFactory.getLogger(TimelineReader.class);
 

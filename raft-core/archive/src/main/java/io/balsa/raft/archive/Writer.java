@@ -1,5 +1,6 @@
 package io.balsa.raft.archive;
 
+import io.balsa.raft.model.Internal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -11,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
  *
  * @param nonce a random number, because a copy can reach the same term
  */
+@Internal
 public record Writer(long term, long nonce) {
   /** The writer of a group without a {@link Registry}. */
   static final Writer NONE = new Writer(0, 0);

@@ -7,6 +7,7 @@ import io.balsa.raft.file.format.StoreFormatFile;
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.StorageException;
 import java.io.IOException;
@@ -23,6 +24,7 @@ import java.util.function.Consumer;
  * A read-only view of the {@link FileLogStore} of a stopped node, for diagnostic tools. Verifies every record, and repairs
  * nothing. The log stays locked until the view is closed. Not thread-safe.
  */
+@Internal
 public final class FileLogAudit implements AutoCloseable {
   /**
    * A problem in the log.

@@ -8,6 +8,7 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HardState;
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
@@ -122,6 +123,7 @@ public final class FileLogStore implements LogStore {
   }
 
   /** Like {@link #at(Path, long)}, but on the given disk. */
+  @Internal
   public static FileLogStore on(Disk disk, Path directory, long segmentBytes) {
     try (ResourceStack opening = new ResourceStack()) {
       LogDirectory store = opening.with(LogDirectory.open(disk, directory));

@@ -15,6 +15,7 @@ import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.SnapshotStore;
@@ -111,6 +112,7 @@ public final class FileSnapshotStore implements SnapshotStore {
 
   /** Like {@link #at}, but uses the given file system. Only for Balsa's tests, because {@link Disk} isn't exported. */
   @SuppressWarnings("exports")
+  @Internal
   public static FileSnapshotStore on(Disk disk, Path directory) {
     try {
       disk.createDirectories(directory);

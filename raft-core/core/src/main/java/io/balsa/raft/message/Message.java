@@ -3,6 +3,7 @@ package io.balsa.raft.message;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.SnapshotMeta;
@@ -16,6 +17,7 @@ import java.util.TreeMap;
  * A message between two members of a group or, if it belongs to no group, between two hosts. The protocol
  * tolerates lost, delayed, duplicated and reordered messages.
  */
+@Internal
 public sealed interface Message {
   /** Returns the sender's current term, unless the message type documents otherwise. */
   long term();

@@ -27,6 +27,7 @@ public sealed class DataCorruptionException extends StorageException {
   }
 
   /** Reports that a majority continues another history. This node's files are intact, and may be the only copy of its own. */
+  @Internal
   public static final class Outvoted extends DataCorruptionException {
     private static final long serialVersionUID = 1L;
 
@@ -36,6 +37,7 @@ public sealed class DataCorruptionException extends StorageException {
   }
 
   /** Reports that a node's own disk has returned to an earlier state. Its other groups may have lost entries too. */
+  @Internal
   public static final class RolledBack extends DataCorruptionException {
     private static final long serialVersionUID = 1L;
 

@@ -32,6 +32,7 @@ import java.util.TreeSet;
  * @param directories the {@linkplain HostIdentity#directory directory} of each voter. Votes and acknowledgements from another
  *     directory don't count. Empty for a group whose voters are still the founders of the cluster
  */
+@MayGrow
 public record Membership(
     SortedSet<NodeId> voters,
     SortedSet<NodeId> outgoingVoters,
@@ -83,6 +84,7 @@ public record Membership(
    * @param initialMax set in a new group until all members have reported their versions. The leader then finalizes the lowest one,
    *     but at most this one
    */
+  @MayGrow
   public record Versions(
       int finalized, SortedMap<NodeId, Integer> members, OptionalInt initialMax) {
     public static final Versions NONE = of(0);

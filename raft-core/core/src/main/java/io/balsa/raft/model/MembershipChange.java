@@ -36,6 +36,7 @@ import java.util.TreeSet;
  * @param version the version to {@linkplain Versions#finalized finalize}, which all members must support. The group keeps a
  *     higher one
  */
+@MayGrow
 public record MembershipChange(
     Optional<EntryId> expected,
     SortedSet<NodeId> voters,

@@ -17,6 +17,7 @@ public enum Role {
    * @param duration the time since the last progress
    * @param isDiskFull whether the work waits for disk space, so that a restart doesn't help
    */
+  @MayGrow
   public record Stall(Kind kind, Duration duration, boolean isDiskFull) {
     /** The kinds of work. If several are stalled, a node reports the first. */
     public enum Kind {

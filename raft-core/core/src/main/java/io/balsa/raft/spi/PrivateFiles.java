@@ -1,5 +1,6 @@
 package io.balsa.raft.spi;
 
+import io.balsa.raft.model.Internal;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -14,6 +15,7 @@ import java.util.Set;
  * Creates files and directories for their owner alone, whatever the umask. On a file system without POSIX permissions, they
  * get its defaults. Thread-safe. Calls block, and flush nothing.
  */
+@Internal
 public final class PrivateFiles {
   private static final Set<PosixFilePermission> FILE = PosixFilePermissions.fromString("rw-------");
   private static final Set<PosixFilePermission> DIRECTORY =

@@ -1,5 +1,6 @@
 package io.balsa.raft.spi;
 
+import io.balsa.raft.model.MayGrow;
 import io.balsa.raft.model.NodeId;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -78,5 +79,6 @@ public interface Snapshot extends AutoCloseable {
    * @param writtenBytes the bytes that the receiver has written
    * @param reusedBytes the part of {@code writtenBytes} that wasn't sent, because the receiver already had it
    */
+  @MayGrow
   record Transfer(NodeId from, NodeId to, long totalBytes, long writtenBytes, long reusedBytes) {}
 }

@@ -1,6 +1,7 @@
 package io.balsa.raft.transport.netty;
 
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Internal;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -8,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
  * as a {@linkplain UnknownPeerHandler#answer query}, and has the same limits. Called on an I/O thread, so it must not block.
  */
 @FunctionalInterface
+@Internal
 public interface HttpResponder {
   /** Refuses all requests. */
   HttpResponder NONE =

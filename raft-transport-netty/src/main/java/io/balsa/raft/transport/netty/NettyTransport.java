@@ -2,6 +2,7 @@ package io.balsa.raft.transport.netty;
 
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.spi.Transport;
@@ -46,7 +47,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class NettyTransport implements Transport {
   /** The maximum number of inbound connections that don't belong to a known peer. Further ones are closed. */
-  public static final int STRANGERS_MAX = Acceptor.HANDSHAKES_MAX + Acceptor.QUERIES_MAX;
+  @Internal public static final int STRANGERS_MAX = Acceptor.HANDSHAKES_MAX + Acceptor.QUERIES_MAX;
 
   private static final Logger log = LoggerFactory.getLogger(NettyTransport.class);
   private static final long CLOSE_SECONDS_MAX = 5;
@@ -343,6 +344,7 @@ public final class NettyTransport implements Transport {
   }
 
   /** Returns how long the outbound message connection to the peer has been open, or nothing if it isn't open. */
+  @Internal
   public Optional<Duration> connectionAge(NodeId id) {
     return Optional.ofNullable(peers.get(id)).flatMap(Peer::connectionAge);
   }
@@ -358,6 +360,7 @@ public final class NettyTransport implements Transport {
   }
 
   /** Sets the handler for the peers' {@linkplain #request requests}. Without a handler, their requests fail. */
+  @Internal
   public void setRequestHandler(RequestHandler handler) {
     settings.deliveries().setRequestHandler(handler);
   }
@@ -372,6 +375,7 @@ public final class NettyTransport implements Transport {
    *     exceeded, the peer is unreachable, the connection is lost or the handler fails. The future completes on an I/O
    *     thread, so its callbacks must not block
    */
+  @Internal
   public CompletableFuture<Bytes> request(NodeId to, Bytes request, Duration timeout) {
     if (state != State.STARTED) {
       return OutboundRequests.notSent("the transport isn't running");
@@ -390,6 +394,7 @@ public final class NettyTransport implements Transport {
    * @param address one address of an {@linkplain #setEndpoint endpoint}
    * @param tls empty for a connection without encryption
    */
+  @Internal
   public static CompletableFuture<Bytes> query(
       String address, Bytes question, Duration timeout, Optional<TlsContexts> tls) {
     return PeerQueryConnection.ask(Endpoint.address(address), question, timeout, tls);

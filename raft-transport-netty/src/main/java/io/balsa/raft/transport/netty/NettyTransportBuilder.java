@@ -1,5 +1,6 @@
 package io.balsa.raft.transport.netty;
 
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.transport.netty.tls.TlsContexts;
@@ -68,6 +69,7 @@ public final class NettyTransportBuilder {
   }
 
   /** Sets the responder for HTTP requests to the listening addresses. By default, they are refused. */
+  @Internal
   public NettyTransportBuilder httpResponder(HttpResponder responder) {
     http = responder;
     return this;
@@ -160,6 +162,7 @@ public final class NettyTransportBuilder {
   }
 
   /** Sets the handler for hosts that aren't peers. By default, only those of the same cluster may connect, and queries are refused. */
+  @Internal
   public NettyTransportBuilder unknownPeerHandler(UnknownPeerHandler handler) {
     unknownPeers = handler;
     return this;

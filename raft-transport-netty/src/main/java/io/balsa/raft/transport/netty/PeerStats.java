@@ -1,5 +1,7 @@
 package io.balsa.raft.transport.netty;
 
+import io.balsa.raft.model.MayGrow;
+
 /**
  * Counters for one peer since it was added.
  *
@@ -8,5 +10,6 @@ package io.balsa.raft.transport.netty;
  *     was too large or the write failed
  * @param connectionsOpened outbound connections that the peer accepted
  */
+@MayGrow
 public record PeerStats(
     long bytesSent, long bytesReceived, long messagesDropped, long connectionsOpened) {}

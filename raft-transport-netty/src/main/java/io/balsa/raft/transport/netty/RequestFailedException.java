@@ -1,8 +1,10 @@
 package io.balsa.raft.transport.netty;
 
+import io.balsa.raft.model.Internal;
 import java.io.IOException;
 
 /** The failure of a {@linkplain NettyTransport#request request} to a peer. The message is the reason. */
+@Internal
 public final class RequestFailedException extends IOException {
   private static final long serialVersionUID = 1L;
 

@@ -1,5 +1,6 @@
 package io.balsa.raft.transport.netty;
 
+import io.balsa.raft.model.Internal;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.ConnectException;
@@ -13,6 +14,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 
 /** The files of Unix sockets, which outlast a process that is killed. Stateless. */
+@Internal
 public final class SocketFiles {
   /** Linux's limit, less one byte that Java doesn't use. */
   private static final int PATH_BYTES_MAX = 106;

@@ -1,5 +1,6 @@
 package io.balsa.raft.transport.netty;
 
+import io.balsa.raft.model.MayGrow;
 import io.balsa.raft.model.NodeId;
 import java.util.Collections;
 import java.util.Optional;
@@ -13,6 +14,7 @@ import java.util.TreeMap;
  * @param connectionsRefused inbound connections that failed the handshake, or that were closed because of too many
  *     concurrent handshakes
  */
+@MayGrow
 public record TransportStats(
     SortedMap<NodeId, PeerStats> peers, long messagesToUnknownPeers, long connectionsRefused) {
   public TransportStats {

@@ -1,6 +1,7 @@
 package io.balsa.raft.transport.netty;
 
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.model.NodeId;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -9,6 +10,7 @@ import java.util.concurrent.CompletableFuture;
  * Handles hosts that aren't peers, and peers that refuse this host. Implemented by the application. Called on the
  * transport's threads, so methods must not block.
  */
+@Internal
 public interface UnknownPeerHandler {
 
   /**

@@ -1,5 +1,6 @@
 package io.balsa.raft.testkit.checker;
 
+import io.balsa.raft.model.MayGrow;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -35,6 +36,7 @@ public sealed interface Verdict {
    * @param longest the longest valid order and the reasons why no operation can follow it
    * @param operations all operations of the prefix for this key, ordered by their calls
    */
+  @MayGrow
   record Invalid(
       Optional<String> key,
       int prefixEvents,
@@ -101,6 +103,7 @@ public sealed interface Verdict {
    * @param callLine the line of the call in the file
    * @param returnLine the line of the completion in the file, if the prefix contains it
    */
+  @MayGrow
   record Operation(
       int id,
       String process,

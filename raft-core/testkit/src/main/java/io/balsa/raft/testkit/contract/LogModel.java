@@ -2,6 +2,7 @@ package io.balsa.raft.testkit.contract;
 
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.HardState;
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
@@ -15,6 +16,7 @@ import java.util.TreeMap;
  * A reference model of one group's log: a map from index to entry. The model keeps compacted entries, because a store
  * may lose a compaction in a crash. Not thread-safe.
  */
+@Internal
 public final class LogModel {
   private final TreeMap<Long, Entry> entries = new TreeMap<>();
   private final List<SnapshotMeta> bases = new ArrayList<>(List.of(SnapshotMeta.NONE));

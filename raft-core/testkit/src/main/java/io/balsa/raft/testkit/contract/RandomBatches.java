@@ -5,6 +5,7 @@ import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HardState;
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.NodeId;
@@ -21,6 +22,7 @@ import java.util.Random;
  * Generates random batches that a Raft core could write. Each payload contains its group and entry id, so that a failed
  * comparison shows where a wrong entry came from.
  */
+@Internal
 public final class RandomBatches {
   private final Random random;
   private long persistId;

@@ -7,6 +7,7 @@ import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HostIdentity;
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.Membership.Versions;
 import io.balsa.raft.model.MembershipEntry;
@@ -25,6 +26,7 @@ import java.util.TreeSet;
 import java.util.stream.IntStream;
 
 /** Generates valid messages of every kind. The same seed generates the same messages. Not thread-safe. */
+@Internal
 public final class RandomMessages {
   /** The number of message kinds. */
   public static final int KINDS = 24;

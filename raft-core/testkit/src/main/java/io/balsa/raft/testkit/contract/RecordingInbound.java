@@ -2,6 +2,7 @@ package io.balsa.raft.testkit.contract;
 
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.model.HostIdentity;
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.spi.Transport;
 import java.util.ArrayList;
@@ -13,6 +14,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /** Records everything that a transport delivers, and lets tests wait for it. Thread-safe. */
+@Internal
 public final class RecordingInbound implements Transport.Inbound {
   private static final long DEADLINE_SECONDS = 20;
 

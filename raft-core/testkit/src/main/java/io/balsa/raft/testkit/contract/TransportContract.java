@@ -1,5 +1,6 @@
 package io.balsa.raft.testkit.contract;
 
+import io.balsa.raft.model.Internal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -268,7 +269,8 @@ public abstract class TransportContract {
   /**
    * Sends probe messages until one arrives. The first ones may be lost, because a transport doesn't guarantee delivery.
    */
-  protected final void connect(Transport from, NodeId to, RecordingInbound received)
+  @Internal
+protected final void connect(Transport from, NodeId to, RecordingInbound received)
       throws InterruptedException {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_SECONDS);
     long first = nextProbe;
@@ -287,7 +289,8 @@ public abstract class TransportContract {
     throw new AssertionError("no message reached " + to + " within " + DEADLINE_SECONDS + " s");
   }
 
-  protected final Transport start(NodeId self, RecordingInbound inbound) throws Exception {
+  @Internal
+protected final Transport start(NodeId self, RecordingInbound inbound) throws Exception {
     Transport transport = open(self);
     transport.start(inbound);
     return transport;
@@ -303,7 +306,8 @@ public abstract class TransportContract {
     return received -> !received.message().group().equals(PROBES);
   }
 
-  protected static List<GroupMessage> messages(RecordingInbound received) {
+  @Internal
+protected static List<GroupMessage> messages(RecordingInbound received) {
     return received.received().stream().filter(notProbe()).map(Received::message).toList();
   }
 

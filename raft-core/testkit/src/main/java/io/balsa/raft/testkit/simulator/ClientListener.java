@@ -1,11 +1,13 @@
 package io.balsa.raft.testkit.simulator;
 
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Internal;
 
 /**
  * Receives the operations of all clients and their results in real-time order, before the simulator checks them. A
  * listener can pass the operations to another checker. Each operation has a unique number and at most one outcome.
  */
+@Internal
 public interface ClientListener {
   /** A client proposes a command. */
   void proposed(long number, Bytes command);

@@ -1,10 +1,12 @@
 package io.balsa.raft.testkit.simulator;
 
+import io.balsa.raft.model.Internal;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.Set;
 
 /** The events that a batch of runs should reach. A counter of zero means that no run has reached the event. */
+@Internal
 public enum Coverage {
   CRASH,
   CRASH_WHILE_WRITING,

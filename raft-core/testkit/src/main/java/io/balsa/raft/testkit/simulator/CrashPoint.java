@@ -1,5 +1,6 @@
 package io.balsa.raft.testkit.simulator;
 
+import io.balsa.raft.model.Internal;
 import java.util.Arrays;
 import java.util.List;
 
@@ -8,6 +9,7 @@ import java.util.List;
  * constants name the last step before the crash or the first step that it prevents. Nodes also crash between any two tasks,
  * and before any change of a file.
  */
+@Internal
 public enum CrashPoint {
   // The event loop.
   INPUT_RECEIVED,

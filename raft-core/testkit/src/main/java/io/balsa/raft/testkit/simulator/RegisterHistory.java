@@ -1,6 +1,7 @@
 package io.balsa.raft.testkit.simulator;
 
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.testkit.checker.Event;
 import io.balsa.raft.testkit.checker.Model;
 import java.util.ArrayList;
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * simulator's own checks, this checker doesn't rely on the log. In the history, each register is a key, and each
  * operation belongs to a process of its own. The previous value that a write returns isn't part of the history.
  */
+@Internal
 public final class RegisterHistory implements ClientListener {
   /** The linearizability checker's model of a {@link RegisterMap}. */
   public static final Model MODEL =

@@ -2,6 +2,7 @@ package io.balsa.raft.testkit.simulator;
 
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
@@ -15,6 +16,7 @@ import java.util.TreeMap;
  * The default state machine: a few registers. Each command writes its number to one register and returns the previous
  * value. Some commands are refused if their register contains an even number.
  */
+@Internal
 public final class RegisterMap implements StateMachine<Long> {
   /** A workload that writes and reads five registers. */
   public static final SimWorkload<RegisterMap> SUBJECT = new Subject("");

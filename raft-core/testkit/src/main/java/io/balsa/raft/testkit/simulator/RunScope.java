@@ -1,5 +1,6 @@
 package io.balsa.raft.testkit.simulator;
 
+import io.balsa.raft.model.MayGrow;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
@@ -19,6 +20,7 @@ import java.util.TreeSet;
  * @param majorityStarts whether a majority of the initial voters can start the group in every run, instead of in half of
  *     the runs
  */
+@MayGrow
 public record RunScope(
     Duration faults, SortedSet<String> without, int clientsMax, boolean majorityStarts) {
   /** The scope with a fault phase of 30 seconds and without any other limit. */

@@ -1,5 +1,6 @@
 package io.balsa.raft.testkit.simulator;
 
+import io.balsa.raft.model.Internal;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -12,6 +13,7 @@ import java.util.function.Consumer;
  * Runs the seeds of a simulation. A runner with a planted bug may have its own class loader, which shares only this
  * interface and {@link RunScope}. Their signatures must therefore contain no other class of the project.
  */
+@Internal
 public interface SeedRunner {
   /**
    * A failed run.

@@ -2,6 +2,7 @@ package io.balsa.raft.testkit.simulator;
 
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.session.SessionStateMachine;
 import io.balsa.raft.session.SessionStateMachine.ResultCodec;
@@ -21,6 +22,7 @@ import java.util.SplittableRandom;
  * A workload for a state machine with sessions. The state machine contains a ledger that fails if a command is applied
  * twice. Regular clients propose commands without a session, and {@link SessionClients} use sessions.
  */
+@Internal
 public final class SessionWorkload implements SimWorkload<SessionStateMachine<Long>> {
   public static final SessionWorkload SUBJECT = new SessionWorkload();
 

@@ -1,5 +1,6 @@
 package io.balsa.raft.testkit.simulator;
 
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.testkit.simulator.SeedRunner.Finding;
 import java.time.Duration;
 import java.util.List;
@@ -8,6 +9,7 @@ import java.util.Optional;
 /**
  * Reduces a failing seed to a simpler run that violates the same property: shorter, with fewer kinds of faults and fewer clients.
  */
+@Internal
 public final class Shrinker {
   /*
    * This is a greedy search. Each step is a complete run, which takes a few dozen milliseconds, and there are a few

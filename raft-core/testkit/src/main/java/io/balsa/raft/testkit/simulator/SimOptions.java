@@ -1,5 +1,7 @@
 package io.balsa.raft.testkit.simulator;
 
+import io.balsa.raft.model.Internal;
+import io.balsa.raft.model.MayGrow;
 import io.balsa.raft.spi.StateMachine;
 import java.time.Duration;
 import java.util.Collections;
@@ -18,16 +20,17 @@ import java.util.function.Supplier;
  *     makes the run slower
  * @param comparesStates whether the run ends as soon as the states of two replicas differ; see {@link StateComparison}
  */
+@MayGrow
 public record SimOptions<S extends StateMachine<?>>(
     SimWorkload<S> subject,
     RunScope scope,
-    Optional<Supplier<WireCodec>> wires,
-    Optional<ClientListener> listener,
+    @Internal Optional<Supplier<WireCodec>> wires,
+    @Internal Optional<ClientListener> listener,
     boolean textHash,
     boolean comparesStates) {
 
   /** The default options: the state machine {@link RegisterMap} and a fault phase of 30 seconds. */
-  public static final SimOptions<RegisterMap> DEFAULT = of(RegisterMap.SUBJECT);
+  @Internal public static final SimOptions<RegisterMap> DEFAULT = of(RegisterMap.SUBJECT);
 
   public static <S extends StateMachine<?>> SimOptions<S> of(SimWorkload<S> subject) {
     return new SimOptions<>(
@@ -42,6 +45,7 @@ public record SimOptions<S extends StateMachine<?>>(
     return within(scope.withFaults(duration));
   }
 
+  @Internal
   public SimOptions<S> withWire(Supplier<WireCodec> codecs) {
     return new SimOptions<>(
         subject, scope, Optional.of(codecs), listener, textHash, comparesStates);
@@ -51,11 +55,13 @@ public record SimOptions<S extends StateMachine<?>>(
    * Sets a listener for client operations. Use a listener for a single run only, because it can't distinguish the
    * operations of several runs.
    */
+  @Internal
   public SimOptions<S> withListener(ClientListener newListener) {
     return new SimOptions<>(
         subject, scope, wires, Optional.of(newListener), textHash, comparesStates);
   }
 
+  @Internal
   public SimOptions<S> withTextHash() {
     return new SimOptions<>(subject, scope, wires, listener, true, comparesStates);
   }
@@ -68,6 +74,7 @@ public record SimOptions<S extends StateMachine<?>>(
    * Returns the events that a sufficiently large batch of seeds must reach. A batch fails if it misses any of these
    * events, because the event is then untested.
    */
+  @Internal
   public Set<Coverage> reachable() {
     EnumSet<Coverage> all = EnumSet.allOf(Coverage.class);
     if (!(subject instanceof SessionWorkload)) {

@@ -1,5 +1,7 @@
 package io.balsa.raft.testkit.simulator;
 
+import io.balsa.raft.model.Internal;
+import io.balsa.raft.model.MayGrow;
 import java.util.SortedMap;
 
 /**
@@ -10,11 +12,12 @@ import java.util.SortedMap;
  * @param committed the number of committed entries
  * @param crashes how many nodes crashed at each point
  */
+@MayGrow
 public record SimReport(
     long seed,
     long eventHash,
     long events,
     long virtualNanos,
     long committed,
-    SortedMap<Coverage, Long> reached,
-    SortedMap<CrashPoint, Long> crashes) {}
+    @Internal SortedMap<Coverage, Long> reached,
+    @Internal SortedMap<CrashPoint, Long> crashes) {}

@@ -1,5 +1,7 @@
 package io.balsa.raft.testkit.simulator;
 
+import io.balsa.raft.model.Internal;
+import io.balsa.raft.model.MayGrow;
 import io.balsa.raft.spi.StateMachine;
 import java.time.Duration;
 import java.util.Arrays;
@@ -31,7 +33,8 @@ public final class SimulationBatch {
    * The number of times that a batch of runs reached each event and each crash point. Events that never happened are
    * absent.
    */
-  public record Totals(SortedMap<Coverage, Long> reached, SortedMap<CrashPoint, Long> crashes) {
+  @MayGrow
+  public record Totals(@Internal SortedMap<Coverage, Long> reached, @Internal SortedMap<CrashPoint, Long> crashes) {
     /** Returns a summary. The maps contain the details. */
     @Override
     public String toString() {

@@ -1,5 +1,6 @@
 package io.balsa.raft.testkit.simulator;
 
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.testkit.invariant.PropertyViolation;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +46,7 @@ public final class SimulationFailure extends AssertionError {
         : cause.getClass().getSimpleName();
   }
 
+  @Internal
   public SeedRunner.Finding finding() {
     return finding;
   }

@@ -1,5 +1,6 @@
 package io.balsa.raft.testkit.simulator;
 
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.testkit.world.World;
 import java.util.Optional;
 import java.util.Set;
@@ -7,6 +8,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Runs the seeds of the library's simulator. */
+@Internal
 public final class SimulatorSeeds extends WorldRunner {
   private final SimOptions<?> options;
 

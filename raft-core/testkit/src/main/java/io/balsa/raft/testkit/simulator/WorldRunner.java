@@ -1,5 +1,6 @@
 package io.balsa.raft.testkit.simulator;
 
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.testkit.invariant.PropertyViolation;
 import io.balsa.raft.testkit.world.World;
 import java.io.PrintWriter;
@@ -8,6 +9,7 @@ import java.util.Optional;
 import java.util.SortedSet;
 
 /** Runs each seed in a new {@link World}. */
+@Internal
 public abstract class WorldRunner implements SeedRunner {
   protected WorldRunner() {}
 

@@ -5,6 +5,7 @@ import static io.balsa.raft.transport.netty.tls.Der.OCTET_STRING;
 import static io.balsa.raft.transport.netty.tls.Der.SEQUENCE;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.balsa.raft.model.Internal;
 import io.netty.util.NetUtil;
 import java.math.BigInteger;
 import java.security.GeneralSecurityException;
@@ -21,6 +22,7 @@ import java.util.regex.Pattern;
 import javax.security.auth.x500.X500Principal;
 
 /** Encodes a self-signed X.509 certificate in DER (RFC 5280 §4.1). The JDK can sign it, but has no API to build it. */
+@Internal
 public final class CertificateEncoder {
   // ASN.1 tags.
   private static final int BOOLEAN = 0x01;

@@ -1,5 +1,6 @@
 package io.balsa.raft.transport.netty.tls;
 
+import io.balsa.raft.model.Internal;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.nio.charset.CharacterCodingException;
@@ -15,6 +16,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the names for which a certificate is valid. */
+@Internal
 public final class CertificateNames {
   private static final int DNS_NAME = 2;
   private static final int IP_ADDRESS = 7;

@@ -1,5 +1,6 @@
 package io.balsa.raft.transport.netty.tls;
 
+import io.balsa.raft.model.Internal;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
 import java.security.cert.CertificateException;
@@ -8,6 +9,7 @@ import java.util.Optional;
 import javax.net.ssl.SSLPeerUnverifiedException;
 
 /** Reads the certificate that the other host of a connection has presented. Thread-safe. */
+@Internal
 public final class PeerCertificate {
   private PeerCertificate() {}
 

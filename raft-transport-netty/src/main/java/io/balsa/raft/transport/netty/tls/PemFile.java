@@ -1,6 +1,7 @@
 package io.balsa.raft.transport.netty.tls;
 
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.model.InvalidConfigException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -30,6 +31,7 @@ import java.util.regex.Pattern;
  * The content of a file with certificates, a key or revocation lists. All methods throw an {@link
  * InvalidConfigException} that names the file and the problem. Immutable.
  */
+@Internal
 public record PemFile(Path path, Bytes content) {
   private static final Pattern BLOCK =
       Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \\1-----", Pattern.DOTALL);

@@ -1,5 +1,6 @@
 package io.balsa.raft.transport.netty.tls;
 
+import io.balsa.raft.model.Internal;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.NotSslRecordException;
 import java.nio.channels.ClosedChannelException;
@@ -10,6 +11,7 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /** Explains failed TLS handshakes to operators. */
+@Internal
 public final class TlsFailures {
 
   private static final String NO_CERTIFICATE =

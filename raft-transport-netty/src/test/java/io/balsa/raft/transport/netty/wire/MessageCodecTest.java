@@ -12,6 +12,7 @@ import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.testkit.contract.RandomMessages;
+import io.balsa.raft.transport.netty.Messages;
 import io.balsa.raft.transport.netty.wire.proto.WireAppendRequest;
 import io.balsa.raft.transport.netty.wire.proto.WireBatch;
 import io.balsa.raft.transport.netty.wire.proto.WireEntry;
@@ -20,6 +21,7 @@ import io.balsa.raft.transport.netty.wire.proto.WireGroupMessage;
 import io.balsa.raft.transport.netty.wire.proto.WireProposeRejected;
 import io.balsa.raft.transport.netty.wire.proto.WireTimeoutNow;
 import io.balsa.raft.transport.netty.wire.proto.WireVoteRequest;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -34,7 +36,7 @@ final class MessageCodecTest {
   private static final WireEntryId ID = WireEntryId.newBuilder().setTerm(2).setIndex(5).build();
 
   @Test
-  void randomMessagesSurviveRoundTrip() throws WireFormatException {
+  void randomMessagesSurviveRoundTrip() throws WireFormatException, IOException {
     RandomMessages random = new RandomMessages(20_261_120);
     for (int i = 0; i < 1_000; i++) {
       List<GroupMessage> sent = new ArrayList<>();
@@ -42,6 +44,7 @@ final class MessageCodecTest {
         sent.add(random.next());
       }
       assertThat(MessageCodec.decode(body(sent))).isEqualTo(sent);
+      assertThat(Messages.decode(Messages.encode(sent))).isEqualTo(sent);
     }
   }
 

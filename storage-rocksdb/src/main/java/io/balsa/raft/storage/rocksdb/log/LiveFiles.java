@@ -2,6 +2,7 @@ package io.balsa.raft.storage.rocksdb.log;
 
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.file.format.FileGuard;
+import io.balsa.raft.model.Internal;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -9,6 +10,7 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
 /** Checks that the files of an open database still exist. RocksDB keeps them open, and would miss them only at the next start. Thread-safe. */
+@Internal
 public final class LiveFiles {
   private final RocksDB db;
   private final Path directory;

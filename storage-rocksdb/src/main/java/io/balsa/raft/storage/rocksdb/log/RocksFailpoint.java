@@ -1,8 +1,10 @@
 package io.balsa.raft.storage.rocksdb.log;
 
 import io.balsa.raft.failpoint.Failpoint;
+import io.balsa.raft.model.Internal;
 
 /** The failpoints of the log and of state machines on RocksDB. */
+@Internal
 public enum RocksFailpoint implements Failpoint {
   ROCKS_LOG_AT_OPEN("a log is restored, but its increased incarnation number isn't stored"),
   ROCKS_LOG_BEFORE_WRITE("before a write batch is written and flushed"),

@@ -1,11 +1,13 @@
 package io.balsa.raft.storage.rocksdb.log;
 
 import io.balsa.raft.model.DataCorruptionException;
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.model.StorageException;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
 /** Converts exceptions of RocksDB. Stateless. */
+@Internal
 public final class RocksFailures {
   private RocksFailures() {}
 

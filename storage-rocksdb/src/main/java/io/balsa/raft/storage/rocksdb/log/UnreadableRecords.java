@@ -1,5 +1,6 @@
 package io.balsa.raft.storage.rocksdb.log;
 
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.model.StorageException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -13,6 +14,7 @@ import java.util.Optional;
  * Validates the write-ahead log and the MANIFEST before RocksDB opens the database, because RocksDB 11.8 hangs on some
  * damaged files. Every record must be intact, or look like a torn write. Stateless.
  */
+@Internal
 public final class UnreadableRecords {
   private static final int NAME_BYTES_MAX = 100;
 
