@@ -66,7 +66,6 @@
       io/balsa/raft/s3/*.java,
       io/balsa/raft/archive/*.java,
       io/balsa/raft/server/*.java,
-      io/balsa/raft/server/spi/*.java,
       io/balsa/raft/objects/*.java,
       io/balsa/raft/testkit/checker/*.java,
       io/balsa/raft/testkit/contract/*.java,
