@@ -137,16 +137,31 @@ public final class ArchiveCursor {
       if (entries.isEmpty()) {
         break;
       }
-      Entry last = entries.get(entries.size() - 1);
-      for (Entry entry : entries) {
-        if (entry.kind() == Entry.Kind.MEMBERSHIP) {
-          raiseVersion(machine, Membership.decode(entry.payload()));
-        }
-      }
-      machine.applyAll(new LogBatch(entries).commands(), last.id(), new IgnoredResults<>());
-      applied = Position.of(last);
+      apply(machine, entries);
+      applied = Position.of(entries.get(entries.size() - 1));
     }
     return applied;
+  }
+
+  /** Applies the entries like a node: the commands of one batch have the same version. */
+  private <R> void apply(StateMachine<R> machine, List<Entry> entries) {
+    int start = 0;
+    for (int end = 1; end <= entries.size(); end++) {
+      Entry last = entries.get(end - 1);
+      int former = versions.finalized();
+      if (last.kind() == Entry.Kind.MEMBERSHIP) {
+        raiseVersion(machine, Membership.decode(last.payload()));
+      }
+      boolean isFinalization = versions.finalized() > former;
+      if (isFinalization || end == entries.size()) {
+        List<Entry> commands = new LogBatch(entries.subList(start, end)).commands();
+        machine.applyAll(commands, last.id(), new IgnoredResults<>());
+        start = end;
+      }
+      if (isFinalization) {
+        machine.onVersionFinalized(versions.finalized());
+      }
+    }
   }
 
   /** Checks that the state machine understands what follows a membership. Older code would refuse, and so lose, commands. */

@@ -261,6 +261,7 @@ public final class TimelineReader {
     ArchiveCursor cursor = new ArchiveCursor(this, Position.of(manifest.meta()), fork);
     cursor.raiseVersion(machine, manifest.meta().membership().membership());
     new SnapshotDownload(archive, manifest).restore(machine);
+    machine.onVersionFinalized(manifest.meta().membership().membership().version());
     return cursor;
   }
 

@@ -29,6 +29,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Set;
@@ -312,7 +313,7 @@ final class GroupApplier<R> {
           "%s: committed entry %d isn't in the log",
           group,
           fromIndex);
-      applyBatch(skipped.isEmpty() ? batch : isolateSkipped(batch));
+      applyBatch(throughFinalization(skipped.isEmpty() ? batch : isolateSkipped(batch)));
       applyQueue.nextStep();
     }
   }
@@ -324,6 +325,24 @@ final class GroupApplier<R> {
       end++;
     }
     return batch.subList(0, Math.max(1, end));
+  }
+
+  /** Ends the batch with the entry that finalizes a version, so that all its commands have the same version. */
+  private List<Entry> throughFinalization(List<Entry> batch) {
+    for (int i = 0; i < batch.size() - 1; i++) {
+      if (versionFinalizedBy(batch.get(i)).isPresent()) {
+        return batch.subList(0, i + 1);
+      }
+    }
+    return batch;
+  }
+
+  private OptionalInt versionFinalizedBy(Entry entry) {
+    int version =
+        entry.kind() == Entry.Kind.MEMBERSHIP ? Membership.decode(entry.payload()).version() : 0;
+    return version > membership.membership().version()
+        ? OptionalInt.of(version)
+        : OptionalInt.empty();
   }
 
   private boolean mayApply() {
@@ -392,6 +411,7 @@ final class GroupApplier<R> {
     long start = isMeasured ? runtime.nanoTime() : 0;
     try {
       applyCommands(commands, through, results);
+      versionFinalizedBy(batch.get(batch.size() - 1)).ifPresent(stateMachine::onVersionFinalized);
     } catch (StorageException.Retryable e) {
       proposals.onApplying(0);
       waitForSpace("apply committed entries", e, () -> applyBatch(batch, commands, results));
@@ -515,6 +535,7 @@ final class GroupApplier<R> {
             : new DataInputStream(buffered)) {
       stateMachine.restore(meta, in);
     }
+    stateMachine.onVersionFinalized(meta.membership().membership().version());
   }
 
   /**

@@ -109,18 +109,27 @@ final class GroupStartup<R> {
     }
     recovery.write().ifPresent(batch -> driver.await(host.writer().write(batch)));
     driver.storedGroups().onOpened(group);
-    recovery
-        .restore()
-        .ifPresent(
-            meta ->
-                driver.await(
-                    applyQueue.call(
-                        () -> {
-                          GroupApplier.restoreFrom(snapshots, stateMachine, meta, () -> {});
-                          return true;
-                        })));
+    prepareStateMachine(recovery);
     Failpoints.at(RaftFailpoint.GROUP_AFTER_RECOVERY);
     return recovery;
+  }
+
+  /** Gives the state machine the snapshot, if any, and the version at its last entry. */
+  private void prepareStateMachine(GroupRecovery recovery) {
+    Optional<SnapshotMeta> snapshot = recovery.restore();
+    int version = recovery.membership().membership().version();
+    if (snapshot.isPresent() || version > 0) {
+      driver.await(
+          applyQueue.call(
+              () -> {
+                if (snapshot.isPresent()) {
+                  GroupApplier.restoreFrom(snapshots, stateMachine, snapshot.get(), () -> {});
+                } else {
+                  stateMachine.onVersionFinalized(version);
+                }
+                return true;
+              }));
+    }
   }
 
   private GroupDriver<R> assemble(GroupRecovery recovery, Map<GroupId, GroupDriver<?>> groups) {

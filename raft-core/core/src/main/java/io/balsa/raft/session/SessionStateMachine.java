@@ -136,6 +136,12 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
     return userCommand(command).map(stateMachine::requiredVersion).orElse(0);
   }
 
+  @Override
+  public void onVersionFinalized(int version) {
+    current.setVersion(version);
+    stateMachine.onVersionFinalized(version);
+  }
+
   private static Optional<Bytes> userCommand(Bytes command) {
     SessionCommand decoded = SessionCommand.decode(command).orElse(null);
     if (decoded instanceof SessionCommand.Numbered numbered) {

@@ -14,7 +14,7 @@ import java.util.function.LongSupplier;
 /**
  * The replicated state. It must be deterministic: the same entries must produce the same results on every node.
  *
- * <p>All methods are called on the apply thread, one at a time, except {@link #validate}, the versions and
+ * <p>All methods are called on the apply thread, one at a time, except {@link #validate}, {@link #version}, {@link #requiredVersion} and
  * {@link DurableStateMachine#flush}. Each call sees the effects of the previous ones, so the state needs no lock. The host
  * can replace the apply thread between two calls, and can run the state machines of different groups at the same time.
  *
@@ -69,6 +69,16 @@ public interface StateMachine<R> {
   default int requiredVersion(Bytes command) {
     return 0;
   }
+
+  /**
+   * Reports the group's finalized {@link #version} for the following commands and captures. Until the first call, it is 0. All
+   * replicas receive a new version at the same position of the log, between two calls of {@link #applyAll}. The node repeats
+   * the call after a start and after {@link #restore}, so the state needn't contain the version.
+   *
+   * <p>Override this method to keep snapshots readable for the former release. Commands can also ask
+   * {@link CommandContext#version}. A state machine that wraps another one must forward the call.
+   */
+  default void onVersionFinalized(int version) {}
 
   /**
    * Applies one committed command. Nothing needs to be durable on return: after a restart, the node restores the latest

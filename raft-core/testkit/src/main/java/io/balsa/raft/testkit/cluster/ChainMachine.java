@@ -94,6 +94,11 @@ class ChainMachine implements StateMachine<Bytes>, SessionListener, AutoCloseabl
     return Objects.requireNonNull(node).status();
   }
 
+  /** Returns the finalized version that the current command sees. */
+  int finalizedVersion() {
+    return Objects.requireNonNull(context).version();
+  }
+
   @Override
   public int version() {
     return version;

@@ -23,6 +23,8 @@ final class Histories {
 
   private record Name(long cluster, String group) {}
 
+  private record Logged(EntryId id, Command command) {}
+
   /** The group that has last applied a new command under a name, and how often that has changed. */
   private record Bearer(long group, int changes) {}
 
@@ -32,6 +34,7 @@ final class Histories {
   private final Map<EraKey, Era> erasByKey = new HashMap<>();
   private final List<Era> eras = new ArrayList<>();
   private final Map<Name, Bearer> bearers = new HashMap<>();
+  private final Map<Logged, Integer> versions = new HashMap<>();
   private final Set<Long> applied = new HashSet<>();
   private final Set<Long> withoutEffect = new HashSet<>();
   private final List<ChainMachine> replicas = new ArrayList<>();
@@ -209,6 +212,7 @@ final class Histories {
                     && callers.get(chain.last.number()) == caller),
         "CallOrder",
         () -> replica + " applies " + command + " after a later call of its client");
+    checkVersion(replica, new Logged(id, command));
     applied.add(command.number());
     Chain next = replica.chain.then(command);
     if (chains.putIfAbsent(next.hash, next) == null && replica.isRunning()) {
@@ -216,6 +220,18 @@ final class Histories {
       onNewCommand(replica, command);
     }
     return onRestore(replica, next.hash, id);
+  }
+
+  /** All replicas, replays and restores see the same finalized version in a command, and at least the one that it requires. */
+  private void checkVersion(ChainMachine replica, Logged entry) {
+    int seen = replica.finalizedVersion();
+    int first = versions.computeIfAbsent(entry, any -> seen);
+    center.check(
+        seen == first && seen >= entry.command().version(),
+        "SameVersion",
+        () ->
+            "%s applies %s at version %d, and the first replica at %d"
+                .formatted(replica, entry, seen, first));
   }
 
   Chain onRestore(ChainMachine replica, long hash, EntryId through) {

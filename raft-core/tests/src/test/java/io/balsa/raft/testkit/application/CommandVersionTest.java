@@ -9,12 +9,18 @@ import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.memory.MemoryNetwork;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.session.RaftSession;
 import io.balsa.raft.session.SessionStateMachine;
+import io.balsa.raft.spi.Snapshot;
+import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
+import java.io.DataInputStream;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -158,6 +164,63 @@ final class CommandVersionTest {
     assertThatThrownBy(() -> runtime.join(session.propose(Bytes.ofLong(2))))
         .hasMessageContaining("requires version 2");
     assertThat(runtime.join(session.propose(Bytes.ofLong(1)))).isEqualTo(1);
+  }
+
+  /** Records the finalized version of each command. */
+  private static final class Versions implements StateMachine<Long> {
+    final List<Integer> seen = new ArrayList<>();
+    private final int own;
+    private int finalized;
+
+    Versions(int own) {
+      this.own = own;
+    }
+
+    @Override
+    public int version() {
+      return own;
+    }
+
+    @Override
+    public void onVersionFinalized(int version) {
+      finalized = version;
+    }
+
+    @Override
+    public Long apply(EntryId id, Bytes command) {
+      seen.add(finalized);
+      return 0L;
+    }
+
+    @Override
+    public Snapshot capture() {
+      return sink -> {};
+    }
+
+    @Override
+    public void restore(SnapshotMeta meta, DataInputStream snapshot) {}
+  }
+
+  private RaftNode<Long> restartAndPropose(Versions machine) {
+    RaftNode<Long> node = a.restart().host.openGroup(GROUP, machine, List.of(a.id));
+    propose(node, 0);
+    return node;
+  }
+
+  @Test
+  void replaySeesTheVersionAtEachCommandsPosition() {
+    propose(a.open(1, List.of(a.id)), 0);
+    RaftNode<Long> node = restartAndPropose(new Versions(2));
+    finalizeUpgrade(node);
+    propose(node, 0);
+
+    Versions replayed = new Versions(3);
+    runtime.join(restartAndPropose(replayed).takeSnapshot());
+    Versions restored = new Versions(3);
+    restartAndPropose(restored);
+
+    assertThat(replayed.seen).containsExactly(1, 1, 2, 2);
+    assertThat(restored.seen).containsExactly(2);
   }
 
   private RaftNode<Long> upgradeWithoutC() {

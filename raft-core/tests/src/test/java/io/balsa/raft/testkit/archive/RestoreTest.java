@@ -39,6 +39,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -238,6 +240,22 @@ final class RestoreTest {
   }
 
   @Test
+  void replaySeesTheVersionAtEachCommandsPosition() throws IOException {
+    RaftNode<Long> node = restoreAfterWrites(new HashOfVersion2());
+    var archiver = startArchiver(node, archive, Timeline.first("t1").branch("t2", 1));
+    runtime.join(archiver.flush());
+    runtime.join(node.propose(Bytes.ofLong(1)));
+    runtime.join(node.finalizeUpgrade());
+    runtime.join(node.propose(Bytes.ofLong(2)));
+    runtime.join(archiver.flush());
+
+    var restored = new HashOfVersion2();
+    var unused = archive.read("t2").restore(restored, LogPoint.LATEST);
+
+    assertThat(restored.versions.values()).containsExactly(0, 2);
+  }
+
+  @Test
   void groupThatStillWaitsForTheVersionOfAMemberIsRestoredAsNew() throws IOException {
     NodeId id = NodeId.of("new");
     RaftNode<Long> node =
@@ -287,6 +305,20 @@ final class RestoreTest {
   }
 
   private static final class HashOfVersion2 extends ArchivedGroup.Hash {
+    final SortedMap<EntryId, Integer> versions = new TreeMap<>();
+    private int finalized;
+
+    @Override
+    public void onVersionFinalized(int version) {
+      finalized = version;
+    }
+
+    @Override
+    public Long apply(EntryId id, Bytes command) {
+      versions.put(id, finalized);
+      return super.apply(id, command);
+    }
+
     @Override
     public int version() {
       return 2;
