@@ -424,12 +424,13 @@ public final class HostDriver implements AutoCloseable {
     return reason != null ? reason : new NodeStoppedException("the node is stopping");
   }
 
-  /** Stops a group that is damaged, or whose state machine has failed. An error like {@link OutOfMemoryError} stops the whole host. */
+  /**
+   * Stops a group that is damaged, or whose state machine has failed. Even an {@link OutOfMemoryError} stops only this group: it has
+   * interrupted no other work, and may recur after each start.
+   */
   void failGroup(GroupId id, String description, Throwable cause) {
     GroupDriver<?> group = groups.get(id);
-    boolean isJvmFailure =
-        cause instanceof VirtualMachineError && !(cause instanceof StackOverflowError);
-    if (group == null || isForOneGroup || isJvmFailure) {
+    if (group == null || isForOneGroup) {
       fail(description, cause);
       return;
     }

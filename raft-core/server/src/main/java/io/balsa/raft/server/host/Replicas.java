@@ -243,7 +243,7 @@ final class Replicas {
       return true;
     } catch (NodeStoppedException e) {
       throw e;
-    } catch (RuntimeException | LinkageError e) {
+    } catch (RuntimeException | LinkageError | VirtualMachineError e) {
       onFailure(group, name, action, e);
       return false;
     }
