@@ -49,6 +49,8 @@ class ReadmeTest {
     "verify-archive, main/java/io/balsa/examples/readme/BackupExample.java",
     "events-publish, test/java/io/balsa/examples/readme/EventsExample.java",
     "events-follow, test/java/io/balsa/examples/readme/EventsExample.java",
+    "second-release, test/java/io/balsa/examples/readme/NewVersionTest.java",
+    "second-version, test/java/io/balsa/examples/readme/NewVersionTest.java",
     "locks-lock, " + LOCKS,
     "locks-semaphore, " + LOCKS,
     "locks-election, " + LOCKS,
@@ -89,6 +91,7 @@ class ReadmeTest {
     "tickets tickets-server tickets-client, " + TICKETS,
     "shard shard-server, main/java/io/balsa/examples/shards/ShardedStore.java",
     "s3 verify-archive, main/java/io/balsa/examples/readme/BackupExample.java",
+    "second-release second-version, test/java/io/balsa/examples/readme/NewVersionTest.java",
     "priorities witness, main/java/io/balsa/examples/readme/MembershipExample.java",
     "tls, main/java/io/balsa/examples/readme/TlsExample.java"
   })

@@ -10,6 +10,9 @@ import java.lang.reflect.Type;
  *
  * <p>Balsa decodes each value that it has encoded, and refuses the value unless all fields of the copy are the same. It
  * never compares encodings to decide whether values are equal.
+ *
+ * <p>Only the included codecs stream snapshots, and leave out the fields that {@link Since} marks. With your own implementation, a snapshot
+ * needs memory for the whole encoding and a copy of the state.
  */
 public interface Codec {
   /**

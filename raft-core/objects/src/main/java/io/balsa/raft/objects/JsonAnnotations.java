@@ -24,8 +24,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Jackson's annotations that apply unless a type has its own. A sealed interface names its subtypes. A record component or a
- * field with {@link Since} is omitted while it has its default, so that older versions can read the value.
+ * Jackson's annotations that apply unless a type has its own. A sealed interface names its subtypes. A record component
+ * is omitted while it has its default, so that older versions can read the value.
  */
 final class JsonAnnotations extends NopAnnotationIntrospector {
   private static final long serialVersionUID = 1L;
@@ -83,8 +83,7 @@ final class JsonAnnotations extends NopAnnotationIntrospector {
   }
 
   private static boolean isOptional(Annotated property) {
-    return property instanceof AnnotatedMember member
-        && (member.getDeclaringClass().isRecord() || member.hasAnnotation(Since.class));
+    return property instanceof AnnotatedMember member && member.getDeclaringClass().isRecord();
   }
 
   private static boolean isContainer(Annotated property) {

@@ -3,6 +3,7 @@ package io.balsa.raft.objects;
 import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import com.fasterxml.jackson.annotation.PropertyAccessor;
 import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.DeserializationContext;
@@ -13,32 +14,46 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.fasterxml.jackson.databind.deser.AbstractDeserializer;
+import com.fasterxml.jackson.databind.deser.BeanDeserializer;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerBase;
 import com.fasterxml.jackson.databind.deser.DefaultDeserializationContext;
+import com.fasterxml.jackson.databind.deser.DeserializationProblemHandler;
 import com.fasterxml.jackson.databind.deser.SettableBeanProperty;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.InvalidConfigException;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
+import java.io.OutputStream;
 import java.lang.reflect.Type;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.Iterator;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** See {@link Codec#json()}. */
-final class JsonCodec implements Codec {
+final class JsonCodec implements FullCodec {
   static final JsonCodec DEFAULT = new JsonCodec(fieldMapper());
 
+  private final ObjectMapper settings;
   private final ObjectMapper mapper;
+  private final Map<Integer, JsonCodec> versions = new ConcurrentHashMap<>();
 
-  /** @param mapper is changed, and belongs to the codec afterwards */
+  /** @param settings belongs to the codec afterwards */
+  JsonCodec(ObjectMapper settings) {
+    this(settings, Additions.ALL);
+  }
+
   @SuppressWarnings("deprecation") // A builder can't change the factory of an existing mapper.
-  JsonCodec(ObjectMapper mapper) {
+  private JsonCodec(ObjectMapper settings, int version) {
+    this.settings = settings;
+    ObjectMapper mapper = settings.copy();
     if (mapper.getDeserializationConfig().getDefaultTyper(null) != null) {
       throw new InvalidConfigException(
           "the ObjectMapper uses default typing; use sealed interfaces or @JsonSubTypes instead");
@@ -50,7 +65,8 @@ final class JsonCodec implements Codec {
                 JsonAnnotations.after(
                     mapper.getDeserializationConfig().getAnnotationIntrospector()))
             .clearProblemHandlers()
-            .registerModules(new Jdk8Module(), new JavaTimeModule(), new JsonModule(mapper))
+            .registerModules(
+                new Jdk8Module(), new JavaTimeModule(), new JsonModule(mapper, version))
             .enable(
                 DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES,
                 DeserializationFeature.FAIL_ON_INVALID_SUBTYPE,
@@ -68,9 +84,11 @@ final class JsonCodec implements Codec {
                 SerializationFeature.WRITE_DATES_AS_TIMESTAMPS,
                 SerializationFeature.WRITE_DURATIONS_AS_TIMESTAMPS);
     // A state can outgrow Jackson's limits for texts, numbers and names with the same hash.
-    // The whole input is already in memory.
     mapper
         .getFactory()
+        .disable(JsonParser.Feature.AUTO_CLOSE_SOURCE)
+        .disable(JsonGenerator.Feature.AUTO_CLOSE_TARGET)
+        .disable(JsonGenerator.Feature.AUTO_CLOSE_JSON_CONTENT)
         .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
         .enable(JsonParser.Feature.USE_FAST_BIG_NUMBER_PARSER)
         .setStreamReadConstraints(
@@ -97,8 +115,56 @@ final class JsonCodec implements Codec {
 
   @Override
   public Object decode(Bytes bytes, Type type) throws IOException {
-    // Jackson's parser of bytes refuses some strings as the keys of a map.
-    InputStream in = bytes.readWith(ByteArrayInputStream::new);
+    return mapper.readValue(text(bytes), mapper.constructType(type));
+  }
+
+  /** Jackson's parser of bytes refuses some strings as the keys of a map. */
+  private static String text(Bytes bytes) throws IOException {
+    ByteBuffer buffer = bytes.readWith(ByteBuffer::wrap);
+    return StandardCharsets.UTF_8.newDecoder().decode(buffer).toString();
+  }
+
+  @Override
+  public Optional<FullCodec> asOf(int version) {
+    return Optional.of(versions.computeIfAbsent(version, any -> new JsonCodec(settings, version)));
+  }
+
+  @Override
+  public Object decodeReply(Bytes bytes, Type type, TypeGraph writable) throws IOException {
+    DeserializationProblemHandler skipper =
+        new DeserializationProblemHandler() {
+          @Override
+          public boolean handleUnknownProperty(
+              DeserializationContext context,
+              JsonParser in,
+              JsonDeserializer<?> reader,
+              Object owner,
+              String name)
+              throws IOException {
+            in.skipChildren();
+            // The class of a builder says nothing about the value's class.
+            return reader instanceof BeanDeserializer && !writable.mayContain(reader.handledType());
+          }
+        };
+    return mapper
+        .readerFor(mapper.constructType(type))
+        .withHandler(skipper)
+        .withAttribute(TypeGraph.class, writable)
+        .readValue(text(bytes));
+  }
+
+  @Override
+  public Object roundTrip(Object value, Type type, Values comparison) throws IOException {
+    return new JsonRoundTrip(mapper, comparison).copy(value, mapper.constructType(type));
+  }
+
+  @Override
+  public void write(Object value, Type type, OutputStream out) throws IOException {
+    mapper.writerFor(mapper.constructType(type)).writeValue(out, value);
+  }
+
+  @Override
+  public Object read(InputStream in, Type type) throws IOException {
     return mapper.readValue(
         new InputStreamReader(in, StandardCharsets.UTF_8.newDecoder()), mapper.constructType(type));
   }

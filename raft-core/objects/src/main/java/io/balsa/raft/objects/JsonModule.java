@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.BeanDescription;
 import com.fasterxml.jackson.databind.DeserializationConfig;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.KeyDeserializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -14,6 +15,7 @@ import com.fasterxml.jackson.databind.deser.BeanDeserializerBuilder;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
 import com.fasterxml.jackson.databind.deser.std.StdDelegatingDeserializer;
 import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
 import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
 import com.fasterxml.jackson.databind.ser.std.StdDelegatingSerializer;
 import com.fasterxml.jackson.databind.type.CollectionType;
@@ -21,12 +23,15 @@ import com.fasterxml.jackson.databind.type.MapType;
 import com.fasterxml.jackson.databind.util.StdConverter;
 import io.balsa.raft.model.Bytes;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -37,11 +42,16 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings(
     "serial") // Jackson's extensions are Serializable, but these are never serialized.
 final class JsonModule extends SimpleModule {
-  private final ObjectMapper mapper;
+  private static final int SORT_KEY_CHARS_MAX = 64;
 
-  JsonModule(ObjectMapper mapper) {
+  private final ObjectMapper mapper;
+  private final int version;
+
+  /** @param version fields whose {@link Since} is higher aren't written */
+  JsonModule(ObjectMapper mapper, int version) {
     super("balsa");
     this.mapper = mapper;
+    this.version = version;
     addAbstractTypeMapping(Set.class, LinkedHashSet.class);
     addSerializer(
         Bytes.class,
@@ -62,16 +72,7 @@ final class JsonModule extends SimpleModule {
               }
             }));
     setSerializerModifier(new Writers());
-    setDeserializerModifier(
-        new BeanDeserializerModifier() {
-          /** Overrides the mapper's settings for single classes. */
-          @Override
-          public BeanDeserializerBuilder updateBuilder(
-              DeserializationConfig config, BeanDescription bean, BeanDeserializerBuilder builder) {
-            builder.setIgnoreUnknownProperties(false);
-            return builder;
-          }
-        });
+    setDeserializerModifier(new Readers());
   }
 
   @Override
@@ -96,7 +97,46 @@ final class JsonModule extends SimpleModule {
     };
   }
 
+  private static final class Readers extends BeanDeserializerModifier {
+    /** Overrides the mapper's settings for single classes. */
+    @Override
+    public BeanDeserializerBuilder updateBuilder(
+        DeserializationConfig config, BeanDescription bean, BeanDeserializerBuilder builder) {
+      builder.setIgnoreUnknownProperties(false);
+      return builder;
+    }
+
+    @Override
+    public JsonDeserializer<?> modifyCollectionDeserializer(
+        DeserializationConfig config,
+        CollectionType type,
+        BeanDescription bean,
+        JsonDeserializer<?> reader) {
+      return new JsonRoundTrip.ContainerReader(reader);
+    }
+
+    @Override
+    public JsonDeserializer<?> modifyMapDeserializer(
+        DeserializationConfig config,
+        MapType type,
+        BeanDescription bean,
+        JsonDeserializer<?> reader) {
+      return new JsonRoundTrip.ContainerReader(reader);
+    }
+  }
+
   private final class Writers extends BeanSerializerModifier {
+    @Override
+    public List<BeanPropertyWriter> changeProperties(
+        SerializationConfig config, BeanDescription bean, List<BeanPropertyWriter> properties) {
+      properties.removeIf(
+          property -> {
+            Since since = property.getAnnotation(Since.class);
+            return since != null && since.value() > version;
+          });
+      return properties;
+    }
+
     @Override
     public JsonSerializer<?> modifyKeySerializer(
         SerializationConfig config, JavaType type, BeanDescription bean, JsonSerializer<?> writer) {
@@ -128,8 +168,7 @@ final class JsonModule extends SimpleModule {
     }
 
     private JsonSerializer<?> sorting(JavaType type, JsonSerializer<?> writer) {
-      if (!type.getRawClass().getName().startsWith("java.")
-          || type.isTypeOrSubTypeOf(EnumSet.class)) {
+      if (!Values.isStandard(type.getRawClass()) || type.isTypeOrSubTypeOf(EnumSet.class)) {
         return writer;
       }
       StdConverter<Object, Object> sorter =
@@ -139,7 +178,7 @@ final class JsonModule extends SimpleModule {
               return sorted(container);
             }
           };
-      return new StdDelegatingSerializer(sorter, type, writer);
+      return new JsonRoundTrip.ContainerWriter(sorter, type, writer);
     }
   }
 
@@ -156,11 +195,23 @@ final class JsonModule extends SimpleModule {
   private Map<Object, Object> inOrder(Set<?> keys, Function<Object, ?> values) {
     Map<Object, Object> ordered = new LinkedHashMap<>();
     keys.stream()
-        .map(key -> new Sortable(mapper.valueToTree(key).toString(), key))
-        .sorted(Comparator.comparing(Sortable::json))
+        .map(key -> new Sortable(sortKey(key), key))
+        .sorted(Comparator.comparing(Sortable::text))
         .forEach(each -> ordered.put(each.key(), values.apply(each.key())));
     return ordered;
   }
 
-  private record Sortable(String json, Object key) {}
+  /** Abbreviates long keys, whose texts would otherwise be a second copy of a set. */
+  private String sortKey(Object key) {
+    if (key instanceof String text) {
+      return text;
+    }
+    String json = key instanceof Number ? key.toString() : mapper.valueToTree(key).toString();
+    return json.length() <= SORT_KEY_CHARS_MAX
+        ? json
+        : json.substring(0, SORT_KEY_CHARS_MAX)
+            + UUID.nameUUIDFromBytes(json.getBytes(StandardCharsets.UTF_8));
+  }
+
+  private record Sortable(String text, Object key) {}
 }

@@ -69,7 +69,8 @@ public final class ObjectEvents<T, E> {
 
   @SuppressWarnings("unchecked") // The topic determines both types.
   private Event<String, E> decode(Event<Bytes, Bytes> event) {
-    return Event.of(event.index(), topic.decodeKey(event.key()), (E) values.decode(event.value()));
+    Object value = values.decodeReply(event.value(), proxies.operations().writable());
+    return Event.of(event.index(), topic.decodeKey(event.key()), (E) value);
   }
 
   @SuppressWarnings({

@@ -5,7 +5,6 @@ import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.objects.wire.ObjectsWire.MethodCall;
 import io.balsa.raft.objects.wire.ObjectsWire.MethodResult;
 import io.balsa.raft.spi.StateMachine.CommandRefusedException;
-import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -16,7 +15,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletionException;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A method of a replicated interface, with the encodings of its calls and results. Immutable. */
@@ -33,18 +34,28 @@ final class Operation {
   private final String description;
   private final boolean isQuery;
   private final List<ValueType> parameters = new ArrayList<>();
-  private final Map<String, Constructor<?>> exceptions = new HashMap<>();
+  private final Map<String, ExceptionType> exceptions = new HashMap<>();
+  private final int since;
+  private final TypeGraph writable;
 
   /** Null for {@code void}. */
   private final @Nullable ValueType result;
 
-  /** @throws InvalidConfigException if the method can't be replicated */
-  Operation(String object, Method method, ValueType.Factory types) {
+  /** @param digest of a command's value, or of its exception without the message, which can differ between JVMs */
+  record Reply(Bytes encoded, long digest) {}
+
+  /**
+   * @param writable see {@link ValueType#decodeReply}
+   * @throws InvalidConfigException if the method can't be replicated
+   */
+  Operation(String object, Method method, ValueType.Factory types, TypeGraph writable) {
     if (!Modifier.isAbstract(method.getModifiers())) {
       throw new InvalidConfigException(
           method + " has a body: a replicated interface can only have abstract methods");
     }
     this.method = method;
+    this.since = Additions.since(method);
+    this.writable = writable;
     this.description = object + "." + method.getName();
     this.isQuery = method.isAnnotationPresent(Query.class);
     for (Type type : method.getGenericParameterTypes()) {
@@ -55,21 +66,10 @@ final class Operation {
         method.getReturnType() == void.class
             ? null
             : types.of(method.getGenericReturnType(), "the result of " + description);
-    COMMON_EXCEPTIONS.forEach(this::addException);
-    List.of(method.getExceptionTypes()).forEach(this::addException);
+    Stream.concat(COMMON_EXCEPTIONS.stream(), Stream.of(method.getExceptionTypes()))
+        .forEach(
+            type -> exceptions.put(type.getName(), new ExceptionType(type, description, types)));
     method.setAccessible(true);
-  }
-
-  private void addException(Class<?> type) {
-    try {
-      Constructor<?> constructor = type.getDeclaredConstructor(String.class);
-      var unused = constructor.trySetAccessible();
-      exceptions.put(type.getName(), constructor);
-    } catch (NoSuchMethodException e) {
-      throw new InvalidConfigException(
-          "%s declares %s, which callers can't receive: add a constructor whose only parameter is the message"
-              .formatted(description, type.getName()));
-    }
   }
 
   /** Returns the name of a method in the log. */
@@ -123,46 +123,64 @@ final class Operation {
    */
   int requiredVersion(MethodCall call, int own) {
     List<Object> arguments = decodeArguments(call);
-    int required = Math.max(Values.since(method), Values.version(arguments));
-    // Another encoder may have named a new field although it is empty, which older versions refuse.
-    boolean isUsualEncoding =
-        encodeCall(arguments.toArray()).getArgumentsList().equals(call.getArgumentsList());
-    return isUsualEncoding ? required : Math.max(required, own);
+    int required = since;
+    for (int i = 0; i < parameters.size(); i++) {
+      ValueType.Encoded usual = parameters.get(i).encodeArgument(arguments.get(i));
+      // Another encoder may have named a new field although it is empty, which older code refuses.
+      boolean isUsual = Envelopes.field(usual.bytes()).equals(call.getArguments(i));
+      required = Math.max(required, Math.max(usual.version(), isUsual ? 0 : own));
+    }
+    return required;
   }
 
   /** Calls the method, and encodes its result or exception. Throws refusals, and errors, whose cause may be local. */
-  Bytes invoke(Object target, List<Object> arguments) {
+  Reply invoke(Object target, List<Object> arguments, Release replica) {
+    // A new query can run before the finalization, but no older code calls it.
+    Release release = replica.withFinalized(Math.max(since, replica.finalized()));
     Object returned;
     try {
       returned = method.invoke(target, arguments.toArray());
     } catch (InvocationTargetException e) {
-      return encodeFailure(Objects.requireNonNull(e.getCause()));
+      return encodeFailure(Objects.requireNonNull(e.getCause()), release);
     } catch (IllegalAccessException e) {
       throw new IllegalStateException("can't call " + method, e);
     }
     MethodResult.Builder encoded = MethodResult.newBuilder();
+    if (result == null || returned == null) {
+      return new Reply(Envelopes.encode(encoded), 0);
+    }
     try {
-      return Envelopes.encode(
-          result == null || returned == null
-              ? encoded
-              : encoded.setValue(Envelopes.field(result.encode(returned))));
+      encoded.setValue(Envelopes.field(result.encode(returned, release)));
+      return new Reply(
+          Envelopes.encode(encoded), isQuery ? 0 : result.digest(returned, release.finalized()));
     } catch (IllegalArgumentException e) {
-      return encodeFailure(withoutResult(e.getMessage()));
+      return encodeFailure(withoutResult(e.getMessage()), release);
     }
   }
 
-  private static Bytes encodeFailure(Throwable thrown) {
+  private Reply encodeFailure(Throwable thrown, Release release) {
     if (thrown instanceof Error error) {
       throw error;
     }
     if (thrown instanceof CommandRefusedException refusal) {
       throw refusal;
     }
-    return Envelopes.encode(
+    MethodResult.Builder encoded =
         MethodResult.newBuilder()
             .setIsLost(thrown instanceof LostResult)
             .setException(thrown.getClass().getName())
-            .setMessage(Objects.requireNonNullElse(thrown.getMessage(), "")));
+            .setMessage(Objects.requireNonNullElse(thrown.getMessage(), ""));
+    ExceptionType type = exceptions.get(encoded.getException());
+    long digest = ValueDigest.ofText(thrown.getClass().getSimpleName());
+    try {
+      if (type != null) {
+        type.encodeFields(thrown, release, encoded);
+        digest += type.digestFields(thrown, release.finalized());
+      }
+      return new Reply(Envelopes.encode(encoded), digest);
+    } catch (IllegalArgumentException e) {
+      return encodeFailure(withoutException(encoded.getException(), e), release);
+    }
   }
 
   /** Returns the result of the method, or throws its exception. */
@@ -172,12 +190,12 @@ final class Operation {
       throw new LostResult(decoded.getMessage());
     }
     if (!decoded.getException().isEmpty()) {
-      throw recreate(decoded.getException(), decoded.getMessage());
+      throw recreate(decoded);
     }
     try {
       return result == null || !decoded.hasValue()
           ? null
-          : result.decode(Envelopes.bytes(decoded.getValue()));
+          : result.decodeReply(Envelopes.bytes(decoded.getValue()), writable);
     } catch (IllegalArgumentException e) {
       throw withoutResult("this process must be upgraded: " + e.getMessage());
     }
@@ -207,14 +225,19 @@ final class Operation {
     return new LostResult(isQuery ? reason : "the command has taken effect, but " + reason);
   }
 
-  private Exception recreate(String type, String message) {
-    Constructor<?> constructor = exceptions.get(type);
+  private IllegalStateException withoutException(String type, IllegalArgumentException reason) {
+    return new IllegalStateException(
+        description + " has thrown " + type + ", but " + reason.getMessage());
+  }
+
+  private Exception recreate(MethodResult failure) {
     try {
-      return constructor == null
-          ? new ReplicatedCallException(type, message)
-          : (Exception) constructor.newInstance(message);
-    } catch (ReflectiveOperationException | RuntimeException e) {
-      return new ReplicatedCallException(type, message);
+      return Optional.ofNullable(exceptions.get(failure.getException()))
+          .flatMap(type -> type.decode(failure, writable))
+          .orElseGet(
+              () -> new ReplicatedCallException(failure.getException(), failure.getMessage()));
+    } catch (IllegalArgumentException e) {
+      return withoutException(failure.getException(), e);
     }
   }
 

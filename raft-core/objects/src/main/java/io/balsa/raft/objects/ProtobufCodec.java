@@ -11,20 +11,34 @@ import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.module.SimpleDeserializers;
 import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Internal;
 import com.google.protobuf.Message;
+import com.google.protobuf.Parser;
 import io.balsa.raft.model.Bytes;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.lang.reflect.Type;
+import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** See {@link Codec#protobuf()}. */
-final class ProtobufCodec implements Codec {
-  static final ProtobufCodec INSTANCE = new ProtobufCodec();
+final class ProtobufCodec implements FullCodec {
+  static final ProtobufCodec INSTANCE =
+      new ProtobufCodec(new JsonCodec(JsonCodec.fieldMapper().registerModule(module())));
 
-  private final JsonCodec others = new JsonCodec(JsonCodec.fieldMapper().registerModule(module()));
+  /** The limit of protobuf's parser. */
+  private static final int DEPTH_MAX = 100;
+
+  private final FullCodec others;
+
+  private ProtobufCodec(FullCodec others) {
+    this.others = others;
+  }
 
   @Override
   public Bytes encode(Object value, Type type) throws IOException {
@@ -36,8 +50,69 @@ final class ProtobufCodec implements Codec {
   @Override
   public Object decode(Bytes bytes, Type type) throws IOException {
     return isMessage(type)
-        ? parse(bytes.toByteArray(), (Class<?>) type)
+        ? known(parser(type).parseFrom(bytes.toByteArray()), null)
         : others.decode(bytes, type);
+  }
+
+  @Override
+  public Optional<FullCodec> asOf(int version) {
+    return others.asOf(version).map(ProtobufCodec::new);
+  }
+
+  @Override
+  public Object decodeReply(Bytes bytes, Type type, TypeGraph writable) throws IOException {
+    return isMessage(type)
+        ? known(parser(type).parseFrom(bytes.toByteArray()), writable)
+        : others.decodeReply(bytes, type, writable);
+  }
+
+  /** Doesn't copy a message, but looks for all that its parser would refuse or change. */
+  @Override
+  public Object roundTrip(Object value, Type type, Values comparison) throws IOException {
+    if (!isMessage(type)) {
+      return others.roundTrip(value, type, comparison);
+    }
+    Message message = known((Message) value, null);
+    if (!message.isInitialized()
+        || requireEncodable(message) > Integer.MAX_VALUE
+        || message.getSerializedSize() < 0) {
+      throw new IOException("the message lacks a required field, or exceeds 2 GiB");
+    }
+    return message;
+  }
+
+  /** Checks that UTF-8 keeps all strings. Returns the least size of strings and bytes, whose sum protobuf lets overflow. */
+  private static long requireEncodable(Object value) throws IOException {
+    if (value instanceof Message message) {
+      return requireEncodable(message.getAllFields().values());
+    } else if (value instanceof Collection<?> all) {
+      long size = 0;
+      for (Object element : all) {
+        size += requireEncodable(element);
+      }
+      return size;
+    } else if (value instanceof String text) {
+      Bytes encoded = Bytes.utf8(text);
+      if (!encoded.toUtf8().equals(text)) {
+        throw new IOException("a string has an unpaired surrogate");
+      }
+      return encoded.size();
+    }
+    return value instanceof ByteString bytes ? bytes.size() : 1;
+  }
+
+  @Override
+  public void write(Object value, Type type, OutputStream out) throws IOException {
+    if (isMessage(type)) {
+      ((Message) value).writeTo(out);
+    } else {
+      others.write(value, type, out);
+    }
+  }
+
+  @Override
+  public Object read(InputStream in, Type type) throws IOException {
+    return isMessage(type) ? known(parser(type).parseFrom(in), null) : others.read(in, type);
   }
 
   @Override
@@ -49,29 +124,36 @@ final class ProtobufCodec implements Codec {
     return type instanceof Class<?> plain && Message.class.isAssignableFrom(plain);
   }
 
-  private static Message parse(byte[] bytes, Class<?> type) throws IOException {
-    Message message =
-        Internal.getDefaultInstance(type.asSubclass(Message.class))
-            .getParserForType()
-            .parseFrom(bytes);
-    requireKnown(message);
+  private static Parser<? extends Message> parser(Type type) {
+    return Internal.getDefaultInstance(((Class<?>) type).asSubclass(Message.class))
+        .getParserForType();
+  }
+
+  /** @param writable the only messages that must have no unknown fields; null for all */
+  private static Message known(Message message, @Nullable TypeGraph writable) throws IOException {
+    requireKnown(message, writable, 0);
     return message;
   }
 
   /** Protobuf keeps unknown fields, but code that copies the known ones would drop them, and only on the older replicas. */
-  private static void requireKnown(Object value) throws IOException {
+  private static void requireKnown(Object value, @Nullable TypeGraph writable, int depth)
+      throws IOException {
     if (value instanceof Message message) {
-      if (!message.getUnknownFields().asMap().isEmpty()) {
+      if (depth > DEPTH_MAX) {
+        throw new IOException("a message has more than " + DEPTH_MAX + " levels");
+      }
+      boolean isStrict = writable == null || writable.mayContain(message.getDescriptorForType());
+      if (isStrict && !message.getUnknownFields().asMap().isEmpty()) {
         throw new IOException(
             "%s has the unknown fields %s"
                 .formatted(
                     message.getDescriptorForType().getFullName(),
                     message.getUnknownFields().asMap().keySet()));
       }
-      requireKnown(List.copyOf(message.getAllFields().values()));
+      requireKnown(List.copyOf(message.getAllFields().values()), writable, depth + 1);
     } else if (value instanceof List<?> list) {
       for (Object element : list) {
-        requireKnown(element);
+        requireKnown(element, writable, depth);
       }
     } else if (value instanceof EnumValueDescriptor constant
         && constant.getType().findValueByNumber(constant.getNumber()) == null) {
@@ -108,7 +190,9 @@ final class ProtobufCodec implements Codec {
     return new JsonDeserializer<>() {
       @Override
       public Message deserialize(JsonParser in, DeserializationContext context) throws IOException {
-        return parse(in.getBinaryValue(), type);
+        return known(
+            parser(type).parseFrom(in.getBinaryValue()),
+            (TypeGraph) context.getAttribute(TypeGraph.class));
       }
     };
   }

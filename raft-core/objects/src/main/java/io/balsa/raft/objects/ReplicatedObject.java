@@ -89,7 +89,7 @@ public final class ReplicatedObject<T> {
    * @param version raise it with each release that adds commands or fields, and mark these with {@link Since}. They are refused
    *     until the upgrade is finalized; from then on, a replica with a lower one stops
    * @throws io.balsa.raft.model.InvalidConfigException if the codec doesn't support a type of the interface or the state,
-   *     or if a declared exception has no constructor with a message as its only parameter
+   *     or if a declared exception can't be transferred; see {@link ReplicatedCallException}
    */
   public static <T> Function<Path, StateMachine<Bytes>> hosting(
       Class<T> type, Supplier<? extends T> initial, Codec codec, int version) {

@@ -5,7 +5,7 @@ package io.balsa.raft.objects;
  * {@code docs/library/replicated-objects.md}.
  *
  * @param <S> the saved state: a record, or any other type that the object's {@link Codec} supports. Later versions of a
- *     record can have more components, which are null, 0 or empty if an older version has saved the state
+ *     record can have more components, which are marked with {@link Since}
  */
 public interface Savable<S> {
 
@@ -16,6 +16,9 @@ public interface Savable<S> {
    */
   S save();
 
-  /** Replaces the state with a saved one. */
+  /**
+   * Replaces the whole state with a saved one, which belongs to the object afterwards. Called for a snapshot, and when a version that adds
+   * fields to the state is finalized. To free memory, a running object first receives the state of a new one.
+   */
   void load(S saved);
 }

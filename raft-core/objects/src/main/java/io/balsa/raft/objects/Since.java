@@ -8,11 +8,18 @@ import java.lang.annotation.Target;
 
 /**
  * Marks what a {@linkplain ReplicatedObject#hosting(Class, java.util.function.Supplier, Codec, int) version of an object} has added: a method of a replicated
- * interface, or a field, record component, enum constant or subtype in its parameters. A command that uses it is refused
- * until the group has finalized that version. A field counts as used unless it is null, 0, false, or an empty {@code Optional},
- * collection or map.
+ * interface, or a field, record component, enum constant or subtype. Until the group has finalized that version:
  *
- * <p>Without this annotation, the command reaches the older replicas, which stop until they are upgraded.
+ * <ul>
+ *   <li>A command that uses the addition is refused. A field is unused while it has the value that it gets when old data is read:
+ *       usually null, 0, false or empty.
+ *   <li>Snapshots, results and events leave the field out. In the state, it begins at the finalization, with the value that it has in
+ *       a new object.
+ *   <li>A snapshot, result or event with the enum constant or subtype is refused.
+ * </ul>
+ *
+ * <p>Without this annotation, the addition reaches the older replicas, which stop until they are upgraded. See
+ * {@code docs/library/new-versions.md}.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

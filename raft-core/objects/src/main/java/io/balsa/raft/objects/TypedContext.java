@@ -1,5 +1,6 @@
 package io.balsa.raft.objects;
 
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.spi.CommandContext;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
@@ -7,9 +8,12 @@ import org.jspecify.annotations.Nullable;
 /** Adapts the context of a state machine to its object. Confined to the apply thread. */
 final class TypedContext implements ObjectContext {
   private final Operations<?> operations;
+  private final int ownVersion;
   private @Nullable CommandContext command;
+  private long eventDigest;
 
-  TypedContext(Operations<?> operations) {
+  TypedContext(Operations<?> operations, int ownVersion) {
+    this.ownVersion = ownVersion;
     this.operations = operations;
   }
 
@@ -35,8 +39,16 @@ final class TypedContext implements ObjectContext {
   @Override
   public <E> void publish(Topic<E> topic, String key, E event) {
     if (version() >= topic.firstVersion()) {
-      command().publish(topic.encodeKey(key), operations.eventsOf(topic).encode(event));
+      ValueType type = operations.eventsOf(topic);
+      Bytes encoded = type.encode(event, new Release(ownVersion, version()));
+      eventDigest = type.digest(event, version());
+      command().publish(topic.encodeKey(key), encoded);
     }
+  }
+
+  /** Returns the digest of the event that is being published. */
+  long eventDigest() {
+    return eventDigest;
   }
 
   private CommandContext command() {

@@ -11,12 +11,11 @@ import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.lang.reflect.Type;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,34 +39,29 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
   private static final ThreadLocal<Boolean> IS_IN_METHOD = ThreadLocal.withInitial(() -> false);
 
   private final Operations<?> operations;
-  private final Savable<Object> object;
   private final TypedContext context;
-  private final ValueType state;
+  private final ObjectState state;
+  private final String className;
   private final int version;
   private final int versionOfAllCommands;
+
+  /** The digest of the latest reply. */
+  private long resultDigest;
 
   private boolean isCompared = TypedMachine.class.desiredAssertionStatus();
 
   private record Invocation(Operation operation, List<Object> arguments, long term) {}
 
   /** @throws InvalidConfigException if the state of the object can't be replicated */
-  @SuppressWarnings("unchecked") // The codec checks the type of the state.
   private TypedMachine(
       Operations<?> operations,
       Function<ObjectContext, ?> initial,
       int version,
       int versionOfAllCommands) {
-    this.context = new TypedContext(operations);
-    Object object = initial.apply(context);
-    if (!(object instanceof Savable)) {
-      throw new InvalidConfigException(
-          object.getClass()
-              + " must implement Savable, so that its state can be saved in snapshots");
-    }
+    this.context = new TypedContext(operations, version);
     this.operations = operations;
-    this.object = (Savable<Object>) object;
-    this.state =
-        operations.types().of(typeOfState(object.getClass()), "the state of " + operations.name());
+    this.state = new ObjectState(operations, initial.apply(context), version);
+    this.className = state.object().getClass().getName();
     this.version = version;
     this.versionOfAllCommands = versionOfAllCommands;
   }
@@ -97,19 +91,13 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
   private Bytes invoke(Invocation call) {
     IS_IN_METHOD.set(true);
     try {
-      return call.operation().invoke(object, call.arguments());
+      Operation.Reply reply =
+          call.operation().invoke(state.object(), call.arguments(), state.release());
+      resultDigest = reply.digest();
+      return reply.encoded();
     } finally {
       IS_IN_METHOD.set(false);
     }
-  }
-
-  private static Type typeOfState(Class<?> type) {
-    return Arrays.stream(type.getMethods())
-        .filter(method -> method.getName().equals("save") && method.getParameterCount() == 0)
-        .filter(method -> !method.isBridge())
-        .findFirst()
-        .orElseThrow()
-        .getGenericReturnType();
   }
 
   private Operation operation(MethodCall call, boolean isQuery) {
@@ -163,6 +151,11 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
   }
 
   @Override
+  public void onVersionFinalized(int finalized) {
+    state.onVersionFinalized(finalized);
+  }
+
+  @Override
   public Bytes apply(EntryId id, Bytes command) {
     Invocation call;
     try {
@@ -173,7 +166,7 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
     if (call.term() != 0 && call.term() != id.term()) {
       throw new CommandRefusedException("the leadership of term " + call.term() + " has ended");
     }
-    return invoke(call);
+    return state.apply(() -> invoke(call));
   }
 
   /** Returns the failure that stops a replica whose code can't read the group's data. */
@@ -187,12 +180,12 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
   /** If assertions are enabled, as in tests, also checks that the query leaves this replica the same as the others. */
   @Override
   public Bytes query(Bytes query) {
-
     Invocation call = decode(query, true);
-    Bytes before = isCompared ? state.encode(object.save(), Values.STATE) : Bytes.EMPTY;
-    isCompared &= before.size() <= COMPARED_BYTES_MAX;
+    Optional<Object> before =
+        isCompared ? state.copyIfAtMost(COMPARED_BYTES_MAX) : Optional.empty();
+    isCompared = before.isPresent();
     Bytes result = invoke(call);
-    if (isCompared && Values.CALL.difference(object.save(), state.decode(before)).isPresent()) {
+    if (before.flatMap(copy -> Values.CALL.difference(state.object().save(), copy)).isPresent()) {
       throw new IllegalStateException(
           "the query %s has changed the object, but only on this replica; without @Query, it is a command, which runs on all replicas"
               .formatted(call.operation()));
@@ -202,9 +195,9 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
 
   @Override
   public void onSessionEnded(long session) {
-    if (object instanceof SessionListener listener) {
+    if (state.object() instanceof SessionListener listener) {
       try {
-        listener.onSessionEnded(session);
+        state.change(() -> listener.onSessionEnded(session));
       } catch (RuntimeException e) {
         log.error(
             "{}.onSessionEnded({}) has failed, and isn't repeated", operations.name(), session, e);
@@ -214,41 +207,36 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
 
   @Override
   public Snapshot capture() {
-    Object saved;
-    try {
-      saved = object.save();
-    } catch (RuntimeException e) {
-      return sink -> {
-        throw unstorable(e);
-      };
-    }
-    return sink -> encode(saved).writeTo((OutputStream) sink);
-  }
-
-  private Bytes encode(Object saved) {
-    try {
-      return state.encode(saved, Values.STATE);
-    } catch (RuntimeException e) {
-      throw unstorable(e);
-    }
-  }
-
-  /** Returns the failure that only skips a snapshot. Any other would stop all replicas, also after a restart. */
-  private InvalidConfigException unstorable(RuntimeException cause) {
-    var failure = new InvalidConfigException(state.use() + " can't be stored whole");
-    failure.initCause(cause);
-    return failure;
+    return state.capture();
   }
 
   @Override
   public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
-    Object saved;
     try {
-      saved = state.decode(Bytes.wrap(snapshot.readAllBytes()));
+      state.restore(snapshot);
     } catch (IllegalArgumentException e) {
       throw unreadable("the snapshot", e);
     }
-    object.load(saved);
+  }
+
+  @Override
+  public Optional<LongSupplier> captureDigest(int finalized) {
+    return Optional.of(state.captureDigest(finalized));
+  }
+
+  @Override
+  public long digestResult(Bytes result) {
+    return resultDigest;
+  }
+
+  @Override
+  public long digestEvent(Bytes value) {
+    return context.eventDigest();
+  }
+
+  @Override
+  public String describeClass() {
+    return className;
   }
 
   /** Describes a call like {@code finish(7, done)}. */
@@ -271,6 +259,6 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
 
   @Override
   public String describeState() {
-    return String.valueOf(object.save());
+    return String.valueOf(state.object().save());
   }
 }

@@ -1,13 +1,8 @@
 package io.balsa.raft.objects;
 
-import com.google.protobuf.MessageLite;
-import io.balsa.raft.model.Bytes;
-import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Array;
 import java.lang.reflect.Field;
-import java.lang.reflect.Modifier;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
@@ -17,7 +12,6 @@ import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.Iterator;
 import java.util.LinkedList;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -31,52 +25,36 @@ import java.util.concurrent.PriorityBlockingQueue;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Inspects values field by field, independently of their codec and of their {@code equals}. */
-enum Values {
+/**
+ * Compares values field by field, independently of their codec and of their {@code equals}.
+ *
+ * @param version fields whose {@link Since} is higher aren't compared
+ */
+record Values(boolean isState, int version) {
   /** Compares arguments and results, whose receivers all get the same copy. */
-  CALL,
+  static final Values CALL = new Values(false, Additions.ALL);
 
   /** Compares states. A restarted replica continues with the copy, so its collections must also treat new elements alike. */
-  STATE;
+  static final Values STATE = new Values(true, Additions.ALL);
 
   /** The names of the collections that have no data besides their elements. */
   private static final Pattern STANDARD =
       Pattern.compile(
           "java\\.|kotlin\\.collections\\.|com\\.google\\.(protobuf\\.|common\\.collect\\.\\w*Immutable)");
 
-  /** The deepest nesting of an argument. A state that contains it must remain within the limits of its codec. */
-  private static final int DEPTH_MAX = 100;
+  /** The deepest nesting of any value, which is Jackson's limit. */
+  static final int DEPTH_MAX = 1_000;
 
-  /** The stored fields of a class; absent if it is opaque, like those of the JDK, and so has only its {@code equals}. */
-  private static final ClassValue<Optional<List<Field>>> FIELDS =
-      new ClassValue<>() {
-        @Override
-        protected Optional<List<Field>> computeValue(Class<?> type) {
-          return findFields(type);
-        }
-      };
+  Values asOf(int former) {
+    return new Values(isState, former);
+  }
 
-  private static Optional<List<Field>> findFields(Class<?> type) {
-    List<Field> fields = new ArrayList<>();
-    boolean isContainer =
-        Collection.class.isAssignableFrom(type) || Map.class.isAssignableFrom(type);
-    for (Class<?> each = type;
-        each != Object.class && !(isContainer && isStandard(each));
-        each = each.getSuperclass()) {
-      for (Field field : each.getDeclaredFields()) {
-        if ((field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0) {
-          fields.add(field);
-        }
-      }
-    }
-    boolean isOpaque =
-        type.getName().startsWith("java.")
-            || type.isArray()
-            || type == Bytes.class
-            || Enum.class.isAssignableFrom(type)
-            || MessageLite.class.isAssignableFrom(type)
-            || !fields.stream().allMatch(Field::trySetAccessible);
-    return isOpaque ? Optional.empty() : Optional.of(fields);
+  /** Recognizes the most frequent values without parts, faster than the checks for interfaces can. */
+  static boolean isScalar(Object value) {
+    return value instanceof String
+        || value instanceof Long
+        || value instanceof Integer
+        || value instanceof Boolean;
   }
 
   static boolean isOrdered(Set<?> set) {
@@ -85,8 +63,10 @@ enum Values {
 
   /** Returns the first part of the value that differs in the copy, such as {@code Job.tags: HashSet}. */
   Optional<String> difference(@Nullable Object value, @Nullable Object copy) {
-    if (value == null || copy == null) {
+    if (value == null || copy == null || value == copy) {
       return unless(value == copy, value);
+    } else if (isScalar(value)) {
+      return unless(value.equals(copy), value);
     } else if (value instanceof Map<?, ?> map && copy instanceof Map<?, ?> other) {
       return inContainer(map, map.keySet(), other, other.keySet())
           .or(() -> first(map.values(), valuesInOrderOf(map, other)));
@@ -97,7 +77,7 @@ enum Values {
     } else if (value instanceof Optional || value instanceof Object[]) {
       return difference(elements(value), elements(copy));
     }
-    return FIELDS.get(value.getClass()).isEmpty()
+    return StoredField.isOpaque(value.getClass())
         ? unless(Objects.deepEquals(value, copy), value)
         : inFields(value, copy);
   }
@@ -109,7 +89,7 @@ enum Values {
             && (value.getClass() == copy.getClass() || isReplaceable(value))
             && Objects.equals(comparator(all), comparator(copies))
             && capacity(all) == capacity(copies)
-            && (this == CALL
+            && (!isState
                 || (isSorted(all) == isSorted(copies)
                     && (all instanceof Set) == (copies instanceof Set)));
     return unless(isAlike, value)
@@ -124,10 +104,10 @@ enum Values {
     }
     return isStandard(container.getClass())
         && !(container instanceof IdentityHashMap)
-        && !(this == STATE && (container instanceof EnumSet || container instanceof EnumMap));
+        && !(isState && (container instanceof EnumSet || container instanceof EnumMap));
   }
 
-  private static boolean isStandard(Class<?> container) {
+  static boolean isStandard(Class<?> container) {
     return STANDARD.matcher(container.getName()).lookingAt();
   }
 
@@ -152,11 +132,13 @@ enum Values {
   }
 
   private Optional<String> inFields(Object value, Object copy) {
-    for (Field field : FIELDS.get(value.getClass()).orElse(List.of())) {
-      Optional<String> inField = difference(read(field, value), read(field, copy));
+    for (StoredField field : StoredField.of(value.getClass())) {
+      Optional<String> inField =
+          field.since() > version
+              ? Optional.empty()
+              : difference(field.read(value), field.read(copy));
       if (inField.isPresent()) {
-        return Optional.of(
-            value.getClass().getSimpleName() + "." + field.getName() + ": " + inField.get());
+        return Optional.of(field + ": " + inField.get());
       }
     }
     return Optional.empty();
@@ -192,54 +174,6 @@ enum Values {
     return set.stream().map(index::get).toList();
   }
 
-  /**
-   * Returns the highest {@link Since} of the classes, enum constants and fields that the value uses.
-   *
-   * @throws IllegalArgumentException if the value is nested too deeply, or has a cycle
-   */
-  static int version(Object value) {
-    return version(value, 0);
-  }
-
-  private static int version(@Nullable Object value, int depth) {
-    if (value == null) {
-      return 0;
-    } else if (value instanceof Enum<?> constant) {
-      return since(constant);
-    } else if (depth > DEPTH_MAX) {
-      throw new IllegalArgumentException("an argument has more than " + DEPTH_MAX + " levels");
-    } else if (value instanceof Map<?, ?> map) {
-      return Math.max(version(map.keySet(), depth), version(map.values(), depth));
-    }
-    int version = since(value.getClass());
-    if (value instanceof Collection || value instanceof Optional || value instanceof Object[]) {
-      for (Object element : elements(value)) {
-        version = Math.max(version, version(element, depth + 1));
-      }
-      return version;
-    }
-    for (Field field : FIELDS.get(value.getClass()).orElse(List.of())) {
-      Object part = read(field, value);
-      if (!isDefault(field.getType(), part)) {
-        version = Math.max(version, Math.max(since(field), version(part, depth + 1)));
-      }
-    }
-    return version;
-  }
-
-  static int since(AnnotatedElement element) {
-    Since since = element.getAnnotation(Since.class);
-    return since == null ? 0 : since.value();
-  }
-
-  private static int since(Enum<?> constant) {
-    try {
-      return since(constant.getDeclaringClass().getField(constant.name()));
-    } catch (NoSuchFieldException e) {
-      throw new AssertionError("each constant has a field", e);
-    }
-  }
-
   /** Returns the value of an uninitialized field. */
   static @Nullable Object zero(Class<?> type) {
     return type.isPrimitive() && type != void.class
@@ -247,17 +181,8 @@ enum Values {
         : null;
   }
 
-  private static boolean isDefault(Class<?> type, @Nullable Object value) {
-    return Objects.equals(value, zero(type))
-        || (type == Optional.class && Optional.empty().equals(value))
-        || (Collection.class.isAssignableFrom(type)
-            && value instanceof Collection<?> all
-            && all.isEmpty())
-        || (Map.class.isAssignableFrom(type) && value instanceof Map<?, ?> map && map.isEmpty());
-  }
-
   /** Returns the elements of a collection, an {@code Optional} or an array. */
-  private static Collection<?> elements(Object container) {
+  static Collection<?> elements(Object container) {
     if (container instanceof Collection<?> all) {
       return all;
     }

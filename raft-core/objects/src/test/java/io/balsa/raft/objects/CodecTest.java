@@ -3,10 +3,15 @@ package io.balsa.raft.objects;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
+import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.fasterxml.jackson.databind.jsontype.impl.LaissezFaireSubTypeValidator;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Field;
@@ -19,6 +24,8 @@ import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.objects.wire.ObjectsWire.MethodCall;
 import io.balsa.raft.server.RaftClient;
 import io.balsa.raft.spi.StateMachine;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -32,6 +39,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.Date;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -112,6 +120,14 @@ final class CodecTest {
 
   private static void assertCopied(Codec codec, Object value) {
     assertThat(type(codec, value.getClass()).copy(value)).isEqualTo(value);
+    assertThat(streamed(codec, value)).isEqualTo(value);
+  }
+
+  private static Object streamed(Codec codec, Object state) {
+    ValueType type = type(codec, state.getClass());
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    type.write(state, 4, out);
+    return type.read(new ByteArrayInputStream(out.toByteArray()));
   }
 
   @Test
@@ -138,7 +154,7 @@ final class CodecTest {
             Optional.of(new Dot()),
             Optional.empty(),
             List.of(new Circle(1), new Dot()),
-            EnumSet.of(Color.GREEN),
+            Set.of(Color.GREEN),
             Map.of(new Key("a", 1), List.of(Long.MAX_VALUE), new Key("", 0), List.of()),
             Map.of(Bytes.utf8("k"), Set.of("x", "y", "z")),
             Map.of(7L, Optional.empty())));
@@ -212,6 +228,8 @@ final class CodecTest {
 
   record Bag(Collection<String> all) implements Holder {}
 
+  record Nested(Map<String, List<Holder>> all) implements Holder {}
+
   record Holding(Holder save) implements Runnable, Savable<Holder> {
     @Override
     public void run() {}
@@ -248,6 +266,9 @@ final class CodecTest {
   void collectionThatWouldBehaveDifferentlyIsRefused(Holder value) {
     assertThatThrownBy(() -> json(Holder.class).encode(value))
         .hasMessageContaining("can't be stored whole");
+    assertThatThrownBy(() -> snapshot(value)).hasMessageContaining("can't be stored whole");
+    assertThatThrownBy(() -> snapshot(new Nested(Map.of("a", List.of(value)))))
+        .hasMessageContaining("can't be stored whole");
   }
 
   static Stream<Holder> onlyAStateMustTreatLaterElementsAlike() {
@@ -270,6 +291,39 @@ final class CodecTest {
     snapshot(new Queued(new ArrayDeque<>(List.of("b", "a"))));
     snapshot(new Heap(new PriorityQueue<>(List.of("c", "b", "a"))));
     snapshot(new Bag(FieldMask.newBuilder().addPaths("a").build().getPathsList()));
+  }
+
+  static final class ViaTree extends JsonDeserializer<List<String>> {
+    @Override
+    public List<String> deserialize(JsonParser in, DeserializationContext context)
+        throws IOException {
+      return List.of(context.readTree(in).get(0).asText());
+    }
+  }
+
+  record Custom(@JsonDeserialize(using = ViaTree.class) List<String> names, List<Long> others) {}
+
+  record Days(@JsonFormat(pattern = "yyyy-MM-dd", timezone = "UTC") List<Date> days) {}
+
+  record Validated(int size, Map<String, Integer> map) {
+    Validated {
+      assertThat(map).hasSize(size);
+      map = new TreeMap<>(map);
+    }
+  }
+
+  @Test
+  void streamedStateIsCheckedWithItsAnnotationsAndConstructors() {
+    assertCopied(Codec.json(), new Validated(2, Map.of("b", 1, "a", 2)));
+    assertCopied(Codec.json(), new Custom(List.of("a"), List.of(1L)));
+    assertCopied(Codec.json(), new Days(List.of(Date.from(Instant.EPOCH))));
+    for (Object lossy :
+        List.of(
+            new Custom(List.of("a", "b"), List.of()),
+            new Days(List.of(Date.from(Instant.ofEpochSecond(1)))))) {
+      assertThatThrownBy(() -> streamed(Codec.json(), lossy))
+          .hasMessageContaining("can't be stored whole");
+    }
   }
 
   /** Jackson 2.21.4 writes a lone surrogate in a name, and its parser of chars reads it, but that of bytes refuses it. */
@@ -400,13 +454,52 @@ final class CodecTest {
 
   @Test
   void valueRequiresTheVersionOfWhatItUses() {
-    assertThat(Values.version(WITHOUT_ADDITIONS)).isZero();
-    assertThat(Values.version(Map.of("a", new New(1, null, 1, List.of(), Optional.empty()))))
-        .isEqualTo(2);
-    assertThat(Values.version(new New(1, null, 0, List.of(new Dot()), Optional.empty())))
-        .isEqualTo(3);
-    assertThat(Values.version(new New(1, null, 0, List.of(), Optional.of(Color.BLUE))))
-        .isEqualTo(4);
+    assertThat(versionOf(WITHOUT_ADDITIONS)).isZero();
+    assertThat(versionOf(new New(1, null, 1, List.of(), Optional.empty()))).isEqualTo(2);
+    assertThat(versionOf(new New(1, null, 0, List.of(new Dot()), Optional.empty()))).isEqualTo(3);
+    assertThat(versionOf(new New(1, null, 0, List.of(), Optional.of(Color.BLUE)))).isEqualTo(4);
+  }
+
+  private static int versionOf(Object value) {
+    return json(value.getClass()).encodeArgument(value).version();
+  }
+
+  record Ranked(long orderId, @Since(2) int rank) {
+    Ranked {
+      rank = rank == 0 ? 5 : rank;
+    }
+  }
+
+  static final class Colored {
+    long orderId = 1;
+
+    @Since(4)
+    @Nullable Color color = Color.BLUE;
+  }
+
+  @Test
+  void newFieldIsUnusedWhileItHasTheValueOfOldData() {
+    for (Object unused : List.of(new Ranked(1, 5), new Colored())) {
+      assertThat(versionOf(unused)).isZero();
+      assertThat(json(Old.class).decode(json(unused.getClass()).encode(unused)))
+          .isEqualTo(new Old(1));
+    }
+    Colored colorless = new Colored();
+    colorless.color = null;
+    assertThat(versionOf(colorless)).isEqualTo(4);
+    assertThat(json(Colored.class).copy(colorless).color).isNull();
+    assertThat(versionOf(new Ranked(1, 6))).isEqualTo(2);
+  }
+
+  @Test
+  void replyMayHaveUnknownProtobufFieldsUnlessItCanBeWrittenBack() {
+    ValueType older = type(Codec.protobuf(), Option.class);
+    Bytes newer = Bytes.wrap(Field.newBuilder().setJsonName("id").build().toByteArray());
+
+    assertThat(older.decodeReply(newer, new TypeGraph(List.of(FieldMask.class), 0)))
+        .isInstanceOf(Option.class);
+    assertThatThrownBy(() -> older.decodeReply(newer, new TypeGraph(List.of(Messages.class), 0)))
+        .hasMessageContaining("unknown fields");
   }
 
   record Messages(List<Field> fields, Optional<Field> first) {}
@@ -417,6 +510,10 @@ final class CodecTest {
     assertThat(type(Codec.protobuf(), Field.class).encode(known))
         .isEqualTo(Bytes.wrap(known.toByteArray()));
     assertCopied(Codec.protobuf(), new Messages(List.of(known), Optional.of(known)));
+    assertCopied(Codec.protobuf(), known);
+    assertThatThrownBy(
+            () -> streamed(Codec.protobuf(), known.toBuilder().setName("\ud800").build()))
+        .hasMessageContaining("surrogate");
     UnknownFieldSet unknown =
         UnknownFieldSet.newBuilder()
             .addField(99, UnknownFieldSet.Field.newBuilder().addVarint(1).build())
@@ -441,7 +538,10 @@ final class CodecTest {
       assertThatThrownBy(() -> map.put(new Blob(new byte[1]), 1L))
           .hasMessageContaining("needs equals");
     }
-    MapState<String, Blob> state = new MapState<>();
+    @SuppressWarnings("unchecked") // A class literal has no type arguments.
+    MapOperations<String, Blob> state =
+        new LocalReplica(ReplicatedMap.hosting(String.class, Blob.class), 0)
+            .client(MapOperations.class, Map.of("K", String.class, "V", Blob.class));
     assertThat(state.putIfAbsent("a", new Blob(new byte[1]))).isTrue();
     assertThat(state.replace("a", new Blob(new byte[2]), new Blob(new byte[3]))).isFalse();
     assertThat(state.replace("a", new Blob(new byte[1]), new Blob(new byte[3]))).isTrue();

@@ -413,7 +413,11 @@ final class UpgradeTest {
 
     @Override
     public void rename(String name) {
-      this.name = name;
+      switch (name) {
+        case "huge" -> throw new OutOfMemoryError("expected by the test");
+        case "deep" -> throw new StackOverflowError("expected by the test");
+        default -> this.name = name;
+      }
     }
 
     @Override
@@ -421,6 +425,7 @@ final class UpgradeTest {
       saves.incrementAndGet();
       return switch (name) {
         case "comparator" -> new TreeSet<>(Comparator.reverseOrder());
+        case "heap" -> throw new OutOfMemoryError("expected by the test");
         case "exception" -> throw new IllegalStateException("expected by the test");
         default -> new TreeSet<>(List.of(name));
       };
@@ -433,7 +438,7 @@ final class UpgradeTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"comparator", "exception"})
+  @ValueSource(strings = {"comparator", "exception", "heap"})
   void stateThatCannotBeStoredKeepsItsLogUntilACommandCuresIt(String flaw) {
     AtomicInteger saves = new AtomicInteger();
     Consumer<RaftServer.Builder> release =
@@ -458,6 +463,19 @@ final class UpgradeTest {
     rename("long enough for a snapshot".repeat(50));
     runtime.advance(SETTLE);
     assertThat(node("a").status().firstIndex()).isGreaterThan(50);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"huge", "deep"})
+  void errorOfAnObjectStopsOnlyItsGroup(String name) {
+    var fragile = ReplicatedObject.hosting(Named.class, () -> new Fragile(new AtomicInteger()));
+    cluster.install(builder -> builder.group("orders", fragile).group("other", fragile), "a");
+
+    assertThatThrownBy(() -> rename(name)).hasCauseInstanceOf(SessionException.class);
+
+    assertThat(node("a").stopped()).isCompletedExceptionally();
+    var other = ReplicatedObject.of(cluster.server("a").group("other"), Named.class);
+    runtime.join(other.runAsync(named -> named.rename("small")));
   }
 
   private void rename(String name) {

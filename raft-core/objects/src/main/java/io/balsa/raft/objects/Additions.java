@@ -1,0 +1,133 @@
+package io.balsa.raft.objects;
+
+import java.lang.reflect.AnnotatedElement;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** The parts of one value that are marked with {@link Since}. */
+final class Additions {
+  /** A version that knows all additions. */
+  static final int ALL = Integer.MAX_VALUE;
+
+  /** The versions of an enum's constants, by their ordinals. */
+  private static final ClassValue<int[]> OF_CONSTANTS =
+      new ClassValue<>() {
+        @Override
+        protected int[] computeValue(Class<?> type) {
+          return Arrays.stream(type.getEnumConstants())
+              .mapToInt(each -> since((Enum<?>) each))
+              .toArray();
+        }
+      };
+
+  private final int version;
+  private final int depthMax;
+
+  /** The versions of the fields that an encoding may contain. Records omit their defaults, but classes don't. */
+  private final NavigableSet<Integer> fields = new TreeSet<>();
+
+  private Addition newest = Addition.NONE;
+  private Addition newestVariant = Addition.NONE;
+
+  /** @param part the field, class or enum constant, for messages */
+  record Addition(int version, Object part) {
+    static final Addition NONE = new Addition(0, "nothing");
+
+    private Addition orNewer(int since, Object other) {
+      return since > version ? new Addition(since, other) : this;
+    }
+
+    @Override
+    public String toString() {
+      return part + ", which has @Since(" + version + ")";
+    }
+  }
+
+  /**
+   * @param version fields above this version are noted, but their contents aren't
+   * @throws IllegalArgumentException if the value is nested too deeply, or has a cycle
+   */
+  Additions(Object value, int version, int depthMax) {
+    this.version = version;
+    this.depthMax = depthMax;
+    visit(value, 0);
+  }
+
+  /** Returns the newest addition that the value uses. A field is unused while it is null, 0, false or empty. */
+  Addition newest() {
+    return newest;
+  }
+
+  /** Returns the newest enum constant or subtype. Unlike a field, these can't be left out of an encoding. */
+  Addition newestVariant() {
+    return newestVariant;
+  }
+
+  /** Returns the highest version of a field up to the limit, or 0. */
+  int versionOfFields(int limit) {
+    return Objects.requireNonNullElse(fields.floor(limit), 0);
+  }
+
+  private void visit(@Nullable Object value, int depth) {
+    if (value == null || Values.isScalar(value)) {
+      return;
+    } else if (value instanceof Enum<?> constant) {
+      addVariant(OF_CONSTANTS.get(constant.getDeclaringClass())[constant.ordinal()], constant);
+      return;
+    } else if (depth > depthMax) {
+      throw new IllegalArgumentException("a value has more than " + depthMax + " levels");
+    }
+    addVariant(since(value.getClass()), value.getClass());
+    if (value instanceof Map<?, ?> map) {
+      visit(map.keySet(), depth);
+      visit(map.values(), depth);
+    } else if (value instanceof Collection
+        || value instanceof Optional
+        || value instanceof Object[]) {
+      for (Object element : Values.elements(value)) {
+        visit(element, depth + 1);
+      }
+    } else {
+      visitFields(value, depth);
+    }
+  }
+
+  private void visitFields(Object value, int depth) {
+    for (StoredField field : StoredField.of(value.getClass())) {
+      Object part = field.read(value);
+      if (field.since() > 0 && !field.isDefault(part)) {
+        newest = newest.orNewer(field.since(), field);
+        fields.add(field.since());
+      } else if (field.since() > 0 && !(value instanceof Record)) {
+        fields.add(field.since());
+      }
+      if (field.since() <= version) {
+        visit(part, depth + 1);
+      }
+    }
+  }
+
+  private void addVariant(int since, Object variant) {
+    newest = newest.orNewer(since, variant);
+    newestVariant = newestVariant.orNewer(since, variant);
+  }
+
+  static int since(AnnotatedElement element) {
+    Since since = element.getAnnotation(Since.class);
+    return since == null ? 0 : since.value();
+  }
+
+  private static int since(Enum<?> constant) {
+    try {
+      return since(constant.getDeclaringClass().getField(constant.name()));
+    } catch (NoSuchFieldException e) {
+      throw new AssertionError("each constant has a field", e);
+    }
+  }
+}

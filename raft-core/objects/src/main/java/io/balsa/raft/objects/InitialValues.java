@@ -1,0 +1,63 @@
+package io.balsa.raft.objects;
+
+import java.lang.reflect.Constructor;
+import java.lang.reflect.RecordComponent;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Gives the new fields of a state the values that they have in a new object. Doesn't look into collections. */
+final class InitialValues {
+  private InitialValues() {}
+
+  /**
+   * Returns the state with the initial values of all fields above the version.
+   *
+   * @param saved a decoded state, which may be changed
+   * @param initial a copy of the initial state, whose parts the result takes over
+   */
+  static Object fill(Object saved, Object initial, int version) {
+    if (saved.getClass() != initial.getClass()) {
+      return saved;
+    }
+    Map<String, @Nullable Object> parts = new HashMap<>();
+    boolean isChanged = false;
+    try {
+      for (StoredField field : StoredField.of(saved.getClass())) {
+        Object part = field.read(saved);
+        Object first = field.read(initial);
+        Object filled = part;
+        if (field.since() > version) {
+          filled = first;
+        } else if (part != null && first != null) {
+          filled = fill(part, first, version);
+        }
+        isChanged |= filled != part;
+        parts.put(field.field().getName(), filled);
+        if (filled != part && !(saved instanceof Record)) {
+          field.field().set(saved, filled);
+        }
+      }
+      return isChanged && saved instanceof Record ? newRecord(saved.getClass(), parts) : saved;
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalArgumentException(
+          saved.getClass().getName()
+              + " refuses the initial values of its new fields: "
+              + Objects.requireNonNullElse(e.getCause(), e),
+          e);
+    }
+  }
+
+  private static Object newRecord(Class<?> type, Map<String, @Nullable Object> parts)
+      throws ReflectiveOperationException {
+    List<RecordComponent> components = List.of(type.getRecordComponents());
+    Constructor<?> canonical =
+        type.getDeclaredConstructor(
+            components.stream().map(RecordComponent::getType).toArray(Class<?>[]::new));
+    canonical.setAccessible(true);
+    return canonical.newInstance(
+        components.stream().map(each -> parts.get(each.getName())).toArray());
+  }
+}

@@ -1,0 +1,184 @@
+package io.balsa.raft.objects;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.EnumValueDescriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.spi.Digests;
+import java.lang.reflect.Array;
+import java.lang.reflect.Type;
+import java.net.URI;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.temporal.TemporalAccessor;
+import java.time.temporal.TemporalAmount;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.Currency;
+import java.util.Date;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.Queue;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Computes canonical digests of one declared type's values, as of a finalized version. Immutable.
+ *
+ * <p>A difference stops a replica, so the digest omits all that may differ between correct ones: the order of sets, maps and
+ * fields, the classes of collections, the names of classes outside of sealed types, fields that have their default or aren't
+ * finalized, and opaque values without a stable text. Releases of Balsa compare these digests, so they must never change.
+ */
+final class ValueDigest {
+  private static final long NULL = 1;
+  private static final long OPAQUE = 2;
+
+  /** The opaque types whose {@code toString} is the same in all processes. */
+  private static final List<Class<?>> PRINTABLE =
+      List.of(
+          Number.class,
+          Character.class,
+          CharSequence.class,
+          TemporalAccessor.class,
+          TemporalAmount.class,
+          ZoneId.class,
+          UUID.class,
+          URI.class,
+          BitSet.class,
+          Currency.class,
+          OptionalInt.class,
+          OptionalLong.class);
+
+  private final int version;
+  private final TypeGraph types;
+
+  ValueDigest(Type type, int version) {
+    this.version = version;
+    this.types = new TypeGraph(List.of(type), version);
+  }
+
+  /** @throws IllegalArgumentException if the value is nested too deeply, or has a cycle */
+  long of(@Nullable Object value) {
+    return of(value, 0);
+  }
+
+  /** Uses {@link String#hashCode}, which the language specifies and each string caches. */
+  static long ofText(String text) {
+    return Digests.combine(text.length(), text.hashCode());
+  }
+
+  private long of(@Nullable Object value, int depth) {
+    if (value == null) {
+      return NULL;
+    } else if (value instanceof String text) {
+      return ofText(text);
+    } else if (value instanceof Long
+        || value instanceof Integer
+        || value instanceof Short
+        || value instanceof Byte) {
+      return Digests.combine(0, ((Number) value).longValue());
+    } else if (value instanceof Boolean flag) {
+      return ofText(flag.toString());
+    } else if (value instanceof Enum<?> constant) {
+      return ofText(constant.name());
+    } else if (depth > Values.DEPTH_MAX) {
+      throw new IllegalArgumentException("a value has more than " + Values.DEPTH_MAX + " levels");
+    } else if (value instanceof Optional<?> optional) {
+      return of(optional.orElse(null), depth + 1);
+    } else if (value instanceof Record) {
+      return ofFields(value, depth + 1);
+    } else if (value instanceof Map<?, ?> map) {
+      long sum = 0;
+      for (Map.Entry<?, ?> entry : map.entrySet()) {
+        sum += Digests.combine(of(entry.getKey(), depth + 1), of(entry.getValue(), depth + 1));
+      }
+      return sum;
+    } else if (value instanceof Collection<?> all) {
+      return ofElements(all, all instanceof List || all instanceof Deque, depth + 1);
+    }
+    return StoredField.isOpaque(value.getClass())
+        ? ofOpaque(value, depth + 1)
+        : ofFields(value, depth + 1);
+  }
+
+  private long ofElements(Collection<?> all, boolean isOrdered, int depth) {
+    long digest = 0;
+    int position = 0;
+    for (Object element : all) {
+      digest += Digests.combine(isOrdered ? position++ : 0, of(element, depth));
+    }
+    return digest;
+  }
+
+  private long ofFields(Object value, int depth) {
+    long sum = types.isAlternative(value) ? ofText(value.getClass().getSimpleName()) : 0;
+    for (StoredField field : StoredField.of(value.getClass())) {
+      sum += ofField(field, field.read(value), depth);
+    }
+    return sum;
+  }
+
+  private long ofField(StoredField field, @Nullable Object part, int depth) {
+    if (field.since() > version || field.isDefault(part)) {
+      return 0;
+    }
+    // Loading turns a view such as HashMap.values() into a list, and any queue into a deque.
+    Class<?> declared = field.field().getType();
+    long digest =
+        (declared == Collection.class || declared == Queue.class)
+                && part instanceof Collection<?> all
+            ? ofElements(all, declared == Queue.class, depth + 1)
+            : of(part, depth);
+    return Digests.combine(ofText(field.name()), digest);
+  }
+
+  private long ofOpaque(Object value, int depth) {
+    if (value instanceof Double || value instanceof Float) {
+      return Digests.combine(1, Double.doubleToLongBits(((Number) value).doubleValue()));
+    } else if (value instanceof Instant time) {
+      return Digests.combine(time.getEpochSecond(), time.getNano());
+    } else if (value instanceof Date date) {
+      return of(date.getTime(), depth);
+    } else if (value instanceof Bytes bytes) {
+      return Digests.of(bytes);
+    } else if (value instanceof byte[] bytes) {
+      return Digests.of(Bytes.wrap(bytes));
+    } else if (value instanceof Message message) {
+      return ofMessage(message, depth);
+    } else if (value.getClass().isArray()) {
+      long sum = 0;
+      for (int i = 0; i < Array.getLength(value); i++) {
+        sum += Digests.combine(i, of(Array.get(value, i), depth));
+      }
+      return sum;
+    }
+    return PRINTABLE.stream().anyMatch(type -> type.isInstance(value))
+        ? ofText(value.toString())
+        : OPAQUE;
+  }
+
+  private long ofMessage(Message message, int depth) {
+    long sum = 0;
+    for (Map.Entry<FieldDescriptor, Object> field : message.getAllFields().entrySet()) {
+      List<?> parts =
+          field.getValue() instanceof List<?> repeated ? repeated : List.of(field.getValue());
+      List<Object> plain = parts.stream().map(ValueDigest::withoutProtobufTypes).toList();
+      sum +=
+          Digests.combine(
+              field.getKey().getNumber(), ofElements(plain, !field.getKey().isMapField(), depth));
+    }
+    return sum;
+  }
+
+  private static Object withoutProtobufTypes(Object part) {
+    if (part instanceof ByteString bytes) {
+      return Digests.of(Envelopes.bytes(bytes));
+    }
+    return part instanceof EnumValueDescriptor constant ? constant.getNumber() : part;
+  }
+}
