@@ -7,6 +7,7 @@ import io.balsa.examples.bench.kv.KvCommand;
 import io.balsa.examples.bench.kv.SizeCommand;
 import io.balsa.examples.bench.publish.PublishCommand;
 import io.balsa.examples.bench.raft.RaftCommand;
+import io.balsa.examples.bench.rebalance.RebalanceCommand;
 import io.balsa.examples.bench.sites.SitesCommand;
 import io.balsa.kv.testkit.command.Commands;
 import picocli.CommandLine.Command;
@@ -33,6 +34,7 @@ import picocli.CommandLine.HelpCommand;
       SizeCommand.class,
       SitesCommand.class,
       BackupCommand.class,
+      RebalanceCommand.class,
       PublishCommand.class,
       HelpCommand.class
     },

@@ -21,7 +21,7 @@ class BenchProcessIT {
   @TempDir Path temporary;
 
   @ParameterizedTest
-  @ValueSource(strings = {"raft", "kv", "fresh", "failover", "size", "backup"})
+  @ValueSource(strings = {"raft", "kv", "fresh", "failover", "size", "backup", "rebalance"})
   void helpExplainsFigures(String command) {
     StringWriter help = new StringWriter();
 
