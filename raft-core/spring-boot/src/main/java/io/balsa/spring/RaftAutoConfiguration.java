@@ -56,9 +56,9 @@ public class RaftAutoConfiguration {
 
   @Bean
   @Order(Ordered.HIGHEST_PRECEDENCE)
-  RaftServerCustomizer raftServerDefaults(RaftProperties properties, RaftHealth health) {
+  RaftServerCustomizer raftServerDefaults(RaftProperties properties) {
     return server ->
-        server.timeout(properties.timeout()).group(JOBS, JobLeases.hosting()).onOpen(health::watch);
+        server.timeout(properties.timeout()).group(JOBS, JobLeases.hosting());
   }
 
   @Bean

@@ -10,29 +10,15 @@ import java.util.function.Consumer;
 
 /** The health of a server, independent of the version of Spring Boot. Thread-safe; no method blocks. */
 final class RaftHealth {
-  /** The first failure of the server or of a replica, which only a restart ends. */
+  /** The failure of the server, which only a restart ends. */
   private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
 
-  /** The first replica that needs another version of the application. A restart would only interrupt the other groups. */
-  private final CompletableFuture<Throwable> outdated = new CompletableFuture<>();
+  
 
   /** @param status {@code UP}, {@code OUT_OF_SERVICE} while the server isn't ready, or {@code DOWN} after a failure */
-  record Report(String status, Map<String, String> details) {}
+  record Report(String status, Map<String, Object> details) {}
 
-  /** Ignores damage, because the server repairs such a replica while it runs. */
-  void watch(String group, RaftNode<?> replica) {
-    replica.onFailure(
-        cause -> {
-          if (DataCorruptionException.findIn(cause).isEmpty()) {
-            (cause.getCause() instanceof InvalidConfigException ? outdated : failure)
-                .complete(
-                    new IllegalStateException(
-                        "the replica of " + group + " has stopped: " + cause.getMessage(), cause));
-          }
-        });
-  }
-
-  /** Also watches the server itself. Calls the listener at the first failure, even if that is in the past. */
+  /** Calls the listener when the server fails, even in the past. A stopped replica doesn't count, because a restart would interrupt all groups. */
   void onFailure(RaftServer server, Consumer<Throwable> listener) {
     var unused =
         server.stopped().handle((closed, cause) -> cause != null && failure.complete(cause));
@@ -40,13 +26,9 @@ final class RaftHealth {
   }
 
   Report check(RaftServer server) {
-    CompletableFuture<Throwable> worst = failure.isDone() ? failure : outdated;
-    if (worst.isDone()) {
-      return new Report("DOWN", Map.of("error", String.valueOf(worst.join().getMessage())));
-    }
-    return server
-        .whyNotReady()
-        .map(reason -> new Report("OUT_OF_SERVICE", Map.of("reason", reason)))
-        .orElse(new Report("UP", Map.of()));
+    if (failure.isDone()) { return new Report("DOWN", Map.of("error", String.valueOf(failure.join().getMessage()))); }
+Map<String, String> groups = server.unhealthyGroups();
+return server.whyNotReady().map(reason -> new Report("OUT_OF_SERVICE", Map.of("reason", reason, "unhealthyGroups", groups)))
+  .orElse(new Report("UP", Map.of("unhealthyGroups", groups)));
   }
 }

@@ -1,5 +1,8 @@
 package io.balsa.spring;
 
+import io.balsa.raft.server.RaftService;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.ApplicationRunner;
 import io.balsa.raft.server.RaftMeters;
 import io.balsa.raft.server.RaftServer;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -9,7 +12,7 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.context.annotation.Bean;
 
-/** Registers the metrics {@code balsa.raft.*} of each replica. */
+/** Registers the metrics {@code balsa.raft.*} of the server and of each replica. */
 @AutoConfiguration(after = RaftAutoConfiguration.class)
 @ConditionalOnClass(MeterBinder.class)
 public class RaftMetricsAutoConfiguration {
@@ -19,7 +22,12 @@ public class RaftMetricsAutoConfiguration {
     return new ReplicaMeters();
   }
 
-  /** Has a registry of its own, because replicas can open before the application's registry exists. */
+  @Bean
+ApplicationRunner raftServerMetrics(ObjectProvider<RaftService> service, ReplicaMeters replicas) {
+  return arguments -> { if (service.getIfUnique() instanceof RaftServer server) { RaftMeters.of(server).bindTo(replicas.meters); } };
+}
+
+/** Has a registry of its own, because replicas can open before the application's registry exists. */
   static final class ReplicaMeters implements MeterBinder, RaftServerCustomizer {
     private final CompositeMeterRegistry meters = new CompositeMeterRegistry();
 

@@ -31,6 +31,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param forkedFrom the endpoints of the original, if the directories are copies that become a separate cluster
  * @param forkName the name of that cluster: the same on all copies, and a new one for each fork
  * @param replicas the number of voters in each group of a new cluster
+ * @param zone the zone of this host. The replicas of each group are spread over the zones
  * @param administrators the common names of the certificates that may change the cluster, or * for every client
  * @param timeout how long commands and queries are retried
  * @param lockTtl how long the locks and roles of a silent process remain taken
@@ -48,7 +49,7 @@ public record RaftProperties(
     @DefaultValue("") String movedFrom,
     @DefaultValue("") String forkedFrom,
     @DefaultValue("") String forkName,
-    @DefaultValue("3") int replicas,
+    @DefaultValue("3") int replicas, @DefaultValue("") String zone,
     @DefaultValue List<String> administrators,
     @DefaultValue("30s") Duration timeout,
     @DefaultValue("15s") Duration lockTtl,
@@ -86,7 +87,7 @@ public record RaftProperties(
     if (!forkedFrom.isEmpty()) {
       server.forkedFrom(forkedFrom, forkName);
     }
-    return server.replicas(replicas).allowAdministration(this::isAdministrator);
+    return server.replicas(replicas).zone(zone).allowAdministration(this::isAdministrator);
   }
 
   private RaftServer.Builder host() {

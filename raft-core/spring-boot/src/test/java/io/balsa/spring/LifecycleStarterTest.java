@@ -48,7 +48,7 @@ import org.springframework.integration.support.locks.LockRegistry;
 @Timeout(120)
 @Tag("slow")
 final class LifecycleStarterTest {
-  private static final Bytes NEWER = Bytes.utf8("a command of a newer version");
+  
 
   private final Map<String, Object> properties = new HashMap<>();
   private final CompletableFuture<Void> entered = new CompletableFuture<>();
@@ -65,9 +65,7 @@ final class LifecycleStarterTest {
   private static final class FailingMachine implements StateMachine<Bytes> {
     @Override
     public Bytes apply(EntryId id, Bytes command) {
-      throw command.equals(NEWER)
-          ? new InvalidConfigException("upgrade this host")
-          : new IllegalStateException("expected by the test");
+      throw new IllegalStateException("expected by the test");
     }
 
     @Override
@@ -80,59 +78,22 @@ final class LifecycleStarterTest {
   }
 
   @Test
-  void replicaThatFailsDuringTheStartBreaksLiveness() throws Exception {
-    CompletableFuture<Throwable> failure = new CompletableFuture<>();
-    RaftServerCustomizer failing =
-        server ->
-            server
-                .group("own", path -> new FailingMachine())
-                .onOpen((group, node) -> node.onFailure(failure::complete));
-    ApplicationListener<ApplicationEvent> failEarly =
-        event -> {
-          if (event instanceof ContextRefreshedEvent refreshed) {
-            var unused =
-                refreshed
-                    .getApplicationContext()
-                    .getBean(RaftService.class)
-                    .group("own")
-                    .propose(Bytes.ofLong(1));
-            assertThat(failure.join()).hasRootCauseMessage("expected by the test");
-          }
-        };
-    try (var context = start(failEarly, failing)) {
-      var availability = context.getBean(ApplicationAvailability.class);
-      await(() -> availability.getLivenessState() == LivenessState.BROKEN);
-      RaftHealth.Report health =
-          context.getBean(RaftHealth.class).check(context.getBean(RaftServer.class));
-      assertThat(health.toString()).contains("DOWN", "the replica of own has stopped");
-    }
-  }
+  void failedGroupIsReportedWhileTheServerStaysUp() throws Exception {
+RaftServerCustomizer failing = server -> server.group("own", path -> new FailingMachine());
+try (var context = start(event -> {}, failing)) {
+  RaftServer server = context.getBean(RaftServer.class);
+  await(() -> server.unhealthyGroups().isEmpty());
+  var unused = server.group("own").propose(Bytes.ofLong(1));
+  await(() -> server.unhealthyGroups().containsKey("own"));
 
-  @Test
-  void outdatedReplicaDoesNotBreakLivenessButALaterFailureDoes() throws Exception {
-    RaftServerCustomizer groups =
-        server ->
-            server
-                .group("old", path -> new FailingMachine())
-                .group("own", path -> new FailingMachine());
-    try (var context = start(event -> {}, groups)) {
-      RaftServer server = context.getBean(RaftServer.class);
-      RaftHealth health = context.getBean(RaftHealth.class);
-      var unused = server.group("old").propose(NEWER);
-      await(() -> health.check(server).status().equals("DOWN"));
-      assertThat(health.check(server).toString()).contains("upgrade this host");
+  RaftHealth.Report health = context.getBean(RaftHealth.class).check(server);
+  assertThat(health.status()).isEqualTo("UP");
+  assertThat(health.details().toString()).contains("its replica of own has stopped");
+  assertThat(context.getBean(ApplicationAvailability.class).getLivenessState()).isEqualTo(LivenessState.CORRECT);
+}
+}
 
-      var unusedToo = server.group("own").propose(Bytes.ofLong(1));
-      var availability = context.getBean(ApplicationAvailability.class);
-      await(() -> availability.getLivenessState() == LivenessState.BROKEN);
-      assertThat(availability.getLastChangeEvent(LivenessState.class))
-          .asString()
-          .contains("the replica of own has stopped");
-    }
-  }
-
-  @Test
-  void temporaryServerLeavesNothingBehind() {
+@Test void temporaryServerLeavesNothingBehind() {
     CompletableFuture<Path> state = new CompletableFuture<>();
     RaftServerCustomizer own =
         server ->

@@ -46,8 +46,16 @@ class AdminCommandTest {
       assertThat(json(0).getAsJsonArray("groups").get(2).toString())
           .isEqualTo(
               "{'name':'own','places':['n1'],'ready':['n1'],'leader':'n1','deletedAt':null,"
-                  .concat("'versions':{'finalized':0,'members':{}}}")
+                  .concat("'versions':{'finalized':0,'members':{}},")
+                  .concat("'pinnedLeader':null,'health':'HEALTHY','problems':[]}")
                   .replace('\'', '"'));
+      run(0, "SEEDS transfer-leadership own n1");
+      run(0, "SEEDS drain n1");
+      assertThat(json(0).toString()).contains("\"isDrained\":true", "\"pinnedLeader\":\"n1\"");
+      run(0, "SEEDS unpin-leader own");
+      run(0, "SEEDS undrain n1");
+      assertThat(run(0, "SEEDS snapshot own")).contains("done");
+      assertThat(run(0, "SEEDS status")).doesNotContain("drained", "pinned");
       assertThat(run(1, "SEEDS release-name own")).contains("no deleted group");
       assertThat(run(1, "SEEDS remove-host n9")).contains("Nothing was changed");
     }

@@ -24,7 +24,13 @@ public final class AdminCommand {
         bootstrap                   makes a cluster of new hosts; only at the installation
         add-host NAME HOST:PORT     adds a host, or changes its endpoint
         remove-host NAME            moves its replicas to other hosts, and removes it
-        set-replicas COUNT          sets the number of voters in each group
+        replace-host OLD NEW HOST:PORT
+                                    removes a host and adds another, which may have its endpoint
+        drain NAME                  moves all leaderships away from a host; also: undrain
+        transfer-leadership GROUP NAME
+                                    lets this host lead the group, until unpin-leader GROUP
+        snapshot GROUP              waits until each replica has taken a snapshot
+        set-replicas [GROUP] COUNT  sets the number of voters in each group, or in one (0: as in the others)
         create-group NAME           also: delete-group
         undelete-group NAME [TIME]  brings back the last deleted group, or the one that existed at this time
         restore-group NAME [TIME [TIMELINE]]
@@ -40,7 +46,8 @@ public final class AdminCommand {
         --cert=FILE --key=FILE --cacert=FILE   connects with TLS; PEM files
         --verbose                   logs to standard error
 
-      Exit code: 0 done, 1 refused or not finished, 2 wrong usage, 3 the status isn't ready.
+      Exit code: 0 done, 1 refused or not finished, 2 wrong usage, 3 the status isn't ready,
+      4 it is ready, but a group has failed.
       """;
 
   private AdminCommand() {}
@@ -114,13 +121,23 @@ public final class AdminCommand {
       case "status/0" -> {
         ClusterStatus status = admin.status();
         out.println(isJson ? status.toJson() : status.toString());
-        return status.isReady() ? 0 : 3;
+        if (!status.isReady()) {
+          return 3;
+        }
+        return status.problems().isEmpty() ? 0 : 4;
       }
       case "await-ready/0" -> admin.awaitReady(client.timeout());
       case "bootstrap/0" -> admin.bootstrap();
       case "add-host/2" -> admin.addHost(args.get(0), args.get(1));
       case "remove-host/1" -> admin.removeHost(args.get(0));
       case "set-replicas/1" -> admin.setReplicas(Integer.parseInt(args.get(0)));
+      case "set-replicas/2" -> admin.setReplicas(args.get(0), Integer.parseInt(args.get(1)));
+      case "replace-host/3" -> admin.replaceHost(args.get(0), args.get(1), args.get(2));
+      case "drain/1" -> admin.drain(args.get(0));
+      case "undrain/1" -> admin.undrain(args.get(0));
+      case "transfer-leadership/2" -> admin.transferLeadership(args.get(0), args.get(1));
+      case "unpin-leader/1" -> admin.unpinLeader(args.get(0));
+      case "snapshot/1" -> admin.snapshot(args.get(0));
       case "create-group/1" -> admin.createGroup(args.get(0));
       case "delete-group/1" -> admin.deleteGroup(args.get(0));
       case "undelete-group/1" -> admin.undeleteGroup(args.get(0));
@@ -141,9 +158,11 @@ public final class AdminCommand {
               "there is no command " + command + " with " + args.size() + " arguments");
     }
     out.println(
-        command.equals("await-ready")
-            ? "ready"
-            : "accepted; run await-ready to see it finish, and before you stop a host");
+        switch (command) {
+          case "await-ready" -> "ready";
+          case "snapshot" -> "done";
+          default -> "accepted; run await-ready to see it finish, and before you stop a host";
+        });
     return 0;
   }
 

@@ -10,166 +10,315 @@ import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/**
- * The hosts and groups of a cluster. {@link #toString} formats them as tables.
- *
- * @param cluster the {@linkplain HostIdentity#cluster id of the cluster}; 0 if no host of a cluster has answered
- * @param replicas the wanted number of voters in each group
- * @param pending what keeps the cluster from being ready, in sentences for operators
- */
-public record ClusterStatus(
-    long cluster, int replicas, List<Host> hosts, List<Group> groups, List<String> pending) {
-  /** A host as the metadata records it, and whether it has answered. */
-  public record Host(
-      String name, String endpoint, boolean answers, boolean isWitness, boolean isLeaving) {}
+/** The hosts and groups of a cluster at one moment. {@link #toString} formats them as tables. Immutable. */
+public final class ClusterStatus {
+  private final long cluster;
+  private final int replicas;
+  private final List<Host> hosts;
+  private final List<Group> groups;
+  private final List<String> pending;
 
-  /**
-   * A group, which may be deleted while its data is still kept.
-   *
-   * @param places the hosts of its wanted voters, beginning with the preferred leader
-   * @param ready the hosts whose replicas have caught up. All hosts have one of the metadata
-   * @param deletedAt the time of the deletion, which {@link RaftAdmin#undeleteGroup(String, Instant)} accepts
-   * @param versions the version of the group, and those of its replicas; see {@link RaftAdmin#finalizeUpgrade}
-   */
-  public record Group(
-      String name,
-      List<String> places,
-      List<String> ready,
-      Optional<String> leader,
-      Optional<Instant> deletedAt,
-      Versions versions) {
-    public boolean isDeleted() {
-      return deletedAt.isPresent();
+  /** Whether a group serves. Later releases may add constants. */
+  public enum Health {
+    /** It has a leader, and the replicas at all its places have caught up. */
+    HEALTHY,
+    /** It serves, but a replica is silent, has stopped, or is still being filled. */
+    DEGRADED,
+    /** It has no leader that answers, or is deleted. */
+    UNAVAILABLE,
+    /** Its state machine has stopped on so many hosts that the others are no majority. */
+    FAILED
+  }
+
+  /** A host as the metadata records it, and whether it has answered. */
+  public static final class Host {
+    private final String name;
+    private final String endpoint;
+    private final Optional<String> zone;
+    private final boolean answers;
+    private final boolean isWitness;
+    private final boolean isLeaving;
+    private final boolean isDrained;
+
+    private Host(ClusterView view, HostRecord host) {
+      name = host.getName();
+      endpoint = host.getEndpoint();
+      zone = nonEmpty(host.getZone());
+      answers = view.reports().containsKey(name);
+      isWitness = host.getWitness();
+      isLeaving = host.getLeaving();
+      isDrained = host.getDrained();
+    }
+
+    public String name() {
+      return name;
+    }
+
+    public String endpoint() {
+      return endpoint;
+    }
+
+    /** See {@link RaftServer.Builder#zone}. */
+    public Optional<String> zone() {
+      return zone;
+    }
+
+    public boolean answers() {
+      return answers;
+    }
+
+    public boolean isWitness() {
+      return isWitness;
+    }
+
+    public boolean isLeaving() {
+      return isLeaving;
+    }
+
+    /** See {@link RaftAdmin#drain}. */
+    public boolean isDrained() {
+      return isDrained;
+    }
+
+    private List<String> toRow() {
+      String state =
+          (answers ? "up" : "silent")
+              + (isWitness ? ", witness" : "")
+              + (isLeaving ? ", leaving" : "")
+              + (isDrained ? ", drained" : "");
+      return List.of(name, endpoint, state, zone.orElse("-"));
+    }
+
+    private JsonObject toJson() {
+      return new JsonObject()
+          .put("name", name)
+          .put("endpoint", endpoint)
+          .put("zone", zone)
+          .put("answers", answers)
+          .put("isWitness", isWitness)
+          .put("isLeaving", isLeaving)
+          .put("isDrained", isDrained);
+    }
+
+    @Override
+    public String toString() {
+      return String.join(" ", toRow());
     }
   }
 
-  static ClusterStatus of(ClusterView view) {
+  /** A group, which may be deleted while its data is still kept. */
+  public static final class Group {
+    private final String name;
+    private final List<String> places;
+    private final List<String> ready;
+    private final Optional<String> leader;
+    private final Optional<String> pinnedLeader;
+    private final Optional<Instant> deletedAt;
+    private final Versions versions;
+    private final List<String> problems;
+    private final Health health;
+
+    private Group(ClusterView view, Metadata metadata, GroupRecord group) {
+      name = group.getName();
+      places = List.copyOf(group.getPlacesList());
+      ready = view.readyHosts(group.getId());
+      leader = view.leader(group.getId()).map(Copy::host);
+      pinnedLeader = nonEmpty(group.getPinnedLeader());
+      deletedAt =
+          group.getState() == GroupRecord.State.DELETED
+              ? Optional.of(Instant.ofEpochMilli(group.getDeletedMillis()))
+              : Optional.empty();
+      versions = view.membership(group.getId()).versions();
+      problems = view.problemsOf(metadata, group);
+      health = healthOf(view, group);
+    }
+
+    private static Health healthOf(ClusterView view, GroupRecord group) {
+      if (view.hasFailed(group)) {
+        return Health.FAILED;
+      } else if (group.getState() != GroupRecord.State.LIVE
+          || view.leader(group.getId()).isEmpty()) {
+        return Health.UNAVAILABLE;
+      }
+      return view.readyHosts(group.getId()).containsAll(group.getPlacesList())
+          ? Health.HEALTHY
+          : Health.DEGRADED;
+    }
+
+    public String name() {
+      return name;
+    }
+
+    /** Returns the hosts of the wanted voters, beginning with the preferred leader. */
+    public List<String> places() {
+      return places;
+    }
+
+    /** Returns the hosts whose replicas have caught up. All hosts have one of the metadata. */
+    public List<String> ready() {
+      return ready;
+    }
+
+    public Optional<String> leader() {
+      return leader;
+    }
+
+    /** Returns the host that {@link RaftAdmin#transferLeadership} has chosen. */
+    public Optional<String> pinnedLeader() {
+      return pinnedLeader;
+    }
+
+    /** Returns the time of the deletion, which {@link RaftAdmin#undeleteGroup(String, Instant)} accepts. */
+    public Optional<Instant> deletedAt() {
+      return deletedAt;
+    }
+
+    /** Returns the version of the group, and those of its replicas; see {@link RaftAdmin#finalizeUpgrade}. */
+    public Versions versions() {
+      return versions;
+    }
+
+    /** Returns what is wrong or unfinished in this group, in sentences for operators. */
+    public List<String> problems() {
+      return problems;
+    }
+
+    public Health health() {
+      return health;
+    }
+
+    public boolean isDeleted() {
+      return deletedAt.isPresent();
+    }
+
+    private List<String> toRow() {
+      return List.of(
+          name,
+          deletedAt.map(time -> "(deleted " + time + ")").or(this::leader).orElse("-")
+              + pinnedLeader.map(host -> " (pinned to " + host + ")").orElse(""),
+          String.join(",", places),
+          String.join(",", ready),
+          versions.finalized()
+              + (versions.isUpgrading() ? ", upgrading: " + versions.members() : ""),
+          isDeleted() ? "-" : health.name().toLowerCase(Locale.ROOT));
+    }
+
+    private JsonObject toJson() {
+      JsonObject members = new JsonObject();
+      versions.members().forEach((member, version) -> members.put(member.value(), version));
+      return new JsonObject()
+          .put("name", name)
+          .put("places", places)
+          .put("ready", ready)
+          .put("leader", leader)
+          .put("deletedAt", deletedAt)
+          .put(
+              "versions",
+              new JsonObject().put("finalized", versions.finalized()).put("members", members))
+          .put("pinnedLeader", pinnedLeader)
+          .put("health", health)
+          .put("problems", problems);
+    }
+
+    @Override
+    public String toString() {
+      return String.join(" ", toRow());
+    }
+  }
+
+  ClusterStatus(ClusterView view) {
     Metadata metadata = view.metadata();
-    return new ClusterStatus(
-        view.cluster(),
-        metadata.replicas(),
-        metadata.hosts().values().stream().map(host -> hostOf(view, host)).toList(),
-        metadata.unpurged().stream().map(group -> groupOf(view, group)).toList(),
-        view.pending());
+    cluster = view.cluster();
+    replicas = metadata.replicas();
+    hosts = metadata.hosts().values().stream().map(host -> new Host(view, host)).toList();
+    groups = metadata.unpurged().stream().map(group -> new Group(view, metadata, group)).toList();
+    pending = List.copyOf(view.pending());
   }
 
-  private static Host hostOf(ClusterView view, HostRecord host) {
-    boolean answers = view.reports().containsKey(host.getName());
-    return new Host(
-        host.getName(), host.getEndpoint(), answers, host.getWitness(), host.getLeaving());
+  private static Optional<String> nonEmpty(String text) {
+    return text.isEmpty() ? Optional.empty() : Optional.of(text);
   }
 
-  private static Group groupOf(ClusterView view, GroupRecord group) {
-    return new Group(
-        group.getName(),
-        group.getPlacesList(),
-        view.ready(group.getId()).stream().map(Copy::host).toList(),
-        view.leader(group.getId()).map(Copy::host),
-        group.getState() == GroupRecord.State.DELETED
-            ? Optional.of(Instant.ofEpochMilli(group.getDeletedMillis()))
-            : Optional.empty(),
-        view.membership(group.getId()).versions());
+  /** Returns the {@linkplain HostIdentity#cluster id of the cluster}; 0 if no host of a cluster has answered. */
+  public long cluster() {
+    return cluster;
   }
 
-  /** Returns whether all hosts have joined, and all groups have caught up at their places. */
+  /** Returns the wanted number of voters in each group that has no number of its own. */
+  public int replicas() {
+    return replicas;
+  }
+
+  public List<Host> hosts() {
+    return hosts;
+  }
+
+  /** Returns the live and the deleted groups, sorted by name. */
+  public List<Group> groups() {
+    return groups;
+  }
+
+  /** Returns what keeps the cluster from being ready, in sentences for operators. */
+  public List<String> pending() {
+    return pending;
+  }
+
+  /** Returns the group with this name, unless it is deleted. */
+  public Optional<Group> group(String name) {
+    return groups.stream().filter(group -> group.name.equals(name) && !group.isDeleted()).findAny();
+  }
+
+  /** Returns what is {@link #pending}, and the problems of failed groups. Empty if all is well. */
+  public List<String> problems() {
+    return Stream.concat(
+            pending.stream(), groups.stream().flatMap(group -> group.problems.stream()))
+        .distinct()
+        .toList();
+  }
+
+  /**
+   * Returns whether all hosts have joined, and all groups have caught up at their places. A {@linkplain Health#FAILED failed} group
+   * counts only if all its stopped replicas had just been started, as after a faulty upgrade.
+   */
   public boolean isReady() {
     return pending.isEmpty();
   }
 
   @Override
   public String toString() {
-    List<List<String>> hostRows = new ArrayList<>(List.of(List.of("HOST", "ENDPOINT", "STATE")));
-    for (Host host : hosts) {
-      String state =
-          (host.answers ? "up" : "silent")
-              + (host.isWitness ? ", witness" : "")
-              + (host.isLeaving ? ", leaving" : "");
-      hostRows.add(List.of(host.name, host.endpoint, state));
-    }
+    List<List<String>> hostRows =
+        new ArrayList<>(List.of(List.of("HOST", "ENDPOINT", "STATE", "ZONE")));
+    hosts.forEach(host -> hostRows.add(host.toRow()));
     List<List<String>> groupRows =
-        new ArrayList<>(List.of(List.of("GROUP", "LEADER", "PLACES", "READY", "VERSION")));
-    for (Group group : groups) {
-      groupRows.add(
-          List.of(
-              group.name,
-              group.deletedAt.map(time -> "(deleted " + time + ")").or(group::leader).orElse("-"),
-              String.join(",", group.places),
-              String.join(",", group.ready),
-              group.versions.finalized()
-                  + (group.versions.isUpgrading()
-                      ? ", upgrading: " + group.versions.members()
-                      : "")));
-    }
+        new ArrayList<>(
+            List.of(List.of("GROUP", "LEADER", "PLACES", "READY", "VERSION", "HEALTH")));
+    groups.forEach(group -> groupRows.add(group.toRow()));
     String summary =
         "cluster %s, %d replicas: %s"
             .formatted(HostIdentity.format(cluster), replicas, isReady() ? "ready" : "not ready");
     return String.join(
         "\n\n",
-        Stream.concat(Stream.of(summary), pending.stream()).collect(Collectors.joining("\n- ")),
+        Stream.concat(Stream.of(summary), problems().stream()).collect(Collectors.joining("\n- ")),
         table(hostRows),
         table(groupRows));
   }
 
-  /** Returns one line of JSON, whose names are those of these records, and {@code isReady}. The id of the cluster is a string. */
+  /** Returns one line of JSON, whose names are those of the accessors. The id of the cluster is a string. */
   String toJson() {
-    Stream<String> hostObjects =
-        hosts.stream()
-            .map(
-                host ->
-                    "{\"name\":%s,\"endpoint\":%s,\"answers\":%s,\"isWitness\":%s,\"isLeaving\":%s}"
-                        .formatted(
-                            quote(host.name),
-                            quote(host.endpoint),
-                            host.answers,
-                            host.isWitness,
-                            host.isLeaving));
-    Stream<String> groupObjects =
-        groups.stream()
-            .map(
-                group ->
-                    "{\"name\":%s,\"places\":%s,\"ready\":%s,\"leader\":%s,\"deletedAt\":%s,\"versions\":%s}"
-                        .formatted(
-                            quote(group.name),
-                            quote(group.places),
-                            quote(group.ready),
-                            group.leader.map(ClusterStatus::quote).orElse("null"),
-                            group.deletedAt.map(time -> quote(time.toString())).orElse("null"),
-                            toJson(group.versions)));
-    return "{\"cluster\":%s,\"replicas\":%s,\"isReady\":%s,\"pending\":%s,\"hosts\":%s,\"groups\":%s}"
-        .formatted(
-            quote(HostIdentity.format(cluster)),
-            replicas,
-            isReady(),
-            quote(pending),
-            hostObjects.toList(),
-            groupObjects.toList());
-  }
-
-  private static String toJson(Versions versions) {
-    return versions.members().entrySet().stream()
-        .map(member -> quote(member.getKey().value()) + ":" + member.getValue())
-        .collect(
-            Collectors.joining(
-                ",", "{\"finalized\":" + versions.finalized() + ",\"members\":{", "}}"));
-  }
-
-  private static List<String> quote(List<String> texts) {
-    return texts.stream().map(ClusterStatus::quote).toList();
-  }
-
-  private static String quote(String text) {
-    return text.chars()
-        .mapToObj(
-            c ->
-                c < ' ' || c > '~' || c == '"' || c == '\\'
-                    ? "\\u%04x".formatted(c)
-                    : Character.toString(c))
-        .collect(Collectors.joining("", "\"", "\""));
+    return new JsonObject()
+        .put("cluster", HostIdentity.format(cluster))
+        .put("replicas", replicas)
+        .put("isReady", isReady())
+        .put("pending", pending)
+        .put("hosts", hosts.stream().map(Host::toJson).toList())
+        .put("groups", groups.stream().map(Group::toJson).toList())
+        .toString();
   }
 
   private static String table(List<List<String>> rows) {

@@ -2,6 +2,7 @@ package io.balsa.raft.server;
 
 import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.NodeId;
 import io.balsa.raft.server.admin.AdminCalls;
 import io.balsa.raft.server.admin.ClusterView;
 import io.balsa.raft.server.admin.Recovery;
@@ -26,6 +27,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -74,7 +76,7 @@ public final class RaftAdmin {
 
   /** Returns the state of the cluster, even without a leader. Costs a linearizable read on each replica. */
   public ClusterStatus status() {
-    return ClusterStatus.of(calls.observe(true));
+    return new ClusterStatus(calls.observe(true));
   }
 
   /** Waits until the cluster {@linkplain ClusterStatus#isReady is ready}, for example between two restarts. Logs its progress. */
@@ -98,9 +100,107 @@ public final class RaftAdmin {
     calls.execute(AdminRequest.newBuilder().setRemoveHost(name));
   }
 
+  /**
+   * Removes a host and adds another in one step, which may take over its endpoint. The new one needs an empty directory, and
+   * gets the data from the other replicas.
+   */
+  public void replaceHost(String former, String name, String endpoint) {
+    calls.execute(
+        AdminRequest.newBuilder()
+            .setReplaceHost(
+                AdminRequest.Replace.newBuilder()
+                    .setFormer(former)
+                    .setHost(HostRecord.newBuilder().setName(name).setEndpoint(endpoint))));
+  }
+
+  /**
+   * Moves all leaderships away from a host, also pinned ones, until {@link #undrain}. It keeps its replicas, and leads a group
+   * only while no other voter can. To move the replicas too, use {@link #removeHost}.
+   */
+  public void drain(String host) {
+    setDrained(host, true);
+  }
+
+  /** Lets a drained host lead its share of the groups again. */
+  public void undrain(String host) {
+    setDrained(host, false);
+  }
+
+  private void setDrained(String host, boolean isDrained) {
+    calls.execute(
+        AdminRequest.newBuilder()
+            .setSetDrained(HostRecord.newBuilder().setName(host).setDrained(isDrained)));
+  }
+
+  /**
+   * Makes one of a group's {@linkplain ClusterStatus.Group#places places} its leader, and pins it until {@link #unpinLeader}, or until the host is
+   * removed. While the host is down, stalled or drained, another voter leads, and hands the group back afterwards.
+   */
+  public void transferLeadership(String group, String host) {
+    pinLeader(group, NodeId.of(host).value());
+  }
+
+  /** Lets the cluster choose the leader of a group again. */
+  public void unpinLeader(String group) {
+    pinLeader(group, "");
+  }
+
+  private void pinLeader(String group, String host) {
+    calls.execute(
+        AdminRequest.newBuilder()
+            .setPinLeader(GroupRecord.newBuilder().setName(group).setPinnedLeader(host)));
+  }
+
+  /**
+   * Lets each replica of a group {@linkplain io.balsa.raft.RaftNode#takeSnapshot take a snapshot} with all commands that were
+   * acknowledged before this call, and waits until all are durable. If one replica fails or is silent, the call throws an
+   * exception, but the others take theirs.
+   */
+  public void snapshot(String group) {
+    calls.execute(AdminRequest.newBuilder().setSnapshotGroup(group));
+    calls.repeat(client.timeout(), () -> missingSnapshots(calls.current().requireLive(group)));
+  }
+
+  private static String missingSnapshots(GroupRecord group) {
+    GroupRecord.SnapshotRequest request = group.getSnapshot();
+    if (!group.hasSnapshot() || !request.getFailure().isEmpty()) {
+      throw new IllegalStateException(
+          "not all replicas of %s have taken a snapshot: %s. Repeat the call"
+              .formatted(
+                  group.getName(),
+                  group.hasSnapshot() ? request.getFailure() : "the group was replaced"));
+    }
+    return request.getHostsCount() == 0
+        ? ""
+        : request.getHostsList() + " haven't finished their snapshots";
+  }
+
   /** Sets the number of voters in each group, from 1 to 9. While there are fewer hosts, each host has a replica. */
   public void setReplicas(int count) {
     calls.execute(AdminRequest.newBuilder().setSetReplicas(Metadata.checkReplicas(count)));
+  }
+
+  /** Gives one group its own number of voters, from 1 to 9. With 0, it has that of the cluster again. */
+  public void setReplicas(String group, int count) {
+    calls.execute(
+        AdminRequest.newBuilder()
+            .setSetGroupReplicas(
+                GroupRecord.newBuilder()
+                    .setName(group)
+                    .setReplicas(count == 0 ? 0 : Metadata.checkReplicas(count))));
+  }
+
+  /** Reserves a free name for the data of a host. Returns the group with this name, once the host knows a version of the metadata that has it. */
+  GroupRecord reserve(String name, String importer, LongPredicate importerKnows) {
+    calls.execute(AdminRequest.newBuilder().setCreateGroup(create(name).setImporter(importer)));
+    Metadata metadata = calls.current();
+    calls.repeat(
+        client.timeout(),
+        () ->
+            importerKnows.test(metadata.version())
+                ? ""
+                : importer + " hasn't caught up with the metadata");
+    return metadata.requireLive(name);
   }
 
   /** Creates an empty group, unless it exists. The servers need a state machine for it; see {@link RaftServer.Builder#groups}. */
@@ -144,6 +244,8 @@ public final class RaftAdmin {
    * that wasn't upgraded can't take further replicas. Begins only when the cluster is ready, the replicas of each group have the
    * same version, and so have the {@linkplain RaftServer.Builder#groups factories} of all hosts. A declared group that is in the
    * deleted state begins with its old version if it is created again later; {@link #status} then shows it as upgrading.
+   *
+   * <p>Skips a {@linkplain ClusterStatus.Health#FAILED failed} group of a ready cluster. Repeat the call when this group serves again.
    */
   public void finalizeUpgrade() {
     long start = runtime.nanoTime();
@@ -154,6 +256,9 @@ public final class RaftAdmin {
     List<String> obstacles = new ArrayList<>(view.pending());
     List<AdminRequest.Finalize> requests = new ArrayList<>();
     for (GroupRecord group : view.metadata().live()) {
+      if (view.isLeftOut(group)) {
+        continue;
+      }
       Membership members = view.membership(group.getId());
       if (members.versions().initialMax().isPresent()) {
         obstacles.add("the group " + group.getName() + " has no version yet");

@@ -14,6 +14,7 @@ import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.search.Search;
 import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
 
@@ -27,23 +28,43 @@ public final class RaftMeters implements MeterBinder {
   private static final String PREFIX = "balsa.raft.";
 
   private final RaftNode<?> node;
+  private final CompletableFuture<Void> stopped;
   private final Tags tags;
 
   /** @param group the name of the group, which becomes the value of the tag {@code group} */
   public RaftMeters(String group, RaftNode<?> node) {
     this.node = node;
+    this.stopped = node.stopped();
     this.tags = Tags.of("node", node.status().self().toString(), "group", group);
+  }
+
+  /** Returns the metrics of a whole server, which also count the replicas that can't be opened. */
+  public static MeterBinder of(RaftServer server) {
+    return registry -> {
+      Gauge unhealthy =
+          Gauge.builder(PREFIX + "unhealthy.groups", server, host -> host.unhealthyGroups().size())
+              .description(
+                  "Groups whose replicas on this host have stopped, lack a leader or haven't caught up")
+              .tag("node", server.name())
+              .register(registry);
+      var unused = server.stopped().thenRun(() -> registry.remove(unhealthy));
+    };
   }
 
   /** Registers the metrics, and removes the gauges when the node is closed. A node reports its measurements only to the latest registry. */
   @Override
   public void bindTo(MeterRegistry registry) {
-    gauge(registry, "leader", "1 if this node is the leader", s -> s.isLeader() ? 1 : 0);
+    gauge(
+        registry,
+        "leader",
+        "1 if this node is the leader",
+        s -> s.isLeader() && isRunning() ? 1 : 0);
+    gauge(registry, "stopped", "1 if this replica has stopped", s -> isRunning() ? 0 : 1);
     gauge(
         registry,
         "has.leader",
         "1 if this node knows a leader",
-        s -> s.leader().isPresent() ? 1 : 0);
+        s -> s.leader().isPresent() && isRunning() ? 1 : 0);
     gauge(registry, "term", "The current term", NodeStatus::term);
     gauge(registry, "last.index", "The last entry of the log", NodeStatus::lastIndex);
     gauge(
@@ -70,6 +91,11 @@ public final class RaftMeters implements MeterBinder {
     node.setMetrics(new Recorder(registry, tags));
     node.beforeClose(
         () -> removeGauges(registry)); // They would hide those of the group's next replica.
+  }
+
+  /** The status of a stopped node is its last one. */
+  private boolean isRunning() {
+    return !stopped.isDone();
   }
 
   private void removeGauges(MeterRegistry registry) {

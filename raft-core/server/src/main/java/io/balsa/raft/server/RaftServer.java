@@ -16,6 +16,7 @@ import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.runtime.ThreadRuntime;
 import io.balsa.raft.server.client.ClusterClient;
 import io.balsa.raft.server.host.Host;
+import io.balsa.raft.server.host.Imports;
 import io.balsa.raft.server.host.Startup;
 import io.balsa.raft.server.locks.LockMachine;
 import io.balsa.raft.server.metadata.Metadata;
@@ -31,9 +32,11 @@ import io.balsa.raft.spi.Transport.Network;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -119,8 +122,11 @@ public final class RaftServer implements RaftService {
   }
 
   /**
-   * Returns why this host isn't ready, or empty once the cluster knows it at its endpoint, and its replicas have caught up, vote and have a leader.
+   * Returns why this host isn't ready, or empty once the cluster knows it at its endpoint, and its replicas have caught up and vote.
    * For a readiness probe. Doesn't block.
+   *
+   * <p>A replica that stops at its start, or within ten minutes after a restart, makes the host unready, which halts a faulty
+   * rolling upgrade. A later stop doesn't, nor does a group that has failed on several hosts; see {@link #unhealthyGroups}.
    */
   public Optional<String> whyNotReady() {
     if (host.stopped().isDone()) {
@@ -136,6 +142,38 @@ public final class RaftServer implements RaftService {
       return Optional.empty(); // It only acts as a client.
     }
     return host.whyNotReady();
+  }
+
+  /** Returns the groups whose replicas on this host have stopped, lack a leader or haven't caught up, with the reasons. Doesn't block. */
+  public SortedMap<String, String> unhealthyGroups() {
+    return host.unhealthyGroups();
+  }
+
+  /**
+   * Creates a group that begins with data which this host has. The other hosts copy it from here, so keep the original until
+   * the cluster is ready. All hosts need a state machine from {@link Builder#importedGroup} or {@link Builder#groups}. Blocks.
+   *
+   * <p>The call first reserves the name. If it then fails, or the process ends, the group has either all data, or doesn't serve.
+   * Repeat the call on this host, or delete the group.
+   *
+   * @param source returns a state machine of the group's kind that contains the data. It runs on the calling thread, and gets an empty
+   *     scratch directory. The server captures and closes the state machine, and the group begins with its version
+   * @return false if an earlier call on this host has imported the group, which then doesn't change
+   * @throws IllegalStateException if the group exists, and isn't this host's import; and like the methods of {@link RaftAdmin}
+   */
+  public boolean importGroup(String name, Function<Path, StateMachine<Bytes>> source) {
+    if (settings.isWitness() || GroupNames.isReserved(name) || !settings.hasMachine(name)) {
+      throw new IllegalArgumentException(
+          "this host can't import "
+              + name
+              + "; see RaftServer.Builder.importedGroup. Nothing was changed");
+    }
+    Imports imports = host.imports();
+    return imports.run(admin().reserve(name, name(), imports::knows), source);
+  }
+
+  String name() {
+    return settings.self().value();
   }
 
   /** Returns the archivers of this host's replicas by group, to monitor them; see {@link Builder#archive}. */
@@ -174,10 +212,12 @@ public final class RaftServer implements RaftService {
     private final Path directory;
     private final SortedMap<NodeId, String> seeds;
     private final SortedMap<String, Function<Path, StateMachine<Bytes>>> machines = new TreeMap<>();
+    private final Set<String> imported = new HashSet<>();
     private SortedMap<NodeId, String> wantedHosts = new TreeMap<>();
     private Relocation relocation = Relocation.NONE;
     private int replicas = 3;
     private boolean isWitness;
+    private String zone = "";
     private boolean refillsEmptyDirectory;
     private RaftConfig config = RaftConfig.DEFAULT;
     private Duration timeout = RaftClient.TIMEOUT;
@@ -217,6 +257,13 @@ public final class RaftServer implements RaftService {
           || machines.putIfAbsent(GroupNames.check(name), machine) != null) {
         throw new IllegalArgumentException("the name " + name + " is reserved or already declared");
       }
+      return this;
+    }
+
+    /** Like {@link #group}, but the cluster doesn't create the group. It begins with {@link RaftServer#importGroup}. */
+    public Builder importedGroup(String name, Function<Path, StateMachine<Bytes>> machine) {
+      group(name, machine);
+      imported.add(name);
       return this;
     }
 
@@ -295,6 +342,15 @@ public final class RaftServer implements RaftService {
      */
     public Builder refillEmptyDirectory() {
       refillsEmptyDirectory = true;
+      return this;
+    }
+
+    /**
+     * Names the zone, rack or room whose hosts may fail together. The cluster spreads the replicas of each group over the
+     * zones. By default, and with an empty name, a host is a zone of its own. A restart may change it.
+     */
+    public Builder zone(String name) {
+      zone = name;
       return this;
     }
 
@@ -429,9 +485,11 @@ public final class RaftServer implements RaftService {
           wantedHosts,
           relocation,
           machines,
+          imported,
           otherMachines,
           replicas,
           isWitness,
+          zone,
           refillsEmptyDirectory ? config.toBuilder().refillEmptyDirectory(true).build() : config,
           timeout,
           sessionTtl,

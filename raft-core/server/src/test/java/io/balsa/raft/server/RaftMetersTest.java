@@ -29,6 +29,7 @@ final class RaftMetersTest {
     try (RaftServer a = start("a", dir);
         RaftServer b = start("b", dir)) {
       a.admin().bootstrap();
+      RaftMeters.of(a).bindTo(registry);
       b.locks().acquire("x").join().close();
       a.admin().awaitReady(Duration.ofMinutes(1));
 
@@ -38,6 +39,8 @@ final class RaftMetersTest {
           .isPositive();
       assertThat(registry.get("balsa.raft.follower.lag").tag("peer", "b").gauge().value())
           .isNotNegative();
+      assertThat(registry.get("balsa.raft.stopped").gauges()).allMatch(gauge -> gauge.value() == 0);
+      assertThat(registry.get("balsa.raft.unhealthy.groups").gauge().value()).isNotNegative();
     }
     assertThat(registry.find("balsa.raft.applied.index").gauges()).isEmpty();
   }

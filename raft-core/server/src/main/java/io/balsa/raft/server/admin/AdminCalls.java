@@ -77,7 +77,8 @@ public final class AdminCalls {
   public ClusterView observe(boolean isComplete) {
     Calls.requireMayBlock();
     ClusterView view =
-        new ClusterView(new TreeMap<>(), new HashMap<>(), new TreeMap<>(), new TreeSet<>());
+        new ClusterView(
+            new TreeMap<>(), new HashMap<>(), new HashMap<>(), new TreeMap<>(), new TreeSet<>());
     Set<String> asked = new HashSet<>();
     Set<String> next = client.hosts().known();
     while (!next.isEmpty()) {
@@ -108,8 +109,7 @@ public final class AdminCalls {
                   endpoint,
                   "belongs to no cluster yet. To join one, its seeds must name a running host");
         } else {
-          view.reports().put(report.getName(), report);
-          view.endpoints().put(report.getName(), endpoint);
+          view.add(endpoint, report);
         }
       } else {
         view.problems().put(endpoint, "is starting or stopping");
@@ -124,7 +124,13 @@ public final class AdminCalls {
 
   public void execute(AdminRequest.Builder request) {
     repeatOnCurrent(
-        view -> sendToAny(view.current(), request.setVersion(view.metadata().version())));
+        view ->
+            sendToAny(
+                view.current(),
+                request
+                    .setVersion(view.metadata().version())
+                    .clearResponsiveHosts()
+                    .addAllResponsiveHosts(view.readyHosts(Metadata.GROUP))));
   }
 
   public String sendToAny(Collection<String> endpoints, AdminRequest.Builder request) {

@@ -3,9 +3,11 @@ package io.balsa.raft.server.admin;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.server.metadata.Balancer;
 import io.balsa.raft.server.metadata.GroupTags;
 import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.metadata.Placement;
+import io.balsa.raft.server.metadata.Stops;
 import io.balsa.raft.server.rpc.Protobuf;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
@@ -14,6 +16,7 @@ import io.balsa.raft.server.wire.ClusterWire.HostReport;
 import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -29,15 +32,17 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What the hosts that answer report, at about the same time. Immutable.
+ * What the hosts that answer report, at about the same time. Immutable once all reports are added.
  *
  * @param reports the reports of the hosts of the client's cluster, by name
+ * @param replicas the replicas in these reports, by group and host
  * @param endpoints the endpoint at which each of them has answered
  * @param problems why other endpoints haven't contributed
  * @param foreign those of them at which another cluster has answered last
  */
 public record ClusterView(
     SortedMap<String, HostReport> reports,
+    Map<Long, SortedMap<String, Copy>> replicas,
     Map<String, String> endpoints,
     SortedMap<String, String> problems,
     SortedSet<String> foreign) {
@@ -87,6 +92,18 @@ public record ClusterView(
     }
   }
 
+  void add(String endpoint, HostReport host) {
+    if (reports.put(host.getName(), host) != null) {
+      replicas.values().forEach(copies -> copies.remove(host.getName()));
+    }
+    endpoints.put(host.getName(), endpoint);
+    for (ReplicaReport replica : host.getReplicasList()) {
+      replicas
+          .computeIfAbsent(replica.getGroup(), group -> new TreeMap<>())
+          .put(host.getName(), new Copy(host, replica));
+    }
+  }
+
   /** Returns the newest copy of the metadata. */
   public Metadata metadata() {
     return copies(Metadata.GROUP).stream()
@@ -107,6 +124,10 @@ public record ClusterView(
     return ready(group).stream()
         .map(copy -> Objects.requireNonNull(endpoints.get(copy.host())))
         .toList();
+  }
+
+  public List<String> readyHosts(long group) {
+    return ready(group).stream().map(Copy::host).toList();
   }
 
   public List<Copy> ready(long group) {
@@ -131,13 +152,7 @@ public record ClusterView(
   }
 
   public List<Copy> copies(long group) {
-    return reports.values().stream()
-        .flatMap(
-            host ->
-                host.getReplicasList().stream()
-                    .filter(replica -> replica.getGroup() == group)
-                    .map(replica -> new Copy(host, replica)))
-        .toList();
+    return List.copyOf(replicas.getOrDefault(group, Collections.emptySortedMap()).values());
   }
 
   /** Returns the hosts that have a factory and aren't leaving, by its version. */
@@ -198,7 +213,9 @@ public record ClusterView(
     }
     metadata.hosts().values().forEach(host -> addPending(metadata, host, pending));
     pending.addAll(new AddressProblems(this).list());
-    metadata.unpurged().forEach(group -> addPending(metadata, group, pending));
+    metadata.unpurged().stream()
+        .filter(group -> !isLeftOut(group))
+        .forEach(group -> addPending(metadata, group, pending));
     for (GroupRecord group : metadata.groups().values()) {
       if (group.getState() != State.LIVE && group.getHoldersCount() > 0) {
         pending.add(
@@ -210,13 +227,32 @@ public record ClusterView(
     if (pending.isEmpty()
         && (metadata.live().stream()
                 .anyMatch(group -> !placement.repaired(group).equals(group.getPlacesList()))
-            || placement.nextBalancingStep().isPresent())) {
+            || !new Balancer(metadata, placement).nextSteps().isEmpty())) {
       pending.add("the groups aren't spread evenly yet");
     }
     if (metadata.version() > 0) {
       addConfiguredChanges(metadata, pending);
     }
     return pending;
+  }
+
+  /** Returns whether so many replicas have stopped that the group can't serve. */
+  public boolean hasFailed(GroupRecord group) {
+    return group.getState() == State.LIVE
+        && new Stops(group).hasFailed()
+        && leader(group.getId()).isEmpty();
+  }
+
+  /** Returns whether the cluster is ready without this group: waiting wouldn't help it, and no restart has caused its failure. */
+  public boolean isLeftOut(GroupRecord group) {
+    return hasFailed(group) && new Stops(group).hasFailedInService();
+  }
+
+  /** Returns the sentences about one group, also if it {@linkplain #isLeftOut is left out}. */
+  public List<String> problemsOf(Metadata metadata, GroupRecord group) {
+    List<String> sentences = new ArrayList<>();
+    addPending(metadata, group, sentences);
+    return List.copyOf(sentences);
   }
 
   /** Adds what the configurations of all hosts ask for. A rolling update can therefore wait for readiness between its restarts. */
@@ -298,6 +334,10 @@ public record ClusterView(
             + ". If it stays down for good, name it as lost in recover";
       } else if (group.getPlacesList().contains(host)) {
         return ", but no host can take its replicas. Add one, or lower the number of replicas";
+      } else if (new Stops(group).hasFailed()) {
+        return ", but keeps data of the failed group "
+            + group.getName()
+            + ". Mend or delete this group";
       }
     }
     return "";
@@ -402,7 +442,16 @@ public record ClusterView(
     // An undeletion or a recovery can bring back the place of a host that was removed meanwhile.
     List<String> removed =
         group.getPlacesList().stream().filter(host -> !metadata.hosts().containsKey(host)).toList();
-    if (!isDeleted && leader.isEmpty()) {
+    if (hasFailed(group)) {
+      pending.add(
+          "%s has failed on %s. Correct the cause and restart them, or delete the group"
+              .formatted(group.getName(), new Stops(group).hosts()));
+    }
+    if (!isDeleted && awaitsImport(group)) {
+      pending.add(
+          "%s waits for its import on %s. If that was interrupted, repeat it, or delete the group"
+              .formatted(group.getName(), group.getImporter()));
+    } else if (!isDeleted && leader.isEmpty()) {
       pending.add(group.getName() + " has no leader" + adviceOnLostVoters(copies));
     } else if (!isDeleted && !removed.isEmpty()) {
       pending.add(
@@ -422,8 +471,18 @@ public record ClusterView(
           .forEach(copy -> behind.remove(copy.host()));
       if (!behind.isEmpty()) {
         pending.add(behind + " haven't caught up with " + group.getName());
+      } else if (metadata.mustHandOver(group, leader.get().host())) {
+        pending.add(
+            "%s is handing %s over to %s"
+                .formatted(leader.get().host(), group.getName(), group.getPlaces(0)));
       }
     }
+  }
+
+  private boolean awaitsImport(GroupRecord group) {
+    return !group.getImporter().isEmpty()
+        && group.getSettled() == 0
+        && copies(group.getId()).stream().noneMatch(Copy::hasData);
   }
 
   private void addProblem(String group, Copy copy, List<String> pending) {

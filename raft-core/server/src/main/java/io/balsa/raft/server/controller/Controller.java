@@ -3,6 +3,7 @@ package io.balsa.raft.server.controller;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.model.Membership.Versions;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.server.metadata.Balancer;
 import io.balsa.raft.server.metadata.HolderRelease;
 import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.metadata.NewGroups;
@@ -17,7 +18,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -36,6 +36,7 @@ public final class Controller {
   private final ServerSettings settings;
   private final RaftRuntime runtime;
   private final Predicate<String> allowsNewGroup;
+  private final Liveness liveness;
 
   /** When this process first saw each deleted group. A jump of the wall clock must not end the retention. */
   private final Map<Long, Long> deletionSeenAt = new HashMap<>();
@@ -49,12 +50,14 @@ public final class Controller {
     this.settings = settings;
     this.runtime = runtime;
     this.allowsNewGroup = allowsNewGroup;
+    this.liveness = new Liveness(settings.config().electionTimeoutNanos());
   }
 
   /** Returns the next change, which is empty if nothing is left to do. */
   public MetadataChange.Builder nextChange(Metadata metadata, NodeStatus leader) {
     MetadataChange.Builder change = metadata.change();
-    Placement placement = placement(metadata, leader);
+    liveness.update(leader, runtime.nanoTime());
+    Placement placement = new Placement(metadata, liveness::isResponsive);
     List<Runnable> steps =
         List.of(
             () -> recordFirstHosts(metadata, leader, change),
@@ -65,20 +68,24 @@ public final class Controller {
                     metadata, new NewGroups(metadata, Metadata.epochOf(leader), placement), change),
             () -> removeDrainedHosts(metadata, change),
             () -> purgeGroups(metadata, change),
-            () -> balance(metadata, placement, change));
+            () -> change.addAllGroups(new Balancer(metadata, placement).nextSteps()));
     for (int i = 0; i < steps.size() && Metadata.isEmpty(change); i++) {
       steps.get(i).run();
     }
-    return change;
+    if (metadata.version() == 0
+        || liveness.isCurrent()
+        || change.getGroupsList().stream().noneMatch(group -> hasNewHolder(metadata, group))) {
+      return change;
+    }
+    // The probe is a change that repeats a setting.
+    return liveness.needsProbe()
+        ? metadata.change().setReplicas(metadata.replicas())
+        : metadata.change();
   }
 
-  /** A host is responsive if it has stored the metadata up to the last few entries. Only the leader knows. */
-  public static Placement placement(Metadata metadata, NodeStatus status) {
-    return new Placement(
-        metadata,
-        host ->
-            status.matchIndex().getOrDefault(NodeId.of(host), Long.MAX_VALUE)
-                >= status.commitIndex() - 1);
+  private static boolean hasNewHolder(Metadata metadata, GroupRecord changed) {
+    GroupRecord old = metadata.groups().get(changed.getId());
+    return old == null || changed.getHoldersCount() > old.getHoldersCount();
   }
 
   private void recordFirstHosts(
@@ -157,7 +164,9 @@ public final class Controller {
         undeclared.put(name, lacking);
       } else if (groups.obstacle(name).isEmpty() && allowsNewGroup.test(name)) {
         groups
-            .create(name, NewGroups.newId(runtime), Versions.NONE, OptionalLong.empty())
+            .create(
+                GroupRecord.newBuilder().setName(name).setId(NewGroups.newId(runtime)).build(),
+                Versions.NONE)
             .ifPresent(change::addGroups);
       }
     }
@@ -203,14 +212,6 @@ public final class Controller {
             "{}: deleting the data of the group {} for good", settings.self(), group.getName());
         change.addGroups(group.toBuilder().setState(State.PURGED).clearFirstMembership());
       }
-    }
-  }
-
-  /** Moves one replica at a time, and only while all groups are at their places. */
-  private static void balance(
-      Metadata metadata, Placement placement, MetadataChange.Builder change) {
-    if (metadata.live().stream().allMatch(Metadata::isSettled)) {
-      placement.nextBalancingStep().ifPresent(change::addGroups);
     }
   }
 }

@@ -8,6 +8,7 @@ import io.balsa.raft.model.NodeId;
 import io.balsa.raft.server.metadata.GroupTags;
 import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.metadata.Placement;
+import io.balsa.raft.server.metadata.Stops;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupTag;
 import io.balsa.raft.server.wire.ClusterWire.HostRecord;
@@ -80,7 +81,7 @@ public record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader)
       if (!host.getEndpoint().isEmpty()) {
         endpoints.put(member, host.getEndpoint());
       }
-      priorities.put(member, member.value().equals(group.getPlaces(0)) ? 1 : 0);
+      priorities.put(member, priorityOf(member));
       if (host.getWitness() && group.getId() != Metadata.GROUP) {
         witnesses.add(member);
       }
@@ -93,6 +94,13 @@ public record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader)
         .withData(GroupTags.data(tag().toBuilder().setGeneration(group.getGeneration()).build()));
   }
 
+  private int priorityOf(NodeId member) {
+    if (metadata.host(member.value()).getDrained()) {
+      return 0;
+    }
+    return member.value().equals(group.getPlaces(0)) ? 2 : 1;
+  }
+
   /** Returns the record with what the metadata doesn't know yet: a recovery, a lost change of places, a version, or the end of a move. */
   public GroupRecord report() {
     if (!isCommitted()) {
@@ -101,6 +109,7 @@ public record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader)
       return Placement.withPlaces(group, group.getPlacesList()).toBuilder()
           .setEpoch(Metadata.epochOf(leader))
           .setTimeline(tag().getTimeline())
+          .clearStops()
           .build();
     } else if (!countsAsHistory()) {
       return group;
@@ -122,7 +131,7 @@ public record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader)
           .clearHolders()
           .addAllHolders(new TreeSet<>(group.getPlacesList()));
     }
-    return report.build();
+    return new Stops(report.build()).retain(report.getHoldersList()::contains);
   }
 
   /** Returns the record of a group whose members are newer than the metadata, because a recovery has lost changes. */
@@ -150,9 +159,11 @@ public record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader)
         && tag().getTimeline().equals(group.getTimeline());
   }
 
-  /** Returns whether the membership has this generation, and the current endpoints. */
+  /** Returns whether the membership has this generation, and the current priorities and endpoints. */
   private boolean isPrepared() {
     return tag().getGeneration() == group.getGeneration()
+        && leader.membership().voters().stream()
+            .allMatch(voter -> leader.membership().priority(voter) == priorityOf(voter))
         && leader.membership().members().stream()
             .filter(member -> metadata.hosts().containsKey(member.value()))
             .allMatch(

@@ -6,7 +6,6 @@ import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.NodeId;
-import io.balsa.raft.server.controller.Controller;
 import io.balsa.raft.server.locks.LockMachine;
 import io.balsa.raft.server.metadata.HolderRelease;
 import io.balsa.raft.server.metadata.Metadata;
@@ -18,14 +17,12 @@ import io.balsa.raft.server.settings.ServerSettings;
 import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
-import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import io.balsa.raft.server.wire.ClusterWire.HostReport;
 import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -79,17 +76,24 @@ final class AdminService {
     return switch (request.getRequestCase()) {
       case REPORT -> report(request.getReport());
       case BOOTSTRAP -> bootstrap();
-      case ADD_HOST ->
-          change(request, (metadata, change) -> addHost(metadata, change, request.getAddHost()));
-      case REMOVE_HOST ->
-          change(
-              request, (metadata, change) -> removeHost(metadata, change, request.getRemoveHost()));
-      case SET_REPLICAS ->
-          change(request, (metadata, change) -> setReplicas(change, request.getSetReplicas()));
+      case ADD_HOST -> place(request, to -> to.addHost(request.getAddHost()));
+      case REMOVE_HOST -> place(request, to -> to.removeHost(request.getRemoveHost()));
+      case REPLACE_HOST -> place(request, to -> to.replaceHost(request.getReplaceHost()));
+      case SET_DRAINED -> place(request, to -> to.setDrained(request.getSetDrained()));
+      case SET_REPLICAS -> place(request, to -> to.setReplicas(request.getSetReplicas()));
+      case SET_GROUP_REPLICAS ->
+          place(request, to -> to.setGroupReplicas(request.getSetGroupReplicas()));
+      case PIN_LEADER -> place(request, to -> to.pinLeader(request.getPinLeader()));
+      case SNAPSHOT_GROUP -> place(request, to -> to.snapshot(request.getSnapshotGroup()));
       case CREATE_GROUP ->
           change(
               request,
-              (metadata, change) -> createGroup(metadata, change, request.getCreateGroup()));
+              (metadata, change) ->
+                  createGroup(
+                      metadata,
+                      change,
+                      request.getCreateGroup(),
+                      request.getResponsiveHostsList()));
       case DELETE_GROUP ->
           change(
               request,
@@ -151,7 +155,7 @@ final class AdminService {
                   .settings()
                   .seeds()
                   .forEach((id, endpoint) -> report.putSeeds(id.value(), endpoint));
-              report.addAllConfiguredGroups(server.settings().machines().keySet());
+              report.addAllConfiguredGroups(server.settings().automaticGroups());
               server.settings().factoryVersion().ifPresent(report::setFactoryVersion);
               server
                   .settings()
@@ -258,56 +262,21 @@ final class AdminService {
                     : "the metadata group hasn't confirmed the change");
   }
 
-  private String addHost(Metadata metadata, MetadataChange.Builder change, HostRecord host) {
-    requireFreeHosts();
-    server.transport().checkEndpoint(host.getEndpoint());
-    HostRecord old = metadata.host(NodeId.of(host.getName()).value());
-    for (HostRecord other : metadata.hosts().values()) {
-      if (other.getEndpoint().equals(host.getEndpoint())
-          && !other.getName().equals(host.getName())
-          && !other.getLeaving()) {
-        throw new IllegalArgumentException(
-            other.getName()
-                + " already has the endpoint "
-                + host.getEndpoint()
-                + ". Move or remove it first");
-      }
-    }
-    change.addHosts(old.toBuilder().setEndpoint(host.getEndpoint()).setLeaving(false));
-    return "";
-  }
-
-  private String removeHost(Metadata metadata, MetadataChange.Builder change, String name) {
-    requireFreeHosts();
-    if (metadata.host(name).getLeaving()) {
-      return "";
-    }
-    change.addHosts(metadata.host(name).toBuilder().setLeaving(true));
-    Metadata after = metadata.with(change.build(), 0);
-    Placement placement = new Placement(after, host -> true);
-    if (after.live().stream().anyMatch(group -> placement.repaired(group).contains(name))) {
-      throw new IllegalStateException(
-          "no host can take the replicas of "
-              + name
-              + ". Add one, and wait until it has joined, or lower the number of replicas");
-    }
-    return "";
-  }
-
-  private void requireFreeHosts() {
-    if (!server.settings().wantedHosts().isEmpty()) {
-      throw new IllegalStateException(
-          "the configuration determines the hosts of this cluster; see RaftServer.Builder.hosts");
-    }
-  }
-
-  private static String setReplicas(MetadataChange.Builder change, int count) {
-    change.setReplicas(Metadata.checkReplicas(count));
-    return "";
+  private CompletableFuture<Bytes> place(
+      AdminRequest request, Consumer<PlacementRequests> decision) {
+    return change(
+        request,
+        (metadata, change) -> {
+          decision.accept(new PlacementRequests(server, metadata, change));
+          return "";
+        });
   }
 
   private String createGroup(
-      Metadata metadata, MetadataChange.Builder change, AdminRequest.Create request) {
+      Metadata metadata,
+      MetadataChange.Builder change,
+      AdminRequest.Create request,
+      List<String> responsive) {
     String name = GroupNames.check(request.getName());
     boolean isDeclared = server.settings().machines().containsKey(name);
     boolean exists = metadata.named(name).anyMatch(group -> group.getState() == State.LIVE);
@@ -320,26 +289,32 @@ final class AdminService {
       return "it has no state machine for " + name + "; see RaftServer.Builder.group";
     } else if (!isDeclared && metadata.factoryVersion().isEmpty()) {
       return "no host has registered its factory yet";
+    } else if (!request.getImporter().isEmpty()
+        && metadata.host(request.getImporter()).getDirectory() == 0) {
+      return request.getImporter() + " hasn't joined the cluster";
     } else if (!request.hasRestoreMillis()) {
       archives.requireEmpty(name);
     }
-    String timeline = request.hasRestoreMillis() ? archives.timeline(request) : "";
-    NewGroups groups = newGroups(metadata);
-    OptionalLong restoreMillis =
-        request.hasRestoreMillis()
-            ? OptionalLong.of(request.getRestoreMillis())
-            : OptionalLong.empty();
-    boolean isEmptyLocks = name.equals(GroupNames.LOCKS) && restoreMillis.isEmpty();
+    GroupRecord.Builder draft =
+        GroupRecord.newBuilder()
+            .setId(request.getId())
+            .setName(name)
+            .setImporter(request.getImporter());
+    if (request.hasRestoreMillis()) {
+      draft
+          .setRestoreMillis(request.getRestoreMillis())
+          .setRestoreTimeline(archives.timeline(request));
+    }
+    NewGroups groups = newGroups(metadata, responsive);
+    boolean isEmptyLocks = name.equals(GroupNames.LOCKS) && !request.hasRestoreMillis();
     return groups
         .obstacle(name)
         .or(() -> isEmptyLocks ? formerHolds(metadata) : Optional.empty())
         .orElseGet(
             () -> {
               groups
-                  .create(
-                      name, request.getId(), groups.firstVersions(name, isDeclared), restoreMillis)
-                  .ifPresent(
-                      group -> change.addGroups(group.toBuilder().setRestoreTimeline(timeline)));
+                  .create(draft.build(), groups.firstVersions(name, isDeclared))
+                  .ifPresent(change::addGroups);
               return "too few hosts have joined";
             });
   }
@@ -357,10 +332,10 @@ final class AdminService {
         : Optional.of("it waits for a minute, until the holds of the deleted locks have ended");
   }
 
-  private NewGroups newGroups(Metadata metadata) {
+  private NewGroups newGroups(Metadata metadata, List<String> responsive) {
     NodeStatus status = replicas.metadataNode().orElseThrow().status();
     return new NewGroups(
-        metadata, Metadata.epochOf(status), Controller.placement(metadata, status));
+        metadata, Metadata.epochOf(status), new Placement(metadata, responsive::contains));
   }
 
   private String deleteGroup(Metadata metadata, MetadataChange.Builder change, long id) {
@@ -393,7 +368,7 @@ final class AdminService {
               + ". Delete it first, and repeat this call with the time "
               + Instant.ofEpochMilli(group.getDeletedMillis()));
     }
-    return newGroups(metadata)
+    return newGroups(metadata, List.of())
         .obstacle(group)
         .orElseGet(
             () -> {

@@ -47,6 +47,8 @@ public final class Host implements AutoCloseable {
   private final RaftRuntime.Lane eventLane;
   private final Archives archives;
   private final Replicas replicas;
+  private final ReplicaHealth health;
+  private final Imports imports;
   private final HostAgent agent;
   private final ClientService service;
   private final CompletableFuture<Void> stopped = new CompletableFuture<>();
@@ -67,7 +69,9 @@ public final class Host implements AutoCloseable {
     Controller controller =
         new Controller(context.settings(), context.runtime(), archives::allowsNewGroup);
     ReplicaRepairs repairs = new ReplicaRepairs(context, replicas);
-    agent = new HostAgent(context, replicas, repairs, controller, lane);
+    health = new ReplicaHealth(context, replicas);
+    imports = new Imports(context, replicas, lane, stopped);
+    agent = new HostAgent(context, replicas, repairs, health, controller, lane);
     service =
         new ClientService(
             context, new AdminService(context, replicas, repairs, archives, lane, timers));
@@ -182,7 +186,15 @@ public final class Host implements AutoCloseable {
   }
 
   public Optional<String> whyNotReady() {
-    return replicas.whyNotReady(context.metadata().state());
+    return health.whyNotReady();
+  }
+
+  public SortedMap<String, String> unhealthyGroups() {
+    return health.unhealthyGroups();
+  }
+
+  public Imports imports() {
+    return imports;
   }
 
   public SortedMap<String, Archiver> archivers() {

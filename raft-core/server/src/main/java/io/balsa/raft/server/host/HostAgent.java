@@ -5,6 +5,7 @@ import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.server.controller.Controller;
@@ -21,6 +22,8 @@ import io.balsa.raft.spi.RaftRuntime;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -39,11 +42,16 @@ final class HostAgent {
   private final Replicas replicas;
   private final Controller controller;
   private final ReplicaRepairs repairs;
+  private final ReplicaHealth health;
+  private final RequestedSnapshots snapshots;
   private final RaftRuntime.Lane lane;
   private final AtomicBoolean isScheduled = new AtomicBoolean();
 
   /** The pending change of each group's membership, and of the metadata. */
   private final Map<Long, CompletableFuture<?>> moves = new HashMap<>();
+
+  /** The generation of each group in which this host has last tried to obey a pin or a drain. */
+  private final Map<Long, Long> handOvers = new HashMap<>();
 
   private CompletableFuture<?> proposal = CompletableFuture.completedFuture(null);
 
@@ -53,12 +61,15 @@ final class HostAgent {
       ServerContext server,
       Replicas replicas,
       ReplicaRepairs repairs,
+      ReplicaHealth health,
       Controller controller,
       RaftRuntime.Lane lane) {
     this.server = server;
     this.replicas = replicas;
     this.controller = controller;
     this.repairs = repairs;
+    this.health = health;
+    this.snapshots = new RequestedSnapshots(server.name(), replicas, this::wake);
     this.lane = lane;
   }
 
@@ -123,12 +134,11 @@ final class HostAgent {
       if (group.getId() != Metadata.GROUP) {
         follow(group);
       }
-      Replica replica = replicas.open.get(group.getId());
-      if (replica != null
-          && replica.isRunning()
-          && !replicas.isClosing(group.getId())
-          && group.getState() == State.LIVE) {
-        lead(metadata, group, replica, change);
+      if (group.getState() == State.LIVE) {
+        GroupRecord report = snapshots.answer(health.withOwnStop(lead(metadata, group)));
+        if (!report.equals(group)) {
+          change.addGroups(report);
+        }
       }
     }
     if (!proposal.isDone()) {
@@ -198,28 +208,37 @@ final class HostAgent {
     }
   }
 
-  /** Takes the next step of a move, if this host leads the group. */
-  private void lead(
-      Metadata metadata, GroupRecord group, Replica replica, MetadataChange.Builder change) {
+  /** Takes the next step of a move, if this host leads the group. Returns the record with the leader's news. */
+  private GroupRecord lead(Metadata metadata, GroupRecord group) {
+    Replica replica = replicas.open.get(group.getId());
+    if (replica == null || !replica.isRunning() || replicas.isClosing(group.getId())) {
+      return group;
+    }
     NodeStatus status = replica.status();
     if (!status.isLeader()) {
-      return;
+      return group;
     }
+    RaftNode<?> node = replica.node().orElseThrow();
     GroupMove move = new GroupMove(metadata, group, status);
     GroupRecord report = move.report();
-    if (!report.equals(group)) {
-      change.addGroups(report);
-    } else if (!moves.containsKey(group.getId())) {
+    if (report.equals(group) && !moves.containsKey(group.getId())) {
       move.nextChange()
-          .ifPresent(
+          .ifPresentOrElse(
               next ->
                   moves.put(
-                      group.getId(),
-                      replica
-                          .node()
-                          .orElseThrow()
-                          .changeMembership(next)
-                          .thenAccept(this::wakeIfCommitted)));
+                      group.getId(), node.changeMembership(next).thenAccept(this::wakeIfCommitted)),
+              () -> maybeHandOver(metadata, group, node));
+    }
+    return report;
+  }
+
+  /** Obeys a pin or a drain at once. After one attempt, the priorities take over, which wait for a steady successor. */
+  private void maybeHandOver(Metadata metadata, GroupRecord group, RaftNode<?> node) {
+    if (Metadata.isSettled(group)
+        && metadata.mustHandOver(group, server.name())
+        && !Objects.equals(
+            handOvers.put(group.getId(), group.getGeneration()), group.getGeneration())) {
+      moves.put(group.getId(), node.transferLeadership(Set.of(NodeId.of(group.getPlaces(0)))));
     }
   }
 
@@ -237,8 +256,9 @@ final class HostAgent {
             .setReplaced(isReplaced(metadata))
             .setEpoch(Metadata.epochOf(status))
             .setWitness(isWitness)
+            .setZone(server.settings().zone())
             .clearDeclaredGroups()
-            .addAllDeclaredGroups(server.settings().machines().keySet())
+            .addAllDeclaredGroups(server.settings().automaticGroups())
             .build();
     if (!own.equals(old)) {
       change.addHosts(own);

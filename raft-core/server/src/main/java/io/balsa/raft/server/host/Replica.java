@@ -53,6 +53,21 @@ record Replica(
         : Optional.empty();
   }
 
+  /** Returns whether the replica runs, but has never had a term or members. */
+  boolean isUnused() {
+    return isRunning() && status().term() == 0 && status().membership().voters().isEmpty();
+  }
+
+  Optional<String> failure() {
+    return stopped.isCompletedExceptionally()
+        ? stopped
+            .handle(
+                (done, failure) ->
+                    Optional.of(String.valueOf(Failures.unwrap(failure).getMessage())))
+            .join()
+        : Optional.empty();
+  }
+
   boolean isBlank() {
     return status().participation() == Participation.BLANK;
   }
@@ -102,14 +117,8 @@ record Replica(
   CompletableFuture<ReplicaReport> report(CompletableFuture<Boolean> tooLate) {
     ReplicaReport.Builder report = ReplicaReport.newBuilder().setGroup(id.value());
     if (!isRunning()) {
-      return stopped.handle(
-          (done, failure) ->
-              report
-                  .setFailure(
-                      failure == null
-                          ? "it is being opened again"
-                          : String.valueOf(Failures.unwrap(failure).getMessage()))
-                  .build());
+      return CompletableFuture.completedFuture(
+          report.setFailure(failure().orElse("it is being opened again")).build());
     }
     CompletableFuture<Boolean> read =
         node.map(data -> data.readBarrier().handle((index, failure) -> failure == null))

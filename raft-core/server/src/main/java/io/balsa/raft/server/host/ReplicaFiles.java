@@ -27,6 +27,7 @@ final class ReplicaFiles {
    *   damaged/ID         describes the damage of a replica, which must not run again
    *   kind               whether the replicas are those of a data host or of a witness
    *   superseded/        see SupersededReplicas
+   *   imports/           the scratch directories of Imports
    *
    * HostDirectory, DirectoryRepair and DirectoryLocation describe the other files.
    */

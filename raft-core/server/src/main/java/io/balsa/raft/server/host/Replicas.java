@@ -28,10 +28,11 @@ import io.balsa.raft.session.SessionResult;
 import io.balsa.raft.session.SessionStateMachine;
 import io.balsa.raft.session.SessionStateMachine.ResultCodec;
 import io.balsa.raft.spi.DurableStateMachine;
+import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.SnapshotStore;
 import io.balsa.raft.spi.StateMachine;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -41,10 +42,12 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -84,7 +87,7 @@ final class Replicas {
   private final Map<Long, Closing> closing = new TreeMap<>();
 
   /** The {@link #failures} that damage has caused. */
-  private final Set<Long> unreadable = new HashSet<>();
+  private final Set<Long> unreadable = ConcurrentHashMap.newKeySet();
 
   private volatile Optional<RaftNode<Boolean>> metadataNode = Optional.empty();
   private boolean hasJoined;
@@ -164,30 +167,30 @@ final class Replicas {
 
   /** Opens a replica, unless it is open or has failed. It begins the group if its directory is one of the first voters. */
   void ensureOpen(GroupRecord group) {
-    GroupId id = GroupId.of(group.getId());
     Replica replica = open.get(group.getId());
+    boolean isImported = !group.getImporter().isEmpty();
     // A crash between the mark and the first write leaves a replica that has never been used.
-    boolean isUnused =
-        replica == null
-            || (replica.isRunning()
-                && replica.status().term() == 0
-                && replica.status().membership().voters().isEmpty());
+    boolean isUnused = replica == null || (replica.isUnused() && !isImported);
     if (!isUnused || failures.containsKey(group.getId()) || isNameInUse(group)) {
       return;
     }
-    Membership first =
-        group.getFirstMembership().isEmpty()
-            ? Membership.NONE
-            : Membership.decode(Protobuf.unwrap(group.getFirstMembership()));
-    Membership initial = ifFirstVoter(id, first);
+    Membership initial = initialMembership(group);
     if (replica == null || !initial.voters().isEmpty()) {
       close(group.getId());
-      if (group.hasRestoreMillis() && !initial.voters().isEmpty() && !tryRestore(group, initial)) {
-        return;
+      if (initial.voters().isEmpty() || tryPrepare(group, initial)) {
+        files.markRunning(group.getId(), group.getName());
+        tryOpen(group.getId(), group.getName(), isImported ? Membership.NONE : initial);
       }
-      files.markRunning(group.getId(), group.getName());
-      tryOpen(group.getId(), group.getName(), initial);
     }
+  }
+
+  /** Returns the first membership if this directory may begin the group, and else none. */
+  Membership initialMembership(GroupRecord group) {
+    return group.getFirstMembership().isEmpty()
+        ? Membership.NONE
+        : ifFirstVoter(
+            GroupId.of(group.getId()),
+            Membership.decode(Protobuf.unwrap(group.getFirstMembership())));
   }
 
   /** Clients find a replica by its name, so the former group of this name must stop first. */
@@ -201,35 +204,45 @@ final class Replicas {
     return isOwnVoter(first) && !host.deletedGroups().contains(id) ? first : Membership.NONE;
   }
 
-  private boolean tryRestore(GroupRecord group, Membership first) {
+  /** Restores the data of a first voter, or discards that of an interrupted import. */
+  private boolean tryPrepare(GroupRecord group, Membership first) {
+    if (group.hasRestoreMillis()) {
+      return attempt(group.getId(), group.getName(), "restore", () -> restore(group, first));
+    }
+    return group.getImporter().isEmpty()
+        || attempt(
+            group.getId(),
+            group.getName(),
+            "open",
+            () -> fillIfEmpty(group, (store, snapshots) -> {}));
+  }
+
+  private void restore(GroupRecord group, Membership first) {
+    long cluster = host.identity().cluster();
+    fillIfEmpty(
+        group,
+        (store, snapshots) ->
+            withMachine(
+                group.getId(),
+                group.getName(),
+                machine -> archives.restore(cluster, group, first, machine, store, snapshots)));
+  }
+
+  /** Closes a replica. If its log is empty, deletes its other data, and runs a task that must write the log last. */
+  void fillIfEmpty(GroupRecord group, BiConsumer<LogStore, SnapshotStore> task) {
     GroupId id = GroupId.of(group.getId());
-    files.markDeleted(
-        group.getId(),
-        group.getName()); // A restart must not open a part of the data, and a purge must find it.
-    return attempt(
-        group.getId(),
-        group.getName(),
-        "restore",
-        () ->
-            host.useStores(
-                id,
-                (store, snapshots) -> {
-                  if (store.open(id).isEmpty()) {
-                    files.deleteState(group.getId());
-                    snapshots.delete(id);
-                    withMachine(
-                        group.getId(),
-                        group.getName(),
-                        machine ->
-                            archives.restore(
-                                host.identity().cluster(),
-                                group,
-                                first,
-                                machine,
-                                store,
-                                snapshots));
-                  }
-                }));
+    close(group.getId());
+    // A restart must not open a part of the data, and a purge must find it.
+    files.markDeleted(group.getId(), group.getName());
+    host.useStores(
+        id,
+        (store, snapshots) -> {
+          if (store.open(id).isEmpty()) {
+            files.deleteState(group.getId());
+            snapshots.delete(id);
+            task.accept(store, snapshots);
+          }
+        });
   }
 
   private void tryOpen(long group, String name, Membership initial) {
@@ -349,35 +362,21 @@ final class Replicas {
         });
   }
 
-  /** See {@code RaftServer.whyNotReady}. Thread-safe. */
-  Optional<String> whyNotReady(Metadata metadata) {
-    if (failures.containsKey(Metadata.GROUP)) {
-      return Optional.of("its replica of " + Metadata.NAME + " is damaged");
-    } else if (server.transport().abstentions().isSplitOff()) {
-      return Optional.of("other hosts have another history; see RaftAdmin.status");
-    } else if (metadata.host(server.name()).getDirectory() != host.identity().directory()) {
-      return Optional.of(
-          "it hasn't joined a cluster; see RaftAdmin.bootstrap and addHost, or, after a loss of data, refillEmptyDirectory");
-    }
-    String recorded = metadata.host(server.name()).getEndpoint();
-    if (!recorded.equals(server.settings().endpoint())) {
-      return Optional.of("the cluster looks for it at " + recorded + "; see RaftAdmin.status");
-    }
-    for (GroupRecord group : metadata.live()) {
-      Replica replica = open.get(group.getId());
-      boolean stillVotes =
-          replica != null
-              && group.getHoldersList().contains(server.name())
-              && replica.status().committedMembership().isVoter(server.settings().self());
-      if (!isReady(group) && (stillVotes || group.getPlacesList().contains(server.name()))) {
-        return Optional.of(
-            "its replica of " + group.getName() + " has no leader, or hasn't caught up");
-      }
-    }
-    return Optional.empty();
+  /** Returns why a replica has stopped, or can't be opened. Thread-safe. */
+  Optional<String> failureOf(long group) {
+    return Optional.ofNullable(open.get(group))
+        .flatMap(Replica::failure)
+        .or(() -> Optional.ofNullable(failures.get(group)));
   }
 
-  private boolean isReady(GroupRecord group) {
+  /** Thread-safe. */
+  boolean isDamaged(long group) {
+    return unreadable.contains(group)
+        || Optional.ofNullable(open.get(group)).flatMap(Replica::damage).isPresent();
+  }
+
+  /** Returns whether this host's replica has caught up, votes and has a leader. Thread-safe. */
+  boolean isReady(GroupRecord group) {
     Replica replica = open.get(group.getId());
     return replica != null
         && replica.isRunning()
@@ -627,7 +626,7 @@ final class Replicas {
     }
   }
 
-  private void closeMachine(StateMachine<Bytes> machine) {
+  void closeMachine(StateMachine<Bytes> machine) {
     try {
       if (machine instanceof AutoCloseable closeable) {
         closeable.close();

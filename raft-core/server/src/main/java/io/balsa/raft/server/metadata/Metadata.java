@@ -156,6 +156,28 @@ public record Metadata(
         .toList();
   }
 
+  /** @throws IllegalStateException if no live group has this name */
+  public GroupRecord requireLive(String name) {
+    return named(name)
+        .filter(group -> group.getState() == State.LIVE)
+        .findAny()
+        .orElseThrow(
+            () -> new IllegalStateException("there is no group " + name + ". Nothing was changed"));
+  }
+
+  /** Returns the places of a group that store its data, and so can lead it. */
+  public List<String> dataPlaces(GroupRecord group) {
+    return group.getPlacesList().stream().filter(place -> !host(place).getWitness()).toList();
+  }
+
+  /** Returns whether a pin or a drain asks this leader to hand the group over to its first place. */
+  public boolean mustHandOver(GroupRecord group, String leader) {
+    String preferred = group.getPlaces(0);
+    return !preferred.equals(leader)
+        && !host(preferred).getDrained()
+        && (host(leader).getDrained() || preferred.equals(group.getPinnedLeader()));
+  }
+
   /** Returns the groups that have or had this name. */
   public Stream<GroupRecord> named(String name) {
     return groups.values().stream().filter(group -> group.getName().equals(name));

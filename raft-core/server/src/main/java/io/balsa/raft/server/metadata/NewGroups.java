@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.OptionalLong;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -63,31 +62,31 @@ public final class NewGroups {
         .map(host -> host.getName() + " hasn't reported its groups since the last recovery");
   }
 
-  /** Returns the record of a new group, or empty while too few hosts have registered. */
-  public Optional<GroupRecord> create(
-      String name, long id, Versions versions, OptionalLong restoreMillis) {
+  /**
+   * Returns the record of a new group, or empty while too few hosts have registered.
+   *
+   * @param draft has the id, the name, and the source of the data, if there is one
+   */
+  public Optional<GroupRecord> create(GroupRecord draft, Versions versions) {
+    List<String> importer =
+        draft.getImporter().isEmpty() ? List.of() : List.of(draft.getImporter());
+    String timeline = firstTimeline(draft.getId());
+    GroupTag tag = GroupTag.newBuilder().setTimeline(timeline).setHistory(timeline).build();
     return placement
-        .forNewGroup()
+        .forNewGroup(importer)
         .map(
             places -> {
-              // One host restores the group, so that the hosts needn't agree on what the archive
-              // contains.
-              List<String> voters = restoreMillis.isPresent() ? places.subList(0, 1) : places;
-              GroupTag tag =
-                  GroupTag.newBuilder()
-                      .setTimeline(firstTimeline(id))
-                      .setHistory(firstTimeline(id))
-                      .build();
-              GroupRecord.Builder group =
-                  GroupRecord.newBuilder()
-                      .setId(id)
-                      .setName(name)
-                      .setTimeline(tag.getTimeline())
-                      .setFirstMembership(
-                          Protobuf.wrap(
-                              firstMembership(voters, tag).withVersions(versions).encode()));
-              restoreMillis.ifPresent(group::setRestoreMillis);
-              return Placement.withPlaces(group.build(), places);
+              // One host restores or imports the group, so that the hosts needn't agree on the
+              // data.
+              List<String> source = draft.hasRestoreMillis() ? places.subList(0, 1) : importer;
+              Membership first =
+                  firstMembership(source.isEmpty() ? places : source, tag).withVersions(versions);
+              return Placement.withPlaces(
+                  draft.toBuilder()
+                      .setTimeline(timeline)
+                      .setFirstMembership(Protobuf.wrap(first.encode()))
+                      .build(),
+                  places);
             });
   }
 

@@ -3,7 +3,6 @@ package io.balsa.raft.server.metadata;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -16,7 +15,7 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Chooses the places of groups. Hosts get equal numbers of replicas, and of preferred leaders. Not thread-safe. */
+/** Chooses the places that groups need: those of a new group, and replacements. The {@link Balancer} improves them later. Not thread-safe. */
 public final class Placement {
   private final Metadata metadata;
   private final Predicate<String> isResponsive;
@@ -27,11 +26,17 @@ public final class Placement {
   public Placement(Metadata metadata, Predicate<String> isResponsive) {
     this.metadata = metadata;
     this.isResponsive = isResponsive;
-    dataGroups().forEach(group -> count(group.getPlacesList(), 1));
+    metadata.live().stream()
+        .filter(group -> group.getId() != Metadata.GROUP)
+        .forEach(group -> count(group.getPlacesList(), 1));
   }
 
-  private Stream<GroupRecord> dataGroups() {
-    return metadata.live().stream().filter(group -> group.getId() != Metadata.GROUP);
+  /** Counts a group at its new places, so that later choices see them. */
+  void recount(GroupRecord group, List<String> places) {
+    if (group.getId() != Metadata.GROUP) {
+      count(group.getPlacesList(), -1);
+      count(places, 1);
+    }
   }
 
   private void count(List<String> places, int change) {
@@ -39,16 +44,23 @@ public final class Placement {
     places.stream().limit(1).forEach(host -> leading.merge(host, change, Integer::sum));
   }
 
-  /** Returns the places of a new group, or empty while too few hosts have registered. */
-  Optional<List<String>> forNewGroup() {
+  /**
+   * Returns the places of a new group, or empty while too few hosts have registered.
+   *
+   * @param required the hosts that must be among them
+   */
+  Optional<List<String>> forNewGroup(List<String> required) {
     long hosts = metadata.hosts().values().stream().filter(host -> !host.getLeaving()).count();
-    List<String> places = fill(new ArrayList<>());
+    List<String> places = fill(required, metadata.replicas());
     boolean isComplete = places.size() == metadata.replicas() || candidates().count() == hosts;
     if (places.isEmpty() || !isComplete) {
       return Optional.empty();
     }
     places.sort(
-        Comparator.comparing(this::isWitness).thenComparing(host -> leading.getOrDefault(host, 0)));
+        Comparator.comparing(this::isWitness)
+            .thenComparing(this::isDrained)
+            .thenComparing(this::isSilent)
+            .thenComparing(this::leadershipsOf));
     count(places, 1);
     return Optional.of(places);
   }
@@ -56,81 +68,67 @@ public final class Placement {
   /** Returns the places without leaving hosts, as far as others can replace them, and with the wanted number of voters. */
   public List<String> repaired(GroupRecord group) {
     List<String> old = group.getPlacesList();
-    int weight = group.getId() == Metadata.GROUP ? 0 : 1;
-    count(old, -weight);
+    int wanted = wantedVoters(group);
     List<String> places = new ArrayList<>(old);
     places.removeIf(host -> metadata.host(host).getLeaving());
-    places = fill(places);
+    if (places.size() != wanted || places.stream().anyMatch(this::isWitness)) {
+      places.sort(Comparator.comparing(host -> !host.equals(group.getPinnedLeader())));
+      places = fill(places, wanted);
+    }
     for (String leaving : old) {
-      if (!places.contains(leaving) && places.size() < Math.min(old.size(), metadata.replicas())) {
+      if (!places.contains(leaving) && places.size() < Math.min(old.size(), wanted)) {
         places.add(leaving);
       }
     }
-    places.sort(Comparator.comparing(this::isWitness));
-    count(places, weight);
-    return places;
-  }
-
-  /** Prefers data hosts, then the present places, then responsive hosts, then those with few replicas. */
-  private List<String> fill(List<String> present) {
-    Set<String> hosts = new LinkedHashSet<>(present);
-    candidates()
-        .sorted(
-            Comparator.comparing((String host) -> !isResponsive.test(host))
-                .thenComparing(this::loadOf))
-        .forEach(hosts::add);
-    List<String> places =
-        new ArrayList<>(
-            hosts.stream().filter(host -> !isWitness(host)).limit(metadata.replicas()).toList());
-    hosts.stream()
-        .filter(this::isWitness)
-        .limit(Math.min(places.size(), metadata.replicas() - places.size()))
-        .forEach(places::add);
-    return places;
-  }
-
-  /** Returns a group with one place moved, or with another preferred leader, if that evens out the hosts. */
-  public Optional<GroupRecord> nextBalancingStep() {
-    List<String> targets =
-        candidates()
-            .filter(isResponsive)
-            .filter(host -> !isWitness(host))
-            .sorted(Comparator.comparing(this::loadOf))
-            .toList();
-    return dataGroups()
-        .flatMap(group -> moved(group, targets).stream())
-        .findFirst()
-        .or(
-            () ->
-                dataGroups()
-                    .flatMap(group -> withOtherLeader(group, targets).stream())
-                    .findFirst());
-  }
-
-  private Optional<GroupRecord> moved(GroupRecord group, List<String> targets) {
-    List<String> places = new ArrayList<>(group.getPlacesList());
-    Optional<String> from =
-        places.stream().filter(host -> !isWitness(host)).max(Comparator.comparing(this::loadOf));
-    Optional<String> to = targets.stream().filter(host -> !places.contains(host)).findFirst();
-    if (from.isEmpty() || to.isEmpty() || loadOf(from.get()) - loadOf(to.get()) < 2) {
-      return Optional.empty();
+    places.sort(leaderFirst(group));
+    if (!places.equals(old)) {
+      recount(group, places);
     }
-    places.set(places.indexOf(from.get()), to.get());
-    return Optional.of(withPlaces(group, places));
+    return places;
   }
 
-  private Optional<GroupRecord> withOtherLeader(GroupRecord group, List<String> targets) {
-    List<String> places = new ArrayList<>(group.getPlacesList());
-    int most = leading.getOrDefault(places.get(0), 0);
-    Optional<String> other =
-        targets.stream()
-            .filter(host -> places.contains(host) && leading.getOrDefault(host, 0) < most - 1)
-            .findFirst();
-    other.ifPresent(host -> Collections.swap(places, 0, places.indexOf(host)));
-    return other.map(host -> withPlaces(group, places));
+  /** A failed group can't fill further places, which would only hide that its majority has stopped. */
+  private int wantedVoters(GroupRecord group) {
+    int wanted = group.getReplicas() == 0 ? metadata.replicas() : group.getReplicas();
+    return new Stops(group).hasFailed() ? Math.min(wanted, group.getPlacesCount()) : wanted;
   }
 
-  /** Returns the record of the next generation. */
+  /** Orders places by what the administrator has said. A drain suspends a pin. */
+  Comparator<String> leaderFirst(GroupRecord group) {
+    return Comparator.comparing(this::isWitness)
+        .thenComparing(this::isDrained)
+        .thenComparing(host -> !host.equals(group.getPinnedLeader()));
+  }
+
+  /** Prefers data hosts, then the present places, then responsive hosts, then other zones, then hosts with few replicas. */
+  private List<String> fill(List<String> present, int wanted) {
+    Set<String> hosts = new LinkedHashSet<>(present);
+    candidates().sorted(Comparator.comparing(this::loadOf)).forEach(hosts::add);
+    long dataHosts = hosts.stream().filter(host -> !isWitness(host)).count();
+    List<String> places = new ArrayList<>();
+    Comparator<String> preference =
+        Comparator.comparing(this::isWitness)
+            .thenComparing(host -> !present.contains(host))
+            .thenComparing(host -> !present.contains(host) && isSilent(host))
+            .thenComparing(host -> inZoneOf(host, places));
+    // At most half of the voters can be witnesses.
+    while (places.size() < Math.min(Math.min(wanted, hosts.size()), 2 * dataHosts)) {
+      places.add(
+          hosts.stream().filter(host -> !places.contains(host)).min(preference).orElseThrow());
+    }
+    hosts.retainAll(places);
+    return new ArrayList<>(hosts);
+  }
+
+  /** Returns how many of the other hosts share this host's zone. */
+  long inZoneOf(String host, List<String> others) {
+    String zone = metadata.host(host).getZone();
+    return zone.isEmpty()
+        ? 0
+        : others.stream().filter(other -> metadata.host(other).getZone().equals(zone)).count();
+  }
+
+  /** Returns the record of the next generation. A pin ends with its place. */
   public static GroupRecord withPlaces(GroupRecord group, List<String> places) {
     SortedSet<String> holders = new TreeSet<>(group.getHoldersList());
     holders.addAll(places);
@@ -139,21 +137,34 @@ public final class Placement {
         .addAllPlaces(places)
         .clearHolders()
         .addAllHolders(holders)
+        .setPinnedLeader(places.contains(group.getPinnedLeader()) ? group.getPinnedLeader() : "")
         .setGeneration(group.getGeneration() + 1)
         .build();
   }
 
-  private Stream<String> candidates() {
+  Stream<String> candidates() {
     return metadata.hosts().values().stream()
         .filter(host -> host.getDirectory() != 0 && !host.getLeaving())
         .map(HostRecord::getName);
   }
 
-  private int loadOf(String host) {
+  int loadOf(String host) {
     return load.getOrDefault(host, 0);
   }
 
-  private boolean isWitness(String host) {
+  int leadershipsOf(String host) {
+    return leading.getOrDefault(host, 0);
+  }
+
+  boolean isSilent(String host) {
+    return !isResponsive.test(host);
+  }
+
+  private boolean isDrained(String host) {
+    return metadata.host(host).getDrained();
+  }
+
+  boolean isWitness(String host) {
     return metadata.host(host).getWitness();
   }
 }

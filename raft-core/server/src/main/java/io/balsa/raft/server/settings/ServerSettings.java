@@ -17,9 +17,11 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
@@ -33,6 +35,7 @@ import java.util.function.Predicate;
  * @param seeds includes this host and the wanted hosts
  * @param wantedHosts empty if an administrator adds and removes the hosts
  * @param machines the state machines of the declared groups
+ * @param imported the declared groups that wait for an import
  */
 public record ServerSettings(
     NodeId self,
@@ -41,9 +44,11 @@ public record ServerSettings(
     SortedMap<NodeId, String> wantedHosts,
     Relocation relocation,
     SortedMap<String, Function<Path, StateMachine<Bytes>>> machines,
+    Set<String> imported,
     Optional<Factory> factory,
     int replicas,
     boolean isWitness,
+    String zone,
     RaftConfig config,
     Duration timeout,
     Duration sessionTtl,
@@ -62,6 +67,7 @@ public record ServerSettings(
   public ServerSettings {
     seeds = Collections.unmodifiableSortedMap(new TreeMap<>(seeds));
     wantedHosts = Collections.unmodifiableSortedMap(new TreeMap<>(wantedHosts));
+    imported = Set.copyOf(imported);
     machines = Collections.unmodifiableSortedMap(new TreeMap<>(machines));
     if (relocation.fork().isPresent()
         && !Collections.disjoint(relocation.formerEndpoints(), seeds.values())) {
@@ -83,6 +89,11 @@ public record ServerSettings(
     return factory.isEmpty() || isWitness
         ? OptionalInt.empty()
         : OptionalInt.of(factory.get().version());
+  }
+
+  /** Returns the declared groups that the cluster creates by itself. */
+  public List<String> automaticGroups() {
+    return machines.keySet().stream().filter(name -> !imported.contains(name)).toList();
   }
 
   public boolean hasMachine(String name) {

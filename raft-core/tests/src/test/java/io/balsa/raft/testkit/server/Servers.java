@@ -14,6 +14,7 @@ import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.server.ClusterStatus;
 import io.balsa.raft.server.RaftAdmin;
 import io.balsa.raft.server.RaftClient;
 import io.balsa.raft.server.RaftServer;
@@ -41,6 +42,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -69,7 +71,33 @@ final class Servers {
   /** Adds its commands. */
   static final class Counter implements StateMachine<Bytes> {
     private long value;
+    private int version;
     private Runnable onNegative = () -> {};
+
+    static Counter startingAt(long value) {
+      Counter counter = new Counter();
+      counter.value = value;
+      return counter;
+    }
+
+    static Counter failingAtNegatives() {
+      Counter counter = new Counter();
+      counter.onNegative =
+          () -> {
+            throw new ArithmeticException("expected by the test");
+          };
+      return counter;
+    }
+
+    Counter withVersion(int release) {
+      version = release;
+      return this;
+    }
+
+    @Override
+    public int version() {
+      return version;
+    }
 
     @Override
     public Bytes apply(EntryId id, Bytes command) {
@@ -172,6 +200,30 @@ final class Servers {
       Objects.requireNonNull(processes.get(host)).crash();
       disk(host).losePower();
     }
+  }
+
+  void restart(String host) {
+    crash(host);
+    start(host);
+  }
+
+  /** Starts and adds hosts, and waits until they have their shares. */
+  void grow(String... hosts) {
+    for (String host : hosts) {
+      start(host);
+      admin().addHost(host, host);
+    }
+    awaitReady();
+  }
+
+  ClusterStatus.Group status(String group) {
+    return admin().status().group(group).orElseThrow();
+  }
+
+  /** Runs a blocking call in the process of a host. */
+  <T> CompletableFuture<T> on(String host, Function<RaftServer, T> call) {
+    return CompletableFuture.supplyAsync(
+        () -> call.apply(server(host)), Objects.requireNonNull(processes.get(host))::spawn);
   }
 
   /** Restarts the hosts with empty disks. */

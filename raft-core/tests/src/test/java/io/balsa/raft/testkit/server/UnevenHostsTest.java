@@ -68,6 +68,11 @@ final class UnevenHostsTest {
             .findFirst()
             .orElseThrow();
     String third = group.places().stream().filter(FIRST::contains).findAny().orElseThrow();
+    // The partition below would keep other groups from electing a leader.
+    servers.admin().status().groups().stream()
+        .filter(each -> !List.of("balsa.metadata", group.name()).contains(each.name()))
+        .forEach(each -> servers.admin().deleteGroup(each.name()));
+    servers.awaitReady();
     servers.crash("n4", "n5");
     servers.admin().recover(List.of("n4", "n5"));
     world.sleep(5 * World.SECOND);

@@ -10,6 +10,7 @@ import io.balsa.raft.spi.CommandContext;
 import io.balsa.raft.spi.DurableStateMachine;
 import io.balsa.raft.spi.DurableStateMachine.SessionRows;
 import io.balsa.raft.spi.Snapshot;
+import io.balsa.raft.spi.StateMachine.CommandRefusedException;
 import io.balsa.raft.storage.rocksdb.database.ActiveDatabase;
 import io.balsa.raft.storage.rocksdb.database.Database;
 import java.io.DataInputStream;
@@ -20,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -120,6 +122,19 @@ public abstract class RocksStateMachine<R>
       rows.freeze(database::checkOpen);
       return reader.apply(rows);
     }
+  }
+
+  /**
+   * Writes existing data into a new state, for {@code RaftServer.importGroup}. The rows of one call wait in memory, so load
+   * a large state with many calls.
+   *
+   * @throws IllegalStateException if the state has applied an entry, because its replicas would diverge
+   */
+  public final void load(Consumer<Batch> rows) {
+    if (!lastApplied().equals(EntryId.ZERO)) {
+      throw new IllegalStateException("only a new state can load rows: propose a command instead");
+    }
+    writer.applyThrough(EntryId.ZERO, rows::accept);
   }
 
   @Override

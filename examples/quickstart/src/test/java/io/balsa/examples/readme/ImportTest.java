@@ -1,0 +1,98 @@
+package io.balsa.examples.readme;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.balsa.raft.memory.MemoryNetwork;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.objects.Query;
+import io.balsa.raft.objects.ReplicatedObject;
+import io.balsa.raft.objects.Savable;
+import io.balsa.raft.server.RaftServer;
+import io.balsa.raft.storage.rocksdb.state.Batch;
+import io.balsa.raft.storage.rocksdb.state.RocksStateMachine;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The imports of {@code docs/library/importing.md}, into a state on disk and into an object. */
+@Timeout(120)
+@Tag("slow")
+class ImportTest {
+  private final MemoryNetwork network = new MemoryNetwork();
+
+  public interface Greeting {
+    @Query
+    String text();
+  }
+
+  static final class StoredGreeting implements Greeting, Savable<String> {
+    private String text;
+
+    StoredGreeting(String text) {
+      this.text = text;
+    }
+
+    @Override
+    public String text() {
+      return text;
+    }
+
+    @Override
+    public String save() {
+      return text;
+    }
+
+    @Override
+    public void load(String saved) {
+      text = saved;
+    }
+  }
+
+  private static final class Accounts extends RocksStateMachine<Bytes> {
+    Accounts(Path directory) {
+      super(directory);
+    }
+
+    @Override
+    protected Bytes apply(Batch db, Bytes account) {
+      return db.get(account).orElseThrow();
+    }
+  }
+
+  private RaftServer start(String name, Path directory) {
+    return RaftServer.builder(name, directory.resolve(name), "a=a,b=b")
+        .network(network)
+        .importedGroup("accounts", Accounts::new)
+        .importedGroup(
+            "greeting", ReplicatedObject.hosting(Greeting.class, () -> new StoredGreeting("")))
+        .start();
+  }
+
+  private static Accounts oldAccounts(Path scratch) {
+    Accounts accounts = new Accounts(scratch);
+    accounts.load(db -> db.put(Bytes.utf8("ann"), Bytes.ofLong(5)));
+    accounts.load(db -> db.put(Bytes.utf8("bob"), Bytes.ofLong(7)));
+    return accounts;
+  }
+
+  @Test
+  void anotherHostServesTheImportedData(@TempDir Path directory) {
+    try (RaftServer a = start("a", directory);
+        RaftServer b = start("b", directory)) {
+      a.admin().bootstrap();
+      a.importGroup("accounts", ImportTest::oldAccounts);
+      a.importGroup(
+          "greeting", ReplicatedObject.hosting(Greeting.class, () -> new StoredGreeting("hello")));
+      a.admin().drain("a");
+      a.admin().awaitReady(Duration.ofMinutes(1));
+
+      assertThat(b.group("accounts").propose(Bytes.utf8("ann")).join()).isEqualTo(Bytes.ofLong(5));
+      assertThat(ReplicatedObject.of(b.group("greeting"), Greeting.class).sync().text())
+          .isEqualTo("hello");
+      assertThat(directory.resolve("a/imports")).isEmptyDirectory();
+    }
+  }
+}

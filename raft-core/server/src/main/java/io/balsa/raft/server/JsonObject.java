@@ -1,0 +1,43 @@
+package io.balsa.raft.server;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.StringJoiner;
+import java.util.stream.Collectors;
+
+/** Writes one JSON object, which isn't worth a dependency of every server. Not thread-safe. */
+final class JsonObject {
+  private final StringJoiner members = new StringJoiner(",", "{", "}");
+
+  /** Adds a member. An empty optional becomes null, and a value of no JSON type its text. */
+  JsonObject put(String name, Object value) {
+    members.add(encode(name) + ":" + encode(value));
+    return this;
+  }
+
+  private static String encode(Object value) {
+    if (value instanceof Optional<?> optional) {
+      return optional.map(JsonObject::encode).orElse("null");
+    } else if (value instanceof List<?> list) {
+      return list.stream().map(JsonObject::encode).collect(Collectors.joining(",", "[", "]"));
+    } else if (value instanceof Integer
+        || value instanceof Boolean
+        || value instanceof JsonObject) {
+      return value.toString();
+    }
+    return value
+        .toString()
+        .chars()
+        .mapToObj(
+            c ->
+                c < ' ' || c > '~' || c == '"' || c == '\\'
+                    ? "\\u%04x".formatted(c)
+                    : Character.toString(c))
+        .collect(Collectors.joining("", "\"", "\""));
+  }
+
+  @Override
+  public String toString() {
+    return members.toString();
+  }
+}

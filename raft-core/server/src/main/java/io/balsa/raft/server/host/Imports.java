@@ -1,0 +1,202 @@
+package io.balsa.raft.server.host;
+
+import io.balsa.raft.OfflineLog;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.MembershipEntry;
+import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.model.StorageException;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.session.SessionStateMachine;
+import io.balsa.raft.session.SessionStateMachine.ResultCodec;
+import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.Snapshot;
+import io.balsa.raft.spi.SnapshotStore;
+import io.balsa.raft.spi.StateMachine;
+import java.io.BufferedOutputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Begins groups from existing data (decision 99). The metadata has already reserved the name for one directory. Its data becomes the
+ * snapshot before the group's first entry, which the other places receive like any new replica. Thread-safe.
+ */
+public final class Imports {
+  private static final Logger log = LoggerFactory.getLogger(Imports.class);
+  private static final EntryId BASE = new EntryId(1, 1);
+  private static final int CHUNK_BYTES = 1 << 16;
+
+  private final ServerContext server;
+  private final Replicas replicas;
+  private final RaftRuntime.Lane lane;
+  private final CompletableFuture<Void> stopped;
+  private final Path root;
+  private final AtomicLong attempts = new AtomicLong();
+
+  /** Deletes the files of interrupted imports. */
+  Imports(
+      ServerContext server,
+      Replicas replicas,
+      RaftRuntime.Lane lane,
+      CompletableFuture<Void> stopped) {
+    this.server = server;
+    this.replicas = replicas;
+    this.lane = lane;
+    this.stopped = stopped;
+    root = server.settings().directory().resolve("imports");
+    delete(root);
+  }
+
+  /** Returns whether this host's copy of the metadata has reached a version. */
+  public boolean knows(long version) {
+    return server.metadata().state().version() >= version;
+  }
+
+  /** Returns false if an earlier import has begun the group. Blocks, and reads the data on the calling thread. */
+  public boolean run(GroupRecord group, Function<Path, StateMachine<Bytes>> source) {
+    if (!group.getImporter().equals(server.name())) {
+      throw new IllegalStateException(
+          "the group %s exists, %s. To replace it, delete it first. Nothing was changed"
+              .formatted(
+                  group.getName(),
+                  group.getImporter().isEmpty()
+                      ? "and wasn't imported"
+                      : "for the data of " + group.getImporter()));
+    } else if (!onLane(() -> isWaiting(group))) {
+      return false;
+    }
+    Path scratch = root.resolve(Long.toString(attempts.incrementAndGet()));
+    try {
+      server.settings().disk().createDirectories(scratch);
+      StateMachine<Bytes> machine = source.apply(scratch);
+      try (Snapshot state = capture(machine)) {
+        return onLane(() -> begin(group, state, machine.version()));
+      } finally {
+        replicas.closeMachine(machine);
+      }
+    } catch (IOException e) {
+      throw new StorageException("can't use " + scratch + ": " + e, e);
+    } finally {
+      delete(scratch);
+    }
+  }
+
+  private static Snapshot capture(StateMachine<Bytes> machine) {
+    StateMachine<?> hosted = SessionStateMachine.of(machine, ResultCodec.BYTES);
+    hosted.onVersionFinalized(machine.version());
+    return hosted.capture();
+  }
+
+  /** Returns true if the group waits for this directory's data, and false if it has begun. Otherwise, throws an exception. */
+  private boolean isWaiting(GroupRecord reserved) {
+    GroupRecord group = server.metadata().state().requireLive(reserved.getName());
+    if (group.getId() != reserved.getId()) {
+      throw new IllegalStateException(
+          group.getName() + " was deleted meanwhile. Nothing was imported");
+    } else if (group.getSettled() > 0 || group.getEpoch() > 0) {
+      return false;
+    } else if (replicas.initialMembership(group).voters().isEmpty()) {
+      throw new IllegalStateException(
+          "this host has lost its replica since the import of %s began. If the group has no leader, delete it, and import it again"
+              .formatted(group.getName()));
+    }
+    replicas.ensureOpen(group);
+    return requireRunning(group).isUnused();
+  }
+
+  private Replica requireRunning(GroupRecord group) {
+    Replica replica = replicas.open.get(group.getId());
+    if (replica == null || !replica.isRunning()) {
+      throw new IllegalStateException(
+          "this host can't run "
+              + group.getName()
+              + replicas
+                  .failureOf(group.getId())
+                  .map(failure -> ": " + failure + ". Delete the group, and import it again")
+                  .orElse(" at present. Repeat the call"));
+    }
+    return replica;
+  }
+
+  private boolean begin(GroupRecord group, Snapshot state, int version) {
+    if (!isWaiting(group)) {
+      return false;
+    }
+    GroupId id = GroupId.of(group.getId());
+    Membership first =
+        replicas.initialMembership(group).withVersions(Membership.Versions.of(version));
+    replicas.fillIfEmpty(
+        group,
+        (store, snapshots) -> {
+          write(
+              state,
+              snapshots.create(id, new SnapshotMeta(BASE, new MembershipEntry(BASE, first))));
+          OfflineLog.bootstrap(store, id, BASE, first); // This write decides the import.
+        });
+    replicas.ensureOpen(group);
+    var unused = requireRunning(group);
+    log.info("{}: imported {}", server.name(), group.getName());
+    return true;
+  }
+
+  private static void write(Snapshot state, SnapshotStore.Writer writer) {
+    OutputStream chunks =
+        new OutputStream() {
+          @Override
+          public void write(int value) {
+            write(new byte[] {(byte) value}, 0, 1);
+          }
+
+          @Override
+          public void write(byte[] source, int offset, int length) {
+            writer.write(Bytes.copyOf(ByteBuffer.wrap(source, offset, length)));
+          }
+        };
+    try (writer) {
+      DataOutputStream sink = new DataOutputStream(new BufferedOutputStream(chunks, CHUNK_BYTES));
+      state.writeTo(sink);
+      sink.flush();
+      writer.commit();
+    } catch (IOException e) {
+      throw new StorageException("can't write the imported state: " + e, e);
+    }
+  }
+
+  private boolean onLane(Supplier<Boolean> step) {
+    CompletableFuture<Boolean> result = CompletableFuture.supplyAsync(step, lane);
+    server
+        .runtime()
+        .join(CompletableFuture.anyOf(result, stopped).handle((value, failure) -> true));
+    if (!result.isDone()) {
+      throw new IllegalStateException(
+          "not finished: the server has stopped. Repeat the call after its next start");
+    }
+    try {
+      return result.join();
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof RuntimeException failure ? failure : e;
+    }
+  }
+
+  private void delete(Path scratch) {
+    try {
+      if (server.settings().disk().exists(scratch)) {
+        server.settings().disk().deleteAll(scratch);
+      }
+    } catch (IOException e) {
+      log.warn("{}: can't delete {}; the next start tries again", server.name(), scratch, e);
+    }
+  }
+}

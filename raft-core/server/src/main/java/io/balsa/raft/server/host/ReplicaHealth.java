@@ -1,0 +1,139 @@
+package io.balsa.raft.server.host;
+
+import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.metadata.Stops;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.server.wire.ClusterWire.HostRecord;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * Decides whether this host is ready, and reports its stopped replicas (decision 99). A host that isn't ready halts a rolling
+ * upgrade, but also loses the traffic of all its groups. A replica therefore counts only if this host's start or disk may be the cause
+ * of its problem. Thread-safe.
+ */
+final class ReplicaHealth {
+  /** A replica that stops this soon after a restart counts as broken by it. */
+  private static final Duration PROBATION = Duration.ofMinutes(10);
+
+  private final ServerContext server;
+  private final Replicas replicas;
+  private final long startedAt;
+
+  /** The groups whose replicas ran before this start. */
+  private final Set<Long> restarted;
+
+  ReplicaHealth(ServerContext server, Replicas replicas) {
+    this.server = server;
+    this.replicas = replicas;
+    startedAt = server.runtime().nanoTime();
+    restarted = Set.copyOf(replicas.files.running.keySet());
+  }
+
+  /** See {@code RaftServer.whyNotReady}. */
+  Optional<String> whyNotReady() {
+    Metadata metadata = server.metadata().state();
+    HostRecord own = metadata.host(server.name());
+    if (replicas.failures.containsKey(Metadata.GROUP)) {
+      return Optional.of("its replica of " + Metadata.NAME + " is damaged");
+    } else if (server.transport().abstentions().isSplitOff()) {
+      return Optional.of("other hosts have another history; see RaftAdmin.status");
+    } else if (own.getDirectory() != server.host().identity().directory()) {
+      return Optional.of(
+          "it hasn't joined a cluster; see RaftAdmin.bootstrap and addHost, or, after a loss of data, refillEmptyDirectory");
+    } else if (!own.getEndpoint().equals(server.settings().endpoint())) {
+      return Optional.of(
+          "the cluster looks for it at " + own.getEndpoint() + "; see RaftAdmin.status");
+    }
+    return unhealthy(metadata)
+        .filter(group -> own.getReplaced() || holdsHostBack(withOwnStop(group)))
+        .findFirst()
+        .map(this::describe)
+        .or(this::whyCutOff);
+  }
+
+  /** A host that is only a learner of the metadata group must hear its leader too. */
+  private Optional<String> whyCutOff() {
+    Replica metadata = replicas.open.get(Metadata.GROUP);
+    return metadata != null && metadata.hasCaughtUp() && metadata.status().leader().isPresent()
+        ? Optional.empty()
+        : Optional.of("it hears no leader of " + Metadata.NAME + ", or hasn't caught up");
+  }
+
+  /** See {@code RaftServer.unhealthyGroups}. */
+  SortedMap<String, String> unhealthyGroups() {
+    SortedMap<String, String> problems = new TreeMap<>();
+    unhealthy(server.metadata().state())
+        .forEach(group -> problems.put(group.getName(), describe(group)));
+    return problems;
+  }
+
+  private Stream<GroupRecord> unhealthy(Metadata metadata) {
+    return metadata.live().stream().filter(group -> isNeededBy(group) && !replicas.isReady(group));
+  }
+
+  private boolean isNeededBy(GroupRecord group) {
+    Replica replica = replicas.open.get(group.getId());
+    return group.getPlacesList().contains(server.name())
+        || (replica != null
+            && group.getHoldersList().contains(server.name())
+            && replica.status().committedMembership().isVoter(server.settings().self()));
+  }
+
+  private String describe(GroupRecord group) {
+    return "its replica of "
+        + group.getName()
+        + replicas
+            .failureOf(group.getId())
+            .map(failure -> " has stopped: " + failure)
+            .orElse(" has no leader, or hasn't caught up");
+  }
+
+  private boolean holdsHostBack(GroupRecord group) {
+    if (group.getId() == Metadata.GROUP || replicas.isDamaged(group.getId())) {
+      return true;
+    } else if (group.getSettled() == 0) {
+      return false; // It is still being created, restored or imported.
+    }
+    Stops stops = new Stops(group);
+    Optional<GroupRecord.Stop> own = stops.on(server.name());
+    if (own.isPresent()) {
+      // A rolling upgrade halts at its first host, so a failure on several has another cause.
+      return own.get().getAtStart() && !(stops.hasFailed() && group.getStopsCount() > 1);
+    }
+    Replica replica = replicas.open.get(group.getId());
+    boolean isArriving = !Metadata.isSettled(group) && !restarted.contains(group.getId());
+    boolean lacksOnlyLeader =
+        replica != null
+            && replica.node().filter(node -> node.problem().isEmpty()).isPresent()
+            && replica.votesWith(server.host().identity().directory());
+    return !stops.hasFailed() && !isArriving && !lacksOnlyLeader;
+  }
+
+  /** Returns the record with the state of this host's replica. A stop outlasts restarts, which therefore aren't blamed for it. */
+  GroupRecord withOwnStop(GroupRecord group) {
+    long id = group.getId();
+    Replica replica = replicas.open.get(id);
+    boolean hasCaughtUp = replica != null && replica.hasCaughtUp();
+    Stops stops = new Stops(group);
+    if (id == Metadata.GROUP
+        || (hasCaughtUp && replica != null && replica.isRunning())
+        || !group.getHoldersList().contains(server.name())
+        || replicas.isDamaged(id)) {
+      return stops.retain(host -> !host.equals(server.name()));
+    } else if (replicas.failureOf(id).isEmpty() || stops.on(server.name()).isPresent()) {
+      return group;
+    }
+    boolean isOnProbation =
+        restarted.contains(id) && server.runtime().nanoTime() - startedAt < PROBATION.toNanos();
+    // The last replicas of a failed group meet its fatal command only after a restart.
+    boolean isAtStart = (!hasCaughtUp || isOnProbation) && !stops.hasFailedInService();
+    return group.toBuilder()
+        .addStops(GroupRecord.Stop.newBuilder().setHost(server.name()).setAtStart(isAtStart))
+        .build();
+  }
+}

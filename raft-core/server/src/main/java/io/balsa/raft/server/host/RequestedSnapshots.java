@@ -1,0 +1,69 @@
+package io.balsa.raft.server.host;
+
+import io.balsa.raft.server.rpc.Failures;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Takes the snapshots that the metadata asks of this host. Runs on the lane of the {@link HostAgent}. */
+final class RequestedSnapshots {
+  private static final int FAILURE_CHARS_MAX = 300;
+
+  private final String self;
+  private final Replicas replicas;
+  private final Runnable onDone;
+  private final Map<Long, Attempt> attempts = new HashMap<>();
+
+  /** @param failure completes with "" when the snapshot is durable */
+  private record Attempt(long request, CompletableFuture<String> failure) {}
+
+  RequestedSnapshots(String self, Replicas replicas, Runnable onDone) {
+    this.self = self;
+    this.replicas = replicas;
+    this.onDone = onDone;
+  }
+
+  /** Starts a snapshot if one is due. Returns the record with this host's answer, once it has one. */
+  GroupRecord answer(GroupRecord group) {
+    GroupRecord.SnapshotRequest request = group.getSnapshot();
+    if (!request.getHostsList().contains(self)) {
+      attempts.remove(group.getId());
+      return group;
+    }
+    Attempt attempt = attempts.get(group.getId());
+    if (attempt == null || attempt.request() != request.getVersion()) {
+      attempt = new Attempt(request.getVersion(), take(group.getId()));
+      attempts.put(group.getId(), attempt);
+      var unused = attempt.failure().thenRun(onDone);
+    }
+    if (!attempt.failure().isDone()) {
+      return group;
+    }
+    var answered =
+        request.toBuilder()
+            .clearHosts()
+            .addAllHosts(
+                request.getHostsList().stream().filter(host -> !host.equals(self)).toList());
+    String failure = attempt.failure().join();
+    if (!failure.isEmpty()) {
+      answered.setFailure(
+          self + ": " + failure.substring(0, Math.min(failure.length(), FAILURE_CHARS_MAX)));
+    }
+    return group.toBuilder().setSnapshot(answered).build();
+  }
+
+  private CompletableFuture<String> take(long group) {
+    return Optional.ofNullable(replicas.open.get(group))
+        .flatMap(Replica::node)
+        .map(
+            node ->
+                node.readBarrier()
+                    .thenCompose(index -> node.takeSnapshot())
+                    .handle(
+                        (index, failure) ->
+                            failure == null ? "" : Failures.unwrap(failure).toString()))
+        .orElseGet(() -> CompletableFuture.completedFuture("it has no running replica"));
+  }
+}

@@ -1,0 +1,127 @@
+package io.balsa.raft.server.metadata;
+
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/**
+ * Spreads each group over the zones, and then gives the hosts equal numbers of replicas, and of preferred leaders. Leaves a
+ * group alone while one of its replicas is silent or has stopped. Used once.
+ */
+public final class Balancer {
+  /** Moves share flushes and changes of the metadata. Their snapshots wait for the hosts' own limits on transfers. */
+  private static final int MOVES_MAX = 256;
+
+  private final Metadata metadata;
+  private final Placement placement;
+  private final List<String> targets;
+
+  /** The move of one place, with the differences between its hosts: in replicas of this group in their zones, and in load. */
+  private record Move(String from, String to, long zoneGain, int loadGain) {
+    static final Comparator<Move> BY_GAIN =
+        Comparator.comparingLong(Move::zoneGain).thenComparingInt(Move::loadGain);
+  }
+
+  public Balancer(Metadata metadata, Placement placement) {
+    this.metadata = metadata;
+    this.placement = placement;
+    // A host that can't start a replica which runs elsewhere may break all that it receives.
+    Set<String> suspects =
+        metadata.live().stream()
+            .filter(group -> group.getStopsCount() > 0 && !new Stops(group).hasFailed())
+            .flatMap(group -> group.getStopsList().stream())
+            .filter(GroupRecord.Stop::getAtStart)
+            .map(GroupRecord.Stop::getHost)
+            .collect(Collectors.toSet());
+    targets =
+        placement
+            .candidates()
+            .filter(
+                host ->
+                    !placement.isSilent(host)
+                        && !placement.isWitness(host)
+                        && !suspects.contains(host))
+            .toList();
+  }
+
+  /** Returns groups with one place moved, or else with another preferred leader. A move that is stuck delays no other. */
+  public List<GroupRecord> nextSteps() {
+    List<GroupRecord> movable = metadata.live().stream().filter(this::isMovable).toList();
+    List<GroupRecord> settled = movable.stream().filter(Metadata::isSettled).toList();
+    int room = MOVES_MAX - (movable.size() - settled.size());
+    List<GroupRecord> moves = steps(settled, room, this::withOtherPlace);
+    return moves.isEmpty() ? steps(settled, room, this::withOtherLeader) : moves;
+  }
+
+  private boolean isMovable(GroupRecord group) {
+    return group.getSettled() > 0
+        && group.getStopsCount() == 0
+        && group.getPlacesList().stream().noneMatch(placement::isSilent);
+  }
+
+  private List<GroupRecord> steps(
+      List<GroupRecord> groups, int room, Function<GroupRecord, List<String>> improvement) {
+    List<GroupRecord> steps = new ArrayList<>();
+    for (int i = 0; i < groups.size() && steps.size() < room; i++) {
+      GroupRecord group = groups.get(i);
+      List<String> places = improvement.apply(group);
+      if (!places.equals(group.getPlacesList())) {
+        placement.recount(group, places);
+        steps.add(Placement.withPlaces(group, places));
+      }
+    }
+    return steps;
+  }
+
+  private List<String> withOtherPlace(GroupRecord group) {
+    List<String> places = new ArrayList<>(group.getPlacesList());
+    usefulMoves(group).stream()
+        .max(Move.BY_GAIN)
+        .ifPresent(
+            move -> {
+              places.set(places.indexOf(move.from()), move.to());
+              places.sort(placement.leaderFirst(group));
+            });
+    return places;
+  }
+
+  private List<Move> usefulMoves(GroupRecord group) {
+    List<Move> moves = new ArrayList<>();
+    for (String from : group.getPlacesList()) {
+      if (placement.isWitness(from) || from.equals(group.getPinnedLeader())) {
+        continue;
+      }
+      List<String> staying = new ArrayList<>(group.getPlacesList());
+      staying.remove(from);
+      for (String to : targets) {
+        long zoneGain = placement.inZoneOf(from, staying) - placement.inZoneOf(to, staying);
+        int loadGain =
+            group.getId() == Metadata.GROUP ? 0 : placement.loadOf(from) - placement.loadOf(to);
+        if ((zoneGain > 0 || (zoneGain == 0 && loadGain >= 2)) && !staying.contains(to)) {
+          moves.add(new Move(from, to, zoneGain, loadGain));
+        }
+      }
+    }
+    return moves;
+  }
+
+  private List<String> withOtherLeader(GroupRecord group) {
+    List<String> places = new ArrayList<>(group.getPlacesList());
+    String leader = places.get(0);
+    if (group.getId() != Metadata.GROUP) {
+      places.stream()
+          .filter(host -> placement.leadershipsOf(leader) - placement.leadershipsOf(host) >= 2)
+          .filter(
+              host ->
+                  targets.contains(host) && placement.leaderFirst(group).compare(host, leader) <= 0)
+          .min(Comparator.comparing(placement::leadershipsOf))
+          .ifPresent(host -> Collections.swap(places, 0, places.indexOf(host)));
+    }
+    return places;
+  }
+}
