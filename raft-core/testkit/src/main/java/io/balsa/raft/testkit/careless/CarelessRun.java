@@ -50,6 +50,9 @@ final class CarelessRun {
       if (resizes && (round == 0 || lab.oneIn(3))) {
         operator.resize(site.running().size() == 3 ? lab.pick(List.of(1, 2, 4, 5)) : 3);
       }
+      if (world.isEnabled("orders", 0.25)) {
+        operator.giveOrders();
+      }
       roundBeganAt = world.now();
       world.sleep(lab.random.nextLong(2 * Lab.ELECTION));
       if (lab.oneIn(4)) {

@@ -79,6 +79,16 @@ final class Operator {
     settle();
   }
 
+  /** Leaves orders in the metadata, which the next mistakes can roll back or copy. */
+  void giveOrders() {
+    String group = lab.pick(lab.groups);
+    String leader = lab.pick(site.running()).name;
+    String drained = lab.pick(site.running()).name;
+    attempt("snapshot " + group, admin -> admin.snapshot(group));
+    attempt("pin " + group + " to " + leader, admin -> admin.transferLeadership(group, leader));
+    attempt("drain " + drained, admin -> admin.drain(drained));
+  }
+
   /** Returns "" or the message of the call's failure. */
   @CanIgnoreReturnValue
   String attempt(String description, Consumer<RaftAdmin> call) {
@@ -109,7 +119,7 @@ final class Operator {
       lab.world.sleep(Math.min(step + 1, 5) * Lab.ELECTION / 5);
       ClusterStatus status = admin.status();
       site.cluster = site.cluster == 0 ? status.cluster() : site.cluster;
-      List<String> problems = status.isReady() ? useAllHosts(status) : status.pending();
+      List<String> problems = status.problems().isEmpty() ? useAllHosts(status) : status.problems();
       if (problems.isEmpty()) {
         lab.note(process, "all hosts serve");
         site.excuses.onServing(status.groups().stream().map(ClusterStatus.Group::places).toList());

@@ -31,6 +31,10 @@ final class Administrator {
     offer("new-endpoints", 0.25, this::moveHosts);
     offer("replica-changes", 0.3, this::setReplicas);
     offer("group-changes", 0.5, this::changeGroup, this::changeGroup);
+    offer("orders", 0.4, this::giveOrder, this::giveOrder, this::giveOrder);
+    offer("replacements", 0.15, this::replaceHost);
+    offer("replicas-per-group", 0.15, this::setGroupReplicas);
+    offer("imports", 0.25, () -> site.importer.start(center.pick(site.first), center.oneIn(2)));
     offer("upgrades", 0.4, this::upgrade, this::upgrade, this::finalizeUpgrade);
     offer("repeated-bootstraps", 0.3, this::bootstrapAgain);
     offer("disasters", 0.25, () -> loseHosts(center.some(site.hosts)));
@@ -87,6 +91,30 @@ final class Administrator {
     } else if (site.wanted.size() > 3) {
       rollOut(site.wanted.stream().filter(each -> each != host).toList());
     }
+  }
+
+  private void replaceHost() {
+    String former = center.pick(site.hosts).name;
+    Host host = center.pick(site.hosts);
+    site.damage.hasRemovedHosts = true;
+    site.damage.risk(
+        () ->
+            !Client.isUnknown(
+                client.attempt(
+                    "replace " + former + " by " + host.name,
+                    admin -> admin.replaceHost(former, host.name, host.endpoint))));
+  }
+
+  private void giveOrder() {
+    site.orders.give(client);
+  }
+
+  private void setGroupReplicas() {
+    int count = center.random.nextInt(6);
+    site.damage.risk(
+        () ->
+            !Client.isUnknown(
+                client.attempt("replicas of x " + count, admin -> admin.setReplicas("x", count))));
   }
 
   /** Changes the configuration, and restarts only some hosts. */

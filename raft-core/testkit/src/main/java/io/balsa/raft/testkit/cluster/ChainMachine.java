@@ -13,6 +13,7 @@ import io.balsa.raft.testkit.world.SimProcess;
 import io.balsa.raft.testkit.world.World;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -112,6 +113,10 @@ class ChainMachine implements StateMachine<Bytes>, SessionListener, AutoCloseabl
   @Override
   public Bytes apply(EntryId id, Bytes command) {
     process.checkAlive();
+    if (name.equals(FailedGroup.NAME)) {
+      process.world().reached("GROUP_FAILED");
+      throw new UncheckedIOException(new IOException("this group fails on purpose"));
+    }
     chain = histories.onApply(this, Command.decode(command), id);
     for (String key : Watcher.keysOf(chain.last)) {
       Objects.requireNonNull(context).publish(Bytes.utf8(key), Bytes.ofLong(chain.hash));
@@ -138,6 +143,7 @@ class ChainMachine implements StateMachine<Bytes>, SessionListener, AutoCloseabl
 
   @Override
   public Snapshot capture() {
+    histories.saved.add(chain);
     long hash = chain.hash;
     return out -> out.writeLong(hash);
   }

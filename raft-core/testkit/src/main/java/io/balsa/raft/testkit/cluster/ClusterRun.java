@@ -136,6 +136,13 @@ final class ClusterRun {
             .toList();
     users.stream().filter(user -> user.site() == site).forEach(user -> user.useOnceMore(live));
     Leftovers.check(center, site, status);
+    List<Host> present = status.hosts().stream().map(host -> site.host(host.name())).toList();
+    live.stream()
+        .filter(GroupCalls.NAMES::contains)
+        .forEach(group -> site.orders.check(present, group));
+    if (world.isEnabled("failed-group", 0.15) && site.release == 1 && site == center.sites.get(0)) {
+      new FailedGroup(center, operator, present).check();
+    }
     return live;
   }
 }

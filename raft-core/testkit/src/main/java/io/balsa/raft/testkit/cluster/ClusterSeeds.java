@@ -1,6 +1,7 @@
 package io.balsa.raft.testkit.cluster;
 
 import io.balsa.raft.testkit.simulator.RunScope;
+import io.balsa.raft.testkit.simulator.SeedRunner.Finding;
 import io.balsa.raft.testkit.simulator.WorldRunner;
 import io.balsa.raft.testkit.world.World;
 import java.util.Optional;
@@ -26,6 +27,8 @@ public final class ClusterSeeds extends WorldRunner {
         "DIRECTORY_REPAIRED",
         "EARLIER_DIRECTORY_RETURNED",
         "FOREIGN_DIRECTORY_RUNS",
+        "GROUP_FAILED",
+        "GROUP_IMPORTED",
         "GROUP_RECOVERED",
         "GROUP_REPLACED",
         "EVENT_DELIVERED",

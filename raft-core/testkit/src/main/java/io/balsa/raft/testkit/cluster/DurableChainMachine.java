@@ -7,6 +7,7 @@ import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.DurableStateMachine;
+import io.balsa.raft.spi.DurableStateMachine.SessionRows;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.testkit.disk.MemoryFileSet;
 import io.balsa.raft.testkit.world.SimProcess;
@@ -77,6 +78,7 @@ final class DurableChainMachine extends ChainMachine
   public EntryId flush() {
     try {
       disk.replace(state, FILE, encode());
+      histories.saved.add(chain);
       return applied;
     } catch (IOException e) {
       throw new StorageException.Retryable("can't write " + state, e);

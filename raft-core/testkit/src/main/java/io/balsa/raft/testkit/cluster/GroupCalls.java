@@ -73,6 +73,10 @@ final class GroupCalls {
     return !Client.isUnknown(failure);
   }
 
+  void onImport(String name) {
+    uncertain.add(name);
+  }
+
   boolean mayExist(String name) {
     return live.contains(name) || uncertain.contains(name);
   }

@@ -28,6 +28,9 @@ final class Histories {
   /** The group that has last applied a new command under a name, and how often that has changed. */
   private record Bearer(long group, int changes) {}
 
+  /** The states that replicas have captured or flushed. */
+  final List<Chain> saved = new ArrayList<>();
+
   private final Datacenter center;
   private final Map<Long, Chain> chains = new HashMap<>(Map.of(Chain.EMPTY.hash, Chain.EMPTY));
   private final Map<Long, Era> origins = new HashMap<>();
@@ -52,6 +55,21 @@ final class Histories {
   Command newCommand(RaftService caller, Site site, String group, int version) {
     callers.put(++commands, caller);
     return new Command(site.cluster, group, commands, version);
+  }
+
+  /** Returns a unique state for an import. */
+  Chain newData(Site site, String group) {
+    Chain data = Chain.EMPTY.then(new Command(site.cluster, group, ++commands, 1));
+    chains.put(data.hash, data);
+    return data;
+  }
+
+  /** Returns the last states of all replicas that have ever had data of a group. */
+  List<Chain> statesOf(Site site, String group) {
+    return replicas.stream()
+        .map(replica -> replica.chain)
+        .filter(chain -> chain.last.cluster() == site.cluster && chain.last.group().equals(group))
+        .toList();
   }
 
   Chain chain(long hash) {

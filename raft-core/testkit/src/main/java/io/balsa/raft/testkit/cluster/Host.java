@@ -30,6 +30,7 @@ final class Host {
   final Site site;
   final String name;
   final boolean isWitness;
+  final String zone;
 
   /** The address in the site's configuration, and the one that the machine has now. */
   String endpoint;
@@ -64,6 +65,7 @@ final class Host {
     this.site = site;
     this.name = name;
     this.isWitness = isWitness;
+    zone = center.world.isEnabled("zones", 0.3) && !isWitness ? "z" + center.random.nextInt(3) : "";
     endpoint = site.name + name;
     address = endpoint;
     refills = center.world.isEnabled("automatic-refills", 0.75);
@@ -93,14 +95,11 @@ final class Host {
   private RaftServer.Builder configure(SimProcess started) {
     Disk files = directory.disk.mount(started);
     String others = Site.seeds(seeds.stream().filter(host -> host != this).toList());
-    boolean isDurable = center.world.isEnabled("durable", 0.3);
+
     Map<String, ChainMachine> opening = new HashMap<>();
     BiFunction<String, Path, StateMachine<Bytes>> machines =
         (group, state) -> {
-          ChainMachine machine =
-              isDurable
-                  ? new DurableChainMachine(center.histories, this, started, group, state)
-                  : new ChainMachine(center.histories, this, started, group, state);
+          ChainMachine machine = newMachine(started, group, state);
           opening.put(group, machine);
           return machine;
         };
@@ -114,6 +113,7 @@ final class Host {
             .logStore(path -> FileLogStore.on(files, path, 16 << 10))
             .config(center.config)
             .replicas(site.replicas)
+            .zone(zone)
             .retention(center.retention)
             .eventBytesMax(center.keepsFewEvents ? 1_000 << center.random.nextInt(3) : 16 << 20)
             .sessionTtl(center.sessionTtl)
@@ -140,6 +140,12 @@ final class Host {
       builder.archive(group -> site.archive(group, cluster()), ArchiverConfig.DEFAULT);
     }
     return isWitness ? builder.witness() : builder;
+  }
+
+  ChainMachine newMachine(SimProcess owner, String group, Path state) {
+    return center.world.isEnabled("durable", 0.3)
+        ? new DurableChainMachine(center.histories, this, owner, group, state)
+        : new ChainMachine(center.histories, this, owner, group, state);
   }
 
   private void start(RaftServer.Builder builder, SimProcess started) {

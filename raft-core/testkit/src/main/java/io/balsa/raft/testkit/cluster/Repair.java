@@ -32,6 +32,7 @@ final class Repair {
   private static final Pattern STOPPED = Pattern.compile("on (n\\d) has stopped");
   private static final Pattern UNRESTORABLE =
       Pattern.compile("replica of (\\S+) on n\\d has stopped: can't restore");
+  private static final Pattern UNIMPORTED = Pattern.compile("waits for its import on (n\\d)");
   private static final Pattern MISSING = Pattern.compile("the group (\\S+) doesn't exist yet");
   private static final Pattern STRANGER = Pattern.compile("(n\\d) leads \\S+, but isn't a host");
   private static final Pattern MISPLACED =
@@ -48,6 +49,7 @@ final class Repair {
   private final Site site;
   private final SortedSet<String> lost = new TreeSet<>();
   private boolean isClusterGone;
+  private boolean hasRepeatedImport;
   private String lastFailure = "";
 
   Repair(Datacenter center, Client operator) {
@@ -66,19 +68,21 @@ final class Repair {
         .filter(host -> !host.wanted.equals(site.wanted) || host.hasFormerEndpoints())
         .forEach(host -> host.stop(0));
     ClusterStatus status = awaitReady();
-    for (int round = 0; round < ROUNDS_MAX && !status.isReady() && !isClusterGone; round++) {
+    for (int round = 0;
+        round < ROUNDS_MAX && !status.problems().isEmpty() && !isClusterGone;
+        round++) {
       correctEndpoints(status);
-      follow(String.join("\n", status.pending()));
+      follow(String.join("\n", status.problems()));
       status = awaitReady();
     }
     ClusterStatus last = status;
     center.check(
-        last.isReady() || isClusterGone,
+        last.problems().isEmpty() || isClusterGone,
         "BecomesReady",
         () ->
             site
                 + ": "
-                + last.pending()
+                + last.problems()
                 + (lastFailure.isEmpty() ? "" : "; recover: " + lastFailure)
                 + "\n"
                 + last);
@@ -86,12 +90,12 @@ final class Repair {
         isClusterGone
             ? "CLUSTER_DESTROYED"
             : site.damage.mayHaveLostMajority ? "READY_AFTER_DAMAGE" : "READY_WITHOUT_RECOVERY");
-    return Optional.of(last).filter(ClusterStatus::isReady);
+    return Optional.of(last).filter(settled -> settled.problems().isEmpty());
   }
 
   private ClusterStatus awaitReady() {
     ClusterStatus status = operator.status();
-    for (int poll = 1; poll < POLLS_PER_ROUND && !status.isReady(); poll++) {
+    for (int poll = 1; poll < POLLS_PER_ROUND && !status.problems().isEmpty(); poll++) {
       center.world.sleep(World.SECOND);
       status = operator.status();
     }
@@ -104,7 +108,7 @@ final class Repair {
         status.hosts().stream()
             .filter(listed -> !listed.endpoint().equals(site.host(listed.name()).endpoint))
             .map(ClusterStatus.Host::name);
-    Stream.concat(outdated, matches(UNRECORDED, String.join("\n", status.pending())))
+    Stream.concat(outdated, matches(UNRECORDED, String.join("\n", status.problems())))
         .distinct()
         .map(site::host)
         .filter(host -> site.wanted.isEmpty())
@@ -129,6 +133,7 @@ final class Repair {
         .forEach(this::completeSeeds);
     if (advice.contains("lower the number of replicas")) {
       operator.attempt("replicas 1", admin -> admin.setReplicas(1));
+      operator.attempt("replicas of x 0", admin -> admin.setReplicas("x", 0));
     }
     matches(UNMOUNTED, advice).map(site::host).forEach(this::allowRefill);
     matches(MISPLACED, advice).map(site::host).forEach(this::moveDirectoryBack);
@@ -136,6 +141,7 @@ final class Repair {
     matches(FENCED, advice).forEach(name -> site.host(name).stop(0));
     matches(STOPPED, advice).map(site::host).forEach(this::upgrade);
     matches(UNRESTORABLE, advice).forEach(name -> site.groups.delete(operator, name));
+    matches(UNIMPORTED, advice).map(site::host).forEach(this::finishImport);
     matches(MISSING, advice)
         .filter(name -> site.hasArchive)
         .forEach(name -> site.groups.restore(operator, name, Instant.MAX));
@@ -175,6 +181,15 @@ final class Repair {
         home.swapDirectories(other);
       }
     }
+  }
+
+  private void finishImport(Host host) {
+    if (hasRepeatedImport) {
+      site.groups.delete(operator, "y");
+    } else {
+      site.importer.start(host, false);
+    }
+    hasRepeatedImport = true;
   }
 
   private void allowRefill(Host host) {

@@ -21,6 +21,8 @@ final class Site {
   final boolean hasArchive;
   final Damage damage;
   final GroupCalls groups;
+  final Orders orders;
+  final Importer importer;
 
   /** The hosts in the configuration, as in a StatefulSet; empty if administrators add and remove them. */
   List<Host> wanted = List.of();
@@ -61,10 +63,20 @@ final class Site {
     hasArchive = world.isEnabled("archive", 0.25);
     damage = new Damage(world);
     groups = new GroupCalls(center, this);
+    orders = new Orders(center, this);
+    importer = new Importer(center, this);
   }
 
   Host host(String hostName) {
     return hosts.stream().filter(host -> host.name.equals(hostName)).findAny().orElseThrow();
+  }
+
+  List<ChainMachine> running(String group) {
+    return hosts.stream()
+        .filter(host -> host.cluster() == cluster)
+        .flatMap(host -> host.directory.replicas.values().stream())
+        .filter(replica -> replica.name.equals(group) && replica.isRunning())
+        .toList();
   }
 
   static String seeds(List<Host> some) {

@@ -1,0 +1,72 @@
+package io.balsa.raft.testkit.cluster;
+
+import io.balsa.raft.model.RaftException;
+import io.balsa.raft.server.RaftServer;
+import io.balsa.raft.testkit.world.SimProcess;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Imports the group y, at each call with other data, and often with a crash. */
+final class Importer {
+  private static final String GROUP = "y";
+
+  private final Datacenter center;
+  private final Site site;
+  private final List<Chain> offered = new ArrayList<>();
+  private int successes;
+
+  Importer(Datacenter center, Site site) {
+    this.center = center;
+    this.site = site;
+  }
+
+  /** Doesn't block. */
+  void start(Host host, boolean crashes) {
+    RaftServer server = host.server().orElse(null);
+    if (server != null && !host.isWitness && host.cluster() == site.cluster) {
+      SimProcess process = host.process().orElseThrow();
+      site.groups.onImport(GROUP);
+      site.damage.risk(() -> false);
+      if (crashes) {
+        host.directory.disk.beforeChange(center.random.nextInt(1, 60), process::crash);
+      }
+      process.spawn(() -> run(host, process, server));
+    }
+  }
+
+  private void run(Host host, SimProcess process, RaftServer server) {
+    Chain data = center.histories.newData(site, GROUP);
+    center.note(host, "imports " + data);
+    try {
+      boolean isUsed =
+          server.importGroup(
+              GROUP,
+              scratch -> {
+                ChainMachine machine = host.newMachine(process, GROUP, scratch);
+                machine.chain = data;
+                offered.add(data);
+                return machine;
+              });
+      process.checkAlive();
+      center.world.reached(isUsed ? "GROUP_IMPORTED" : "IMPORT_REPEATED");
+      successes += isUsed ? 1 : 0;
+      check(isUsed ? List.of(data) : offered);
+    } catch (IllegalStateException | RaftException e) {
+      center.note(host, "import: " + e.getMessage());
+    }
+  }
+
+  /** {@link Histories} then checks that all later states continue these. */
+  private void check(List<Chain> allowed) {
+    if (site.groups.deletions(GROUP) == 0 && site.damage.recoveries == 0) {
+      List<Chain> states = center.histories.statesOf(site, GROUP);
+      center.check(
+          successes <= 1
+              && !states.isEmpty()
+              && allowed.stream()
+                  .anyMatch(data -> states.stream().allMatch(state -> state.startsWith(data))),
+          "BeginsWithImport",
+          () -> successes + " imports of " + allowed + " have led to " + states);
+    }
+  }
+}
