@@ -48,14 +48,7 @@ final class ClientProtocolTest {
 
     @Override
     public void run() {
-      Request request =
-          new Request(
-              Kind.LOCAL,
-              "group",
-              7,
-              Bytes.utf8("query"),
-              Duration.ofSeconds(1),
-              Bytes.utf8("known"));
+      Request request = new Request(Kind.LOCAL, "group", 7, Bytes.utf8("query"));
       Outcome<SessionResult<Bytes>> result =
           new Outcome.Committed<>(
               EntryId.ZERO, new SessionResult.Opened<>(3, SessionLimits.DEFAULT));
@@ -163,10 +156,7 @@ final class ClientProtocolTest {
   void decodingSharesThePayloadAndOtherFieldsFitIntoTheReserve() {
     Bytes body = Bytes.wrap(new byte[Request.BODY_BYTES_MAX]);
     EntryId last = new EntryId(Long.MAX_VALUE, Long.MAX_VALUE);
-    Bytes request =
-        new Request(
-                Kind.LOCAL, "g".repeat(64), Long.MAX_VALUE, body, Duration.ofNanos(-1), Bytes.EMPTY)
-            .encode(-1);
+    Bytes request = new Request(Kind.LOCAL, "g".repeat(64), Long.MAX_VALUE, body).encode(-1);
     Bytes response = new Response(Rank.LEADER, -1, new Outcome.Committed<>(last, body)).encode();
 
     assertThat(Math.max(request.size(), response.size()))
