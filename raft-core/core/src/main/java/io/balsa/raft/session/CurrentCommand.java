@@ -34,6 +34,9 @@ final class CurrentCommand implements CommandContext {
 
   void setVersion(int finalized) {
     version = finalized;
+    if (sink != null) {
+      sink.onVersion(finalized);
+    }
   }
 
   /** Begins a command of a session, or the end of this session. */

@@ -14,4 +14,7 @@ public interface EventSink {
 
   /** Reports that the state was loaded from a snapshot or from disk. The events of the skipped entries are unknown. */
   void onLoaded(EntryId through);
+
+  /** Reports the finalized version of the following commands. */
+  void onVersion(int finalized);
 }

@@ -64,6 +64,9 @@ final class CommandContextTest {
 
     @Override
     public void onLoaded(EntryId through) {}
+
+    @Override
+    public void onVersion(int finalized) {}
   }
 
   private static Entry entry(long index, String command) {

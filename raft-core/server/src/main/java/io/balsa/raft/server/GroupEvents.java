@@ -14,8 +14,8 @@ import java.util.function.Consumer;
  *
  * <p>A subscriber receives each event once, in the order of the log, also if hosts fail or replicas move. If this is impossible,
  * there is a <i>gap</i>: the subscriber is told, and starts again from the present state. A gap occurs if the subscriber is too
- * far behind, if no replica has its next events any more, if the group's history was replaced, or if a callback throws an
- * exception, which is logged.
+ * far behind, if no replica has its next events any more, if the group's history was replaced or an upgrade finalized,
+ * or if a callback throws an exception, which is logged.
  *
  * <p>The callbacks of one subscription run one at a time, on threads of the library, and may block. A query of the same server
  * or client, in any read mode, sees at least the state of the events that were delivered before.
@@ -71,6 +71,11 @@ public final class GroupEvents {
       @Override
       public CompletableFuture<Void> started() {
         return subscriber.started();
+      }
+
+      @Override
+      public Optional<Throwable> failure() {
+        return subscriber.failure();
       }
 
       @Override

@@ -1,5 +1,6 @@
 package io.balsa.raft.server;
 
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** A running subscription to the events of a group. It ends when it, or its server or client, is closed. Thread-safe. */
@@ -10,6 +11,9 @@ public interface Subscription extends AutoCloseable {
    * query or callback throws an exception.
    */
   CompletableFuture<Void> started();
+
+  /** Returns the exception of the query or of a callback, until the subscriber has started again. For health checks. */
+  Optional<Throwable> failure();
 
   /** Ends the subscription. Doesn't block, so one callback may still be under way on another thread. Idempotent. */
   @Override

@@ -15,9 +15,13 @@ import org.jspecify.annotations.Nullable;
 final class Callbacks {
   /*
    * One runner serves all mailboxes in turn, because waking a thread for each of a thousand subscribers takes far longer than
-   * their callbacks. If a callback blocks while others wait, a new runner takes over, and the old one ends with its callback.
+   * their callbacks. While slow callbacks let others wait, the runners double at short intervals. They end when none waits.
    */
-  private static final Duration TAKEOVER = Duration.ofMillis(5);
+  private static final Duration INTERVAL = Duration.ofMillis(5);
+
+  /** A runner with fewer turns in an interval has slow callbacks. */
+  private static final int TURNS_MIN = 20;
+
   private static final int THREADS_MAX = 1024;
   private static final long BYTES_MAX = 32L << 20;
   private static final int TASK_BYTES = 64;
@@ -32,7 +36,9 @@ final class Callbacks {
   /** The mailboxes that are ready, or whose task is running. */
   private final Set<Mailbox> busy = new LinkedHashSet<>();
 
-  private @Nullable Object runner;
+  /** Whether a runner was started since the queue was last found empty. Older runners may be blocked. */
+  private boolean hasRunner;
+
   private long turns;
   private boolean isWatching;
   private long bytes;
@@ -147,6 +153,11 @@ final class Callbacks {
     }
   }
 
+  /** Runs a task after each mailbox that is ready now has begun its turn. */
+  void afterReady(Runnable task) {
+    new Mailbox(task).open(task);
+  }
+
   private void shed() {
     List<Mailbox> fullest = new ArrayList<>(busy);
     fullest.sort(Comparator.comparingLong(mailbox -> -mailbox.waitingBytes));
@@ -157,7 +168,7 @@ final class Callbacks {
 
   private void onReady(Mailbox mailbox) {
     ready.add(mailbox);
-    if (runner == null) {
+    if (!hasRunner) {
       startRunner();
     } else if (!isWatching) {
       watch();
@@ -165,30 +176,34 @@ final class Callbacks {
   }
 
   private void startRunner() {
-    Object self = new Object();
-    runner = self;
-    pool.execute(() -> run(self));
+    hasRunner = true;
+    pool.execute(this::run);
   }
 
   private void watch() {
     isWatching = true;
     long turnsBefore = turns;
-    timers.schedule(TAKEOVER, () -> takeOverIfBlocked(turnsBefore));
+    int waiting = ready.size();
+    timers.schedule(INTERVAL, () -> addRunnersIfSlow(turnsBefore, waiting));
   }
 
-  private synchronized void takeOverIfBlocked(long turnsBefore) {
+  private synchronized void addRunnersIfSlow(long turnsBefore, int waitingBefore) {
     isWatching = false;
     if (!ready.isEmpty()) {
-      if (turns == turnsBefore && pool.waiting() == 0) {
-        startRunner();
+      int running = Math.max(1, busy.size() - ready.size());
+      if (turns - turnsBefore < Math.min(waitingBefore, TURNS_MIN * running)
+          && pool.waiting() == 0) {
+        for (int i = Math.min(running, ready.size()); i > 0; i--) {
+          startRunner();
+        }
       }
       watch();
     }
   }
 
   /** An error ends the runner, which is then replaced like one that blocks. */
-  private void run(Object self) {
-    for (Task task = next(self); task != null; task = next(self)) {
+  private void run() {
+    for (Task task = next(); task != null; task = next()) {
       try {
         task.callback().run();
       } finally {
@@ -198,10 +213,7 @@ final class Callbacks {
     }
   }
 
-  private synchronized @Nullable Task next(Object self) {
-    if (runner != self) {
-      return null;
-    }
+  private synchronized @Nullable Task next() {
     for (Mailbox mailbox = ready.poll(); mailbox != null; mailbox = ready.poll()) {
       if (!mailbox.tasks.isEmpty()) {
         turns++;
@@ -209,7 +221,7 @@ final class Callbacks {
       }
       busy.remove(mailbox);
     }
-    runner = null;
+    hasRunner = false;
     return null;
   }
 

@@ -2,8 +2,6 @@ package io.balsa.raft.server.client;
 
 import io.balsa.raft.Outcome;
 import io.balsa.raft.model.Bytes;
-import io.balsa.raft.model.ReadFailedException;
-import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.server.events.EventBuffer;
 import io.balsa.raft.server.events.EventFeed;
 import io.balsa.raft.server.events.Filter;
@@ -13,20 +11,17 @@ import io.balsa.raft.server.wire.ClientWire.Kind;
 import io.balsa.raft.server.wire.ClientWire.WireEventPoll;
 import io.balsa.raft.server.wire.ClientWire.WireEvents;
 import io.balsa.raft.server.wire.ClientWire.WireHistory;
-import io.balsa.raft.server.wire.ClientWire.WireSubscribe;
-import io.balsa.raft.server.wire.ClientWire.WireSubscribed;
 import io.balsa.raft.session.EventSink.Published;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -57,7 +52,7 @@ final class EventStream {
   final Callbacks callbacks;
 
   private final ClusterClient client;
-  private final Queries queries;
+  private final StateReads reads;
   private final ReadRoute route;
   private final RaftRuntime.Lane lane;
   private final long id;
@@ -73,8 +68,8 @@ final class EventStream {
 
   private WireHistory history = WireHistory.getDefaultInstance();
 
-  /** The hosts that were asked for events which a replica has lacked. Subscribers read again only after all were asked. */
-  private final Set<String> probed = new HashSet<>();
+  /** The subscribers whose next events a replica has lacked, with the probe that asks all hosts for them. */
+  private final Map<Subscriber, Poll> probing = new HashMap<>();
 
   /** The latest poll, whose response causes the next one. */
   private @Nullable Poll latest;
@@ -83,8 +78,29 @@ final class EventStream {
   private int failures;
   private int timeouts;
 
-  private record Poll(
-      String host, WireHistory history, long afterIndex, Set<Filter> filters, long deadline) {
+  private static final class Poll {
+    final WireHistory history;
+    final Set<Filter> filters = new LinkedHashSet<>();
+    final long afterIndex;
+
+    Poll(WireHistory history, List<Subscriber> subscribers) {
+      this.history = history;
+      subscribers.forEach(subscriber -> filters.add(subscriber.filter));
+      afterIndex =
+          subscribers.stream().mapToLong(subscriber -> subscriber.index).min().orElseThrow();
+    }
+
+    Bytes encode(long stream, boolean isProbe) {
+      WireEventPoll.Builder wire =
+          WireEventPoll.newBuilder()
+              .setStream(stream)
+              .setHistory(history)
+              .setAfter(afterIndex)
+              .setIsProbe(isProbe);
+      filters.forEach(filter -> wire.addFilters(filter.toWire()));
+      return Protobuf.encode(wire);
+    }
+
     boolean covers(Subscriber subscriber) {
       return afterIndex <= subscriber.index && filters.contains(subscriber.filter);
     }
@@ -93,7 +109,7 @@ final class EventStream {
   EventStream(ClusterClient client, String group, Queries queries, ReadRoute route) {
     this.client = client;
     this.group = group;
-    this.queries = queries;
+    this.reads = new StateReads(client, group, queries, this::onRead);
     this.route = route;
     this.lane = client.eventLane;
     this.callbacks = client.callbacks;
@@ -124,7 +140,7 @@ final class EventStream {
   synchronized void remove(Subscriber subscriber) {
     if (subscribers.remove(subscriber)) {
       filterBytes -= bytesOf(subscriber.filter);
-      lane.execute(() -> following.remove(subscriber.filter, subscriber));
+      lane.execute(() -> forget(subscriber));
     }
   }
 
@@ -144,52 +160,36 @@ final class EventStream {
     }
   }
 
-  void readLater(Subscriber subscriber) {
-    lane.schedule(RETRY_PAUSE, () -> sendRead(subscriber));
+  void readAfter(Duration pause, Subscriber subscriber) {
+    lane.schedule(pause, () -> sendRead(subscriber));
   }
 
   private void sendRead(Subscriber subscriber) {
+    forget(subscriber);
+    reads.add(subscriber);
+  }
+
+  private void forget(Subscriber subscriber) {
+    following.remove(subscriber.filter, subscriber);
+    probing.remove(subscriber);
+    reads.remove(subscriber);
+  }
+
+  private void onRead(Subscriber subscriber, StateReads.State state) {
     if (subscriber.mailbox.isClosed()) {
       return;
     }
-    WireSubscribe.Builder request = WireSubscribe.newBuilder();
-    subscriber.query.map(Protobuf::wrap).ifPresent(request::setQuery);
-    var unused =
-        queries
-            .send(Kind.SUBSCRIBE, Protobuf.encode(request), client.timeout(), answer -> answer)
-            .whenComplete(
-                (answer, failure) ->
-                    lane.execute(
-                        failure == null
-                            ? () -> onRead(subscriber, answer)
-                            : () -> onReadFailed(subscriber, failure)));
-  }
-
-  private void onReadFailed(Subscriber subscriber, Throwable failure) {
-    if (!(failure instanceof ReadFailedException read) || read.reason() == RejectReason.TOO_LARGE) {
-      following.remove(subscriber.filter, subscriber);
-      subscriber.mailbox.open(() -> subscriber.onFailure(failure));
-    } else if (!subscriber.mailbox.isClosed()) {
-      log.warn(
-          "a subscriber can't read {}; retrying: {}",
-          group,
-          Objects.requireNonNullElse(failure.getCause(), failure).getMessage());
-      readLater(subscriber);
-    }
-  }
-
-  private void onRead(Subscriber subscriber, Outcome.Committed<Bytes> answer) {
-    if (subscriber.mailbox.isClosed()) {
-      return;
-    }
-    WireSubscribed read = Protobuf.decode(WireSubscribed.parser(), answer.result());
-    if (!read.getHistory().equals(history)) {
+    if (!state.history().equals(history)) {
       leaveHistory();
-      history = read.getHistory();
+      history = state.history();
     }
-    subscriber.index = answer.id().index();
+    subscriber.index = state.index();
     following.add(subscriber.filter, subscriber);
-    subscriber.mailbox.open(() -> subscriber.deliver(Protobuf.unwrap(read.getState())));
+    subscriber.mailbox.open(() -> subscriber.deliver(state.result()));
+    join(subscriber);
+  }
+
+  private void join(Subscriber subscriber) {
     if (latest == null || !latest.covers(subscriber)) {
       pollAfter(latest == null ? Duration.ZERO : JOIN_PAUSE);
     }
@@ -198,7 +198,6 @@ final class EventStream {
   private void leaveHistory() {
     subscribers().forEach(subscriber -> subscriber.mailbox.onGap());
     latest = null;
-    probed.clear();
   }
 
   private void pollAfter(Duration pause) {
@@ -208,124 +207,134 @@ final class EventStream {
           pause,
           () -> {
             isScheduled = false;
-            if (latest == null
-                || probed.isEmpty()) { // A probe isn't held, so the next poll follows soon.
-              poll();
-            }
+            poll();
           });
     }
   }
 
   private void poll() {
     latest = null;
-    Set<Filter> filters = new LinkedHashSet<>();
-    long afterIndex = Long.MAX_VALUE;
-    for (Filter filter : following.filters()) {
-      for (Subscriber subscriber : following.ownersOf(filter)) {
-        if (subscriber.mailbox.isOpen()) {
-          filters.add(filter);
-          afterIndex = Math.min(afterIndex, subscriber.index);
-        }
-      }
-    }
-    if (filters.isEmpty()) {
-      probed.clear();
-      return;
-    }
-    Optional<String> host = probed.isEmpty() ? route.choose() : nextToProbe().or(route::choose);
-    if (host.isPresent()) {
-      send(host.get(), afterIndex, filters);
-    } else {
-      retry();
+    List<Subscriber> current =
+        following.filters().stream()
+            .flatMap(filter -> following.ownersOf(filter).stream())
+            .filter(subscriber -> subscriber.mailbox.isOpen() && !probing.containsKey(subscriber))
+            .toList();
+    if (!current.isEmpty()) {
+      route
+          .choose()
+          .ifPresentOrElse(
+              host -> send(host, new Poll(history, current)),
+              () -> retry("no replica with a leader can be reached"));
     }
   }
 
-  private void retry() {
+  private void retry(String problem) {
     if (failures == QUICK_RETRIES_MAX) {
-      log.warn(
-          "the subscribers of {} receive no events, because no replica serves them; retrying. See RaftAdmin.status",
-          group);
+      log.warn("the subscribers of {} receive no events; retrying: {}", group, problem);
     }
     pollAfter(failures < QUICK_RETRIES_MAX ? Calls.backoff(failures) : RETRY_PAUSE);
     failures++;
   }
 
-  private Optional<String> nextToProbe() {
-    return client.hosts().known().stream().filter(host -> !probed.contains(host)).findFirst();
-  }
-
-  private void send(String host, long afterIndex, Set<Filter> filters) {
-    WireEventPoll.Builder wire =
-        WireEventPoll.newBuilder()
-            .setStream(id)
-            .setHistory(history)
-            .setAfter(afterIndex)
-            .setIsProbe(!probed.isEmpty());
-    filters.forEach(filter -> wire.addFilters(filter.toWire()));
+  private void send(String host, Poll poll) {
     Duration timeout =
         POLL_TIMEOUT.multipliedBy(
             1L << Math.min(timeouts / TIMEOUTS_PER_DOUBLING, TIMEOUT_DOUBLINGS_MAX));
-    Poll poll =
-        new Poll(
-            host, history, afterIndex, filters, client.runtime().nanoTime() + timeout.toNanos());
+    long deadline = client.runtime().nanoTime() + timeout.toNanos();
     latest = poll;
     var unused =
         route
-            .sendTo(host, Kind.EVENTS, Protobuf.encode(wire), timeout)
-            .thenAccept(outcome -> lane.execute(() -> onOutcome(poll, outcome)));
+            .sendTo(host, Kind.EVENTS, poll.encode(id, false), timeout)
+            .thenAccept(outcome -> lane.execute(() -> onOutcome(host, poll, deadline, outcome)));
   }
 
-  @SuppressWarnings("ReferenceEquality") // Two polls may ask for the same.
-  private void onOutcome(Poll poll, Outcome<Bytes> outcome) {
-    if (!(outcome instanceof Outcome.Committed<Bytes> answer)) {
-      if (poll == latest) {
-        onFailure(poll);
-      }
-    } else if (poll.history().equals(history)) {
-      WireEvents news = Protobuf.decode(WireEvents.parser(), answer.result());
-      if (news.getHasOtherHistory()) {
-        leaveHistory();
-        return;
-      }
-      List<Subscriber> behind = distribute(poll, news, answer.id().index());
-      if (poll == latest) {
-        onAnswered(poll, behind);
-      }
+  private void onOutcome(String host, Poll poll, long deadline, Outcome<Bytes> outcome) {
+    if (outcome instanceof Outcome.Committed<Bytes> answer) {
+      onAnswer(host, poll, answer);
+    } else if (poll == latest) {
+      latest = null;
+      route.avoid(host);
+      timeouts += client.runtime().nanoTime() >= deadline ? 1 : 0;
+      retry(host + (outcome instanceof Outcome.Unknown ? " doesn't answer" : ": " + outcome));
     }
   }
 
-  private void onFailure(Poll poll) {
-    latest = null;
-    route.avoid(poll.host());
-    if (client.runtime().nanoTime() >= poll.deadline()) {
-      timeouts++;
+  private void onAnswer(String host, Poll poll, Outcome.Committed<Bytes> answer) {
+    if (!poll.history.equals(history)) {
+      return;
     }
-    if (!probed.isEmpty() && probed.add(poll.host())) {
+    WireEvents news = Protobuf.decode(WireEvents.parser(), answer.result());
+    if (news.getHasOtherHistory()) {
+      leaveHistory();
+      return;
+    }
+    List<Subscriber> behind =
+        distribute(poll, news, answer.id().index()).stream()
+            .filter(subscriber -> !probing.containsKey(subscriber))
+            .toList();
+    if (!behind.isEmpty()) {
+      probe(host, behind);
+    }
+    if (poll == latest) {
+      failures = 0;
+      timeouts = 0;
       poll();
-    } else {
-      retry();
     }
   }
 
-  /** @param behind the subscribers whose events the replica lacks */
-  private void onAnswered(Poll poll, List<Subscriber> behind) {
-    failures = 0;
-    timeouts = 0;
-    probed.add(poll.host());
-    if (behind.isEmpty() || nextToProbe().isEmpty()) {
-      behind.forEach(subscriber -> subscriber.mailbox.onGap());
-      probed.clear();
+  /** Asks all other hosts for the events that one lacks. Meanwhile, the poll continues for the other subscribers. */
+  private void probe(String lacking, List<Subscriber> behind) {
+    Poll probe = new Poll(history, behind);
+    behind.forEach(subscriber -> probing.put(subscriber, probe));
+    Bytes request = probe.encode(~id, true);
+    var answers =
+        client.hosts().known().stream()
+            .filter(host -> !host.equals(lacking))
+            .map(host -> route.sendTo(host, Kind.EVENTS, request, POLL_TIMEOUT))
+            .map(
+                sent ->
+                    sent.thenAcceptAsync(
+                        outcome -> onProbed(lacking, probe, behind, outcome), lane))
+            .toArray(CompletableFuture<?>[]::new);
+    var unused =
+        CompletableFuture.allOf(answers)
+            .whenCompleteAsync(
+                (done, failure) -> {
+                  for (Subscriber subscriber : behind) {
+                    if (probing.remove(subscriber, probe)) {
+                      subscriber.mailbox.onGap();
+                    }
+                  }
+                },
+                lane);
+  }
+
+  private void onProbed(
+      String lacking, Poll probe, List<Subscriber> behind, Outcome<Bytes> outcome) {
+    if (!(outcome instanceof Outcome.Committed<Bytes> answer) || !probe.history.equals(history)) {
+      return;
     }
-    poll();
+    WireEvents news = Protobuf.decode(WireEvents.parser(), answer.result());
+    if (news.getHasOtherHistory()) {
+      return;
+    }
+    Set<Subscriber> stillBehind = distribute(probe, news, answer.id().index());
+    for (Subscriber subscriber : behind) {
+      if (!stillBehind.contains(subscriber) && probing.remove(subscriber, probe)) {
+        route.avoid(lacking);
+        join(subscriber);
+      }
+    }
   }
 
   /** Passes the events to their subscribers, and returns those for which the response is incomplete. */
-  private List<Subscriber> distribute(Poll poll, WireEvents news, long throughIndex) {
+  private Set<Subscriber> distribute(Poll poll, WireEvents news, long throughIndex) {
     Map<Filter, List<Published>> byFilter = sort(news);
-    List<Subscriber> behind = new ArrayList<>();
+    Set<Subscriber> behind = new LinkedHashSet<>();
     int position = 0;
-    for (Filter filter : poll.filters()) {
-      long missingThrough = news.getMissingThroughOrDefault(position++, 0);
+    for (Filter filter : poll.filters) {
+      long missingThrough =
+          news.getMissingThroughCount() == 0 ? 0 : news.getMissingThrough(position++);
       List<Published> events = byFilter.getOrDefault(filter, List.of());
       long bytes = 0;
       for (Published event : events) {
@@ -334,7 +343,7 @@ final class EventStream {
       Callbacks.Shared memory = new Callbacks.Shared(bytes);
       for (Subscriber subscriber : following.ownersOf(filter)) {
         long index = subscriber.index;
-        if (!subscriber.mailbox.isOpen() || index < poll.afterIndex()) {
+        if (!subscriber.mailbox.isOpen() || index < poll.afterIndex) {
           continue;
         }
         if (index < missingThrough) {

@@ -31,7 +31,7 @@ final class ReadRoute {
   /** Longer than a node's default timeouts, whose outcomes are more precise. */
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(10);
 
-  private static final Duration SILENCE = Duration.ofSeconds(1);
+  private static final Duration SILENCE = Duration.ofMillis(600);
   private static final long AVOID_NANOS = Duration.ofSeconds(10).toNanos();
   private static final long SEARCH_PAUSE_NANOS = Duration.ofMillis(200).toNanos();
 
@@ -101,11 +101,11 @@ final class ReadRoute {
     return outcome;
   }
 
-  /** Gives the attempt up only if its host is lost or cut off, because a query that is slow itself would occupy all replicas. */
+  /** Gives the attempt up only if its host is lost, cut off or behind, because a query that is slow itself would occupy all replicas. */
   private void onSilence(String host, CompletableFuture<Outcome<Bytes>> attempt) {
     avoid(host);
     ask(host);
-    if (choose().isPresent() && !hasLeader(host)) {
+    if (choose().filter(this::keepsUp).isPresent() && !keepsUp(host)) {
       attempt.complete(new Outcome.Unknown<>());
     }
   }
@@ -117,15 +117,18 @@ final class ReadRoute {
     synchronized (this) {
       avoidedUntil.values().removeIf(end -> end <= now);
       if (local.isPresent() && !avoidedUntil.containsKey(local.get())) {
+        rate(local.get(), Rank.FOLLOWER);
         return local;
       }
       Optional<String> best =
           ranks.keySet().stream()
-              .filter(this::hasLeader)
+              .filter(host -> rankOf(host).compareTo(Rank.LAGGING) >= 0)
               .min(
-                  Comparator.<String>comparingLong(host -> avoidedUntil.getOrDefault(host, 0L))
+                  Comparator.comparing((String host) -> !keepsUp(host))
+                      .thenComparingLong(host -> avoidedUntil.getOrDefault(host, 0L))
                       .thenComparing(host -> !hosts.isSeed(host)));
-      boolean isGood = best.isPresent() && !avoidedUntil.containsKey(best.get());
+      boolean isGood =
+          best.filter(this::keepsUp).isPresent() && !avoidedUntil.containsKey(best.get());
       if (now - searchedAt >= (isGood ? REFRESH_NANOS : SEARCH_PAUSE_NANOS)) {
         searchedAt = now;
         lane.execute(this::search);
@@ -165,8 +168,12 @@ final class ReadRoute {
     avoidedUntil.put(host, runtime.nanoTime() + AVOID_NANOS);
   }
 
-  private synchronized boolean hasLeader(String host) {
-    return ranks.getOrDefault(host, Rank.ABSENT).compareTo(Rank.FOLLOWER) >= 0;
+  private synchronized Rank rankOf(String host) {
+    return ranks.getOrDefault(host, Rank.ABSENT);
+  }
+
+  private boolean keepsUp(String host) {
+    return rankOf(host).compareTo(Rank.FOLLOWER) >= 0;
   }
 
   private synchronized boolean hasAnyAnswer() {

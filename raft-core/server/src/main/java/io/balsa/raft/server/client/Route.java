@@ -170,7 +170,7 @@ final class Route {
     rate(host, failure == null ? response.rank() : Rank.ABSENT);
     if (failure != null) {
       problems.put(host, String.valueOf(Failures.unwrap(failure).getMessage()));
-    } else if (response.rank().compareTo(Rank.FOLLOWER) < 0) {
+    } else if (response.rank().compareTo(Rank.LAGGING) < 0) {
       problems.put(host, describe(response));
     }
   }

@@ -3,17 +3,21 @@ package io.balsa.raft.server.client;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.server.events.Filter;
 import io.balsa.raft.session.EventSink.Published;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** One subscription, with its callbacks. {@code GroupEvents} has the contract. Thread-safe. */
 public final class Subscriber {
   private static final Logger log = LoggerFactory.getLogger(Subscriber.class);
+
+  private static final int PAUSE_SECONDS_MAX = 60;
 
   final Filter filter;
   final Optional<Bytes> query;
@@ -26,6 +30,10 @@ public final class Subscriber {
   private final Consumer<Bytes> onState;
   private final Consumer<Published> onEvent;
   private final CompletableFuture<Void> started = new CompletableFuture<>();
+  private volatile @Nullable Throwable failure;
+
+  /** The pause after the next failure. It grows, because a query that always fails may be expensive. Only callbacks use it. */
+  private int pauseSeconds = 1;
 
   Subscriber(
       EventStream stream,
@@ -45,6 +53,10 @@ public final class Subscriber {
     return started.copy();
   }
 
+  public Optional<Throwable> failure() {
+    return Optional.ofNullable(failure);
+  }
+
   /** Doesn't wait for a callback that is running. Idempotent. */
   public void close() {
     end(new CancellationException("the subscription, or its client, is closed"));
@@ -60,6 +72,8 @@ public final class Subscriber {
     call(
         () -> {
           onState.accept(state);
+          failure = null;
+          pauseSeconds = 1;
           started.complete(null);
         });
   }
@@ -87,17 +101,23 @@ public final class Subscriber {
   }
 
   /** Handles an exception of a callback or of the query. At the start, its cause is most likely a mistake that no retry mends. */
-  void onFailure(Throwable failure) {
+  void onFailure(Throwable cause) {
     if (mailbox.isClosed()) {
       return;
     }
+    failure = cause;
     if (started.isDone()) {
+      Duration pause = Duration.ofSeconds(pauseSeconds);
       log.error(
-          "a subscriber of {} has failed, and starts again in a second", stream.group, failure);
-      mailbox.suspend(() -> stream.readLater(this));
+          "a subscriber of {} has failed, and starts again in {} s",
+          stream.group,
+          pauseSeconds,
+          cause);
+      pauseSeconds = Math.min(2 * pauseSeconds, PAUSE_SECONDS_MAX);
+      mailbox.suspend(() -> stream.readAfter(pause, this));
     } else {
-      log.error("a subscriber of {} has failed at its start, and is closed", stream.group, failure);
-      end(failure);
+      log.error("a subscriber of {} has failed at its start, and is closed", stream.group, cause);
+      end(cause);
     }
   }
 }

@@ -28,6 +28,7 @@ public final class EventBuffer implements EventSink {
   private final EventMemory memory;
   private final NavigableMap<Long, Stored> entries = new ConcurrentSkipListMap<>();
   private volatile EntryId applied = EntryId.ZERO;
+  private volatile int version;
   private volatile Runnable listener = () -> {};
 
   // The following fields are guarded by the monitor of the memory.
@@ -97,6 +98,15 @@ public final class EventBuffer implements EventSink {
     memory.change(this, () -> clear(through.index()));
     applied = through;
     listener.run();
+  }
+
+  @Override
+  public void onVersion(int finalized) {
+    version = finalized;
+  }
+
+  int version() {
+    return version;
   }
 
   /** Frees the memory. */

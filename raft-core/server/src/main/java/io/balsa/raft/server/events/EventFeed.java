@@ -1,6 +1,5 @@
 package io.balsa.raft.server.events;
 
-import io.balsa.raft.NodeStatus;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.ReadMode;
@@ -142,6 +141,7 @@ public final class EventFeed {
   private WireHistory historyOf(EntryId entry) {
     return WireHistory.newBuilder()
         .setGroup(group)
+        .setVersion(buffer.version())
         .setBranch(entry.term() / EntryId.TERMS_PER_BRANCH)
         .build();
   }
@@ -165,23 +165,13 @@ public final class EventFeed {
   }
 
   private void hold(Poll poll) {
-    NodeStatus status = node.status();
-    if (status.leader().isEmpty() || node.stopped().isDone()) {
+    if (node.status().leader().isEmpty() || node.stopped().isDone()) {
       end(poll, Response.rejected(RejectReason.NO_LEADER));
       return;
     }
-    long commitIndex = status.commitIndex();
-    RaftRuntime.Timer timer = lane.schedule(PATIENCE, () -> onTimeout(poll, commitIndex));
-    var unused = poll.response.thenRun(timer::cancel);
-  }
 
-  /** A replica that doesn't keep up sends its subscribers to another one. */
-  private void onTimeout(Poll poll, long earlierCommitIndex) {
-    if (buffer.applied().index() < earlierCommitIndex || node.status().stall().isPresent()) {
-      end(poll, Response.rejected(RejectReason.NOT_CAUGHT_UP));
-    } else {
-      answer(poll);
-    }
+    RaftRuntime.Timer timer = lane.schedule(PATIENCE, () -> answer(poll));
+    var unused = poll.response.thenRun(timer::cancel);
   }
 
   private void onEvents() {
@@ -281,11 +271,10 @@ public final class EventFeed {
 
   private void addMissing(Poll poll, WireEvents.Builder news) {
     if (buffer.evictedThrough() > poll.afterIndex) {
-      for (int i = 0; i < poll.filters.size(); i++) {
-        long index = buffer.evictedThrough(poll.filters.get(i));
-        if (index > poll.afterIndex) {
-          news.putMissingThrough(i, index);
-        }
+      List<Long> indexes = poll.filters.stream().map(buffer::evictedThrough).toList();
+      if (indexes.stream().anyMatch(index -> index > poll.afterIndex)) {
+        news.addAllMissingThrough(
+            indexes.stream().map(index -> index > poll.afterIndex ? index : 0).toList());
       }
     }
   }

@@ -17,6 +17,9 @@ public final class EventMemory {
    */
   private static final long POLL_BYTES_MAX = 64L << 20;
 
+  /** Only small polls, such as those of the locks, may use the last quarter. */
+  private static final long SMALL_POLL_BYTES = 4 << 10;
+
   private record Victim(EventBuffer buffer, double weight) {}
 
   private final long bytesMax;
@@ -84,7 +87,8 @@ public final class EventMemory {
   }
 
   boolean tryReservePoll(long size) {
-    if (pollBytes.addAndGet(size) > POLL_BYTES_MAX) {
+    if (pollBytes.addAndGet(size)
+        > (size <= SMALL_POLL_BYTES ? POLL_BYTES_MAX : POLL_BYTES_MAX / 4 * 3)) {
       releasePoll(size);
       return false;
     }

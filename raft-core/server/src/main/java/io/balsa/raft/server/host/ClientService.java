@@ -24,6 +24,7 @@ import io.balsa.raft.server.wire.ClientWire.WireRequest;
 import io.balsa.raft.session.SessionGateway;
 import io.balsa.raft.session.SessionLimits;
 import io.balsa.raft.session.SessionResult;
+import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.Transport.ClientHandler;
 import java.security.cert.X509Certificate;
 import java.util.Map;
@@ -41,10 +42,12 @@ final class ClientService implements ClientHandler, LocalServer {
 
   private final ServerContext server;
   private final AdminService admin;
+  private final RaftRuntime.Lane timers;
   private final CommandResponses responses;
   private final Map<String, Served> groups = new ConcurrentHashMap<>();
 
-  ClientService(ServerContext server, AdminService admin) {
+  ClientService(ServerContext server, AdminService admin, RaftRuntime.Lane timers) {
+    this.timers = timers;
     this.server = server;
     this.admin = admin;
     this.responses = new CommandResponses(server.runtime());
@@ -70,7 +73,12 @@ final class ClientService implements ClientHandler, LocalServer {
       RaftNode<SessionResult<Bytes>> node,
       EventFeed events,
       Predicate<Bytes> isReserved) {
-    Served served = new Served(node, new SessionGateway<>(node, limits(), isReserved), events);
+    Served served =
+        new Served(
+            node,
+            new SessionGateway<>(node, limits(), isReserved),
+            events,
+            new LagMonitor(node, timers));
     groups.put(name, served);
     var unused = node.stopped().whenComplete((done, failure) -> groups.remove(name, served));
   }
@@ -126,8 +134,8 @@ final class ClientService implements ClientHandler, LocalServer {
       case LINEARIZABLE -> inGroup(request, served -> served.query(ReadMode.LINEARIZABLE, request));
       case LEASE -> inGroup(request, served -> served.query(ReadMode.LEASE, request));
       case LOCAL -> inGroup(request, served -> served.queryLocally(request));
-      case SUBSCRIBE -> inGroup(request, served -> served.events().subscribe(request.body()));
-      case EVENTS -> inGroup(request, served -> served.events().poll(request.body()));
+      case SUBSCRIBE -> inGroup(request, served -> served.subscribe(request));
+      case EVENTS -> inGroup(request, served -> served.poll(request));
       case KIND_UNSPECIFIED, UNRECOGNIZED ->
           CompletableFuture.completedFuture(
               new Outcome.Refused<>("this host is too old for the request; upgrade it"));
@@ -157,7 +165,20 @@ final class ClientService implements ClientHandler, LocalServer {
   }
 
   private record Served(
-      RaftNode<SessionResult<Bytes>> node, SessionGateway<Bytes> gateway, EventFeed events) {
+      RaftNode<SessionResult<Bytes>> node,
+      SessionGateway<Bytes> gateway,
+      EventFeed events,
+      LagMonitor lag) {
+
+    CompletableFuture<Outcome<Bytes>> subscribe(Request request) {
+      lag.onRead(true);
+      return events.subscribe(request.body());
+    }
+
+    CompletableFuture<Outcome<Bytes>> poll(Request request) {
+      lag.onRead(false);
+      return events.poll(request.body());
+    }
 
     CompletableFuture<Outcome<Bytes>> queryLocally(Request request) {
       NodeStatus status = node.status();
@@ -166,6 +187,7 @@ final class ClientService implements ClientHandler, LocalServer {
     }
 
     CompletableFuture<Outcome<Bytes>> query(ReadMode mode, Request request) {
+      lag.onRead(mode != ReadMode.LOCAL);
       return node.query(mode, request.body())
           .thenApply(
               result -> {
@@ -182,8 +204,10 @@ final class ClientService implements ClientHandler, LocalServer {
         return Rank.ABSENT;
       } else if (status.leader().isEmpty()) {
         return Rank.LEADERLESS;
+      } else if (status.isLeader()) {
+        return Rank.LEADER;
       }
-      return status.isLeader() ? Rank.LEADER : Rank.FOLLOWER;
+      return lag.isLagging() || status.stall().isPresent() ? Rank.LAGGING : Rank.FOLLOWER;
     }
   }
 }

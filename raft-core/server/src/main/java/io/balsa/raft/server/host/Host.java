@@ -74,7 +74,7 @@ public final class Host implements AutoCloseable {
     agent = new HostAgent(context, replicas, repairs, health, controller, lane);
     service =
         new ClientService(
-            context, new AdminService(context, replicas, repairs, archives, lane, timers));
+            context, new AdminService(context, replicas, repairs, archives, lane, timers), timers);
   }
 
   /** Starts a host, and blocks until it has opened its replicas. Closes everything on failure. */

@@ -3,10 +3,14 @@ package io.balsa.raft.server.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.raft.runtime.ThreadRuntime;
+import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -48,6 +52,24 @@ final class CallbacksTest {
 
     unblocked.complete(null);
     assertThat(calls.take()).isEqualTo("gap");
+  }
+
+  @Test
+  void brieflyBlockingCallbacksGetMoreThreads() {
+    Set<Thread> threads = ConcurrentHashMap.newKeySet();
+    AtomicInteger left = new AtomicInteger(200);
+    for (int i = left.get(); i > 0; i--) {
+      callbacks.afterReady(
+          () -> {
+            threads.add(Thread.currentThread());
+            runtime.awaitQuietly(unblocked, Duration.ofMillis(3));
+            if (left.decrementAndGet() == 0) {
+              unblocked.complete(null);
+            }
+          });
+    }
+    unblocked.join();
+    assertThat(threads).hasSizeGreaterThan(3);
   }
 
   @Test

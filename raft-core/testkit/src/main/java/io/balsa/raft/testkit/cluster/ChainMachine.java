@@ -49,6 +49,7 @@ class ChainMachine implements StateMachine<Bytes>, SessionListener, AutoCloseabl
   private @Nullable RaftNode<?> node;
 
   private @Nullable CommandContext context;
+  private int finalized;
   private boolean hasLeader;
   private boolean isClosed;
 
@@ -95,6 +96,11 @@ class ChainMachine implements StateMachine<Bytes>, SessionListener, AutoCloseabl
     return Objects.requireNonNull(node).status();
   }
 
+  @Override
+  public void onVersionFinalized(int value) {
+    finalized = value;
+  }
+
   /** Returns the finalized version that the current command sees. */
   int finalizedVersion() {
     return Objects.requireNonNull(context).version();
@@ -130,14 +136,15 @@ class ChainMachine implements StateMachine<Bytes>, SessionListener, AutoCloseabl
     histories.owners.onEnded(this, ended);
   }
 
-  /** Returns the hash, and the number of the era in which this replica runs. */
+  /** Returns the hash, the number of the era in which this replica runs, and the finalized version. */
   @Override
   public Bytes query(Bytes query) {
     process.checkAlive();
     return Bytes.wrap(
-        ByteBuffer.allocate(16)
+        ByteBuffer.allocate(24)
             .putLong(chain.hash)
             .putLong(histories.eraOf(this, 0).number)
+            .putLong(finalized)
             .array());
   }
 

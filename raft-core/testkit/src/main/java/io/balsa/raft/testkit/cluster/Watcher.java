@@ -36,6 +36,7 @@ final class Watcher {
 
   private @Nullable Era era;
 
+  private long version;
   private boolean isInCallback;
   private boolean isClosed;
 
@@ -86,12 +87,15 @@ final class Watcher {
     if (era != null) {
       center.world.reached("EVENT_GAP");
       check(
-          center.keepsFewEvents || center.histories.mayLackEvents(client.site, group),
+          center.keepsFewEvents
+              || state.getLong(16) != version
+              || center.histories.mayLackEvents(client.site, group),
           "NoNeedlessGap",
           () -> "must read again, although each replica has all its events");
     }
     base = center.histories.chain(state.getLong(0));
     era = eraOf(state);
+    version = state.getLong(16);
     received.clear();
   }
 

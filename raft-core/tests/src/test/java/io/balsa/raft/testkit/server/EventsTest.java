@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.balsa.raft.ReadMode;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.objects.Codec;
 import io.balsa.raft.objects.MapEvents;
 import io.balsa.raft.objects.ObjectContext;
 import io.balsa.raft.objects.Query;
@@ -38,6 +39,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -283,6 +285,73 @@ final class EventsTest {
         .hasMessageContaining("malformed");
     group.client().close();
     assertThat(events.subscribe(event -> {}, () -> {}).started()).isCompletedExceptionally();
+  }
+
+  @Test
+  void subscribersWithTheSameQueryShareItsRead() {
+    var events = map(start()).events();
+    Stream.generate(() -> events.follow(state -> seen.add("state"), event -> {}))
+        .limit(200)
+        .toList()
+        .forEach(subscription -> runtime.join(subscription.started()));
+    assertThat(seen).hasSize(200);
+    assertThat(asked).hasSizeLessThan(6);
+  }
+
+  @Test
+  void searchForMissingEventsDelaysNoOtherSubscriber() {
+    var map = map(start());
+    follow(map.events().key("large"));
+    follow(map.events().key("small"));
+    frozen = "c";
+    put("large", "x".repeat(6_000));
+    put("small", 1);
+    assertThat(seen).containsExactly("{}", "{}", "small=1");
+    runtime.advance(ofSeconds(6));
+    assertThat(seen).hasSize(4);
+  }
+
+  @Test
+  void subscriberThatKeepsFailingBacksOffAndTellsWhy() {
+    Subscription subscription =
+        map(start())
+            .events()
+            .follow(
+                state -> {
+                  seen.add("state");
+                  var unused = Integer.parseInt(state.getOrDefault("a", "0"));
+                },
+                event -> seen.add(Integer.valueOf(event.value().orElseThrow()).toString()));
+    runtime.join(subscription.started());
+    put("a", "no number");
+    runtime.advance(ofSeconds(20));
+    assertThat(seen).hasSize(5);
+    assertThat(subscription.failure()).containsInstanceOf(NumberFormatException.class);
+
+    put("a", 1);
+    runtime.advance(ofSeconds(20));
+    assertThat(subscription.failure()).isEmpty();
+  }
+
+  @Test
+  void subscriberOfANewTopicStartsAgainAtTheFinalization() {
+    machines = ReplicatedObject.hosting(Room.class, Door::new, Codec.json(), 1);
+    var room = ReplicatedObject.of(start(), Room.class);
+    machines = ReplicatedObject.hosting(Room.class, Door::new, Codec.json(), 2);
+    for (String host : List.of("a", "b", "c")) {
+      cluster.start(host, this::declare);
+      cluster.awaitReady(host);
+    }
+    runtime.join(
+        room.events(Room.FUTURE)
+            .subscribe(event -> seen.add(event.key()), () -> seen.add("reset"))
+            .started());
+    runtime.join(room.async(Room::enter));
+    cluster.server("a").admin().finalizeUpgrade();
+    runtime.advance(ofSeconds(4));
+    runtime.join(room.async(Room::enter));
+    runtime.advance(ofSeconds(1));
+    assertThat(seen).containsExactly("reset", "reset", "in");
   }
 
   record Address(String service, Set<Integer> ports) {}

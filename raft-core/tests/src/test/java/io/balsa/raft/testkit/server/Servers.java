@@ -20,6 +20,7 @@ import io.balsa.raft.server.RaftClient;
 import io.balsa.raft.server.RaftServer;
 import io.balsa.raft.session.SessionStateMachine;
 import io.balsa.raft.session.SessionStateMachine.ResultCodec;
+import io.balsa.raft.spi.CommandContext;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.SnapshotStore;
@@ -42,6 +43,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -68,11 +70,18 @@ final class Servers {
   private final Map<String, RaftServer> servers = new TreeMap<>();
   private @Nullable RaftClient client;
 
-  /** Adds its commands. */
+  /** Adds its commands, and publishes the sums. */
   static final class Counter implements StateMachine<Bytes> {
     private long value;
     private int version;
     private Runnable onNegative = () -> {};
+    private Consumer<Bytes> publisher = sum -> {};
+
+    static Counter runningAtNegatives(Runnable task) {
+      Counter counter = new Counter();
+      counter.onNegative = task;
+      return counter;
+    }
 
     static Counter startingAt(long value) {
       Counter counter = new Counter();
@@ -95,6 +104,11 @@ final class Servers {
     }
 
     @Override
+    public void attach(CommandContext context) {
+      publisher = sum -> context.publish(Bytes.EMPTY, sum);
+    }
+
+    @Override
     public int version() {
       return version;
     }
@@ -105,6 +119,7 @@ final class Servers {
         onNegative.run();
       }
       value += command.getLong(0);
+      publisher.accept(Bytes.ofLong(value));
       return Bytes.ofLong(value);
     }
 
