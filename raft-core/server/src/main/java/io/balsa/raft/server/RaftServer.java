@@ -10,6 +10,7 @@ import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.lifecycle.DirectoryLocation.Relocation;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.HostIdentity;
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftConfig;
@@ -233,6 +234,8 @@ public final class RaftServer implements RaftService {
     private @Nullable Function<Path, LogStore> logStores;
     private @Nullable Network network;
     private @Nullable RaftRuntime runtime;
+    private BiFunction<Path, Function<Path, StateMachine<Bytes>>, StateMachine<Bytes>> opener =
+        (path, factory) -> factory.apply(path);
 
     private Builder(NodeId self, Path directory, SortedMap<NodeId, String> seeds) {
       if (!seeds.containsKey(self)) {
@@ -444,10 +447,25 @@ public final class RaftServer implements RaftService {
     }
 
     /** Sets the source of time and threads, which the server doesn't close, and the file system. For simulations. */
+    @Internal
     public Builder environment(RaftRuntime time, Disk files) {
       runtime = time;
       disk = files;
       return this;
+    }
+
+    /**
+     * Like {@link #environment(RaftRuntime, Disk)}, for state machines that can't use that file system.
+     *
+     * @param states opens each state machine, given its directory in {@code files} and its factory
+     */
+    @Internal
+    public Builder environment(
+        RaftRuntime time,
+        Disk files,
+        BiFunction<Path, Function<Path, StateMachine<Bytes>>, StateMachine<Bytes>> states) {
+      opener = states;
+      return environment(time, files);
     }
 
     /**
@@ -487,6 +505,7 @@ public final class RaftServer implements RaftService {
           machines,
           imported,
           otherMachines,
+          opener,
           replicas,
           isWitness,
           zone,

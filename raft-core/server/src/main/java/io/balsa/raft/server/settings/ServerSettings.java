@@ -36,6 +36,7 @@ import java.util.function.Predicate;
  * @param wantedHosts empty if an administrator adds and removes the hosts
  * @param machines the state machines of the declared groups
  * @param imported the declared groups that wait for an import
+ * @param opener calls the factory of a state machine with its directory, which a simulation replaces
  */
 public record ServerSettings(
     NodeId self,
@@ -46,6 +47,7 @@ public record ServerSettings(
     SortedMap<String, Function<Path, StateMachine<Bytes>>> machines,
     Set<String> imported,
     Optional<Factory> factory,
+    BiFunction<Path, Function<Path, StateMachine<Bytes>>, StateMachine<Bytes>> opener,
     int replicas,
     boolean isWitness,
     String zone,
@@ -105,8 +107,8 @@ public record ServerSettings(
       throw new InvalidConfigException(
           "this host declares no group " + name + ". Upgrade it, or delete the group");
     }
-    return machines
-        .getOrDefault(name, path -> factory.orElseThrow().machines().apply(name, path))
-        .apply(state);
+    return opener.apply(
+        state,
+        machines.getOrDefault(name, path -> factory.orElseThrow().machines().apply(name, path)));
   }
 }

@@ -31,7 +31,9 @@ final class ClusterRun {
     this.clientsPerSite = clientsPerSite;
     center.sites.add(new Site(center, "A", 5));
     center.sites.add(new Site(center, "B", world.isEnabled("large-neighbour", 0.25) ? 3 : 1));
-    faults = new Faults(center);
+    faults =
+        new Faults(
+            center, this::anyTarget, () -> clients.stream().map(client -> client.process).toList());
     mistakes = new Mistakes(center);
   }
 
@@ -58,7 +60,7 @@ final class ClusterRun {
     world.sleep(faultNanos);
 
     center.note("world", "all faults end");
-    faults.heal();
+    faults.heal(center.hosts());
     mistakes.undoAll();
     clients.forEach(client -> client.process.resume());
     center.await(
@@ -71,6 +73,16 @@ final class ClusterRun {
         locks.useOnceMore();
       }
     }
+  }
+
+  private Faults.Target anyTarget() {
+    Site site = center.anySite();
+    return new Faults.Target(
+        List.copyOf(site.hosts),
+        clients.stream()
+            .filter(client -> client.site == site)
+            .map(client -> client.process.host())
+            .toList());
   }
 
   private void administerAtOnce() {
@@ -100,7 +112,6 @@ final class ClusterRun {
         PATIENCE,
         "Bootstrap",
         () -> "the clusters don't start");
-    faults.aimAt(clients);
   }
 
   private void bootstrap(Client installer) {

@@ -7,15 +7,23 @@ import io.balsa.raft.testkit.world.World;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** The faults of processes, disks and the network. */
 final class Faults {
   private final Datacenter center;
   private final List<Runnable> kinds = new ArrayList<>();
-  private List<Client> clients = List.of();
+  private final Supplier<Target> targets;
+  private final Supplier<List<SimProcess>> clients;
 
-  Faults(Datacenter center) {
+  /** The hosts of one cluster, and the addresses of its clients. */
+  record Target(List<Machine> hosts, List<String> clients) {}
+
+  /** @param targets chooses a cluster for each fault */
+  Faults(Datacenter center, Supplier<Target> targets, Supplier<List<SimProcess>> clients) {
+    this.targets = targets;
+    this.clients = clients;
     this.center = center;
     offer("crashes", this::crashSome);
     offer("crashes-at-writes", this::crashSoon);
@@ -33,33 +41,29 @@ final class Faults {
     }
   }
 
-  void aimAt(List<Client> all) {
-    clients = all;
-  }
-
   void inject() {
     if (!kinds.isEmpty()) {
       center.pick(kinds).run();
     }
   }
 
-  private Host anyHost() {
-    return center.pick(center.anySite().hosts);
+  private Machine anyHost() {
+    return center.pick(targets.get().hosts());
   }
 
   private void crashSome() {
-    for (Host host : center.oneIn(3) ? center.some(center.anySite().hosts) : List.of(anyHost())) {
+    for (Machine host : center.oneIn(3) ? center.some(targets.get().hosts()) : List.of(anyHost())) {
       crash(host);
     }
   }
 
   /** Crashes a host before one of its next changes of a file. */
   void crashSoon() {
-    Host host = anyHost();
+    Machine host = anyHost();
     host.directory.disk.beforeChange(center.random.nextInt(1, 30), () -> crash(host));
   }
 
-  private void crash(Host host) {
+  private void crash(Machine host) {
     if (host.process().isPresent()) {
       boolean losesPower = center.oneIn(2);
       center.note(host, losesPower ? "loses power" : "crashes");
@@ -71,7 +75,7 @@ final class Faults {
   }
 
   private void stopGracefully() {
-    Host host = anyHost();
+    Machine host = anyHost();
     host.server()
         .ifPresent(
             server -> {
@@ -89,7 +93,7 @@ final class Faults {
   private void pause() {
     long nanos = center.someNanos();
     Optional<SimProcess> process =
-        center.oneIn(4) ? Optional.of(center.pick(clients).process) : anyHost().process();
+        center.oneIn(4) ? Optional.of(center.pick(clients.get())) : anyHost().process();
     process.ifPresent(
         paused -> {
           center.note(paused, "pauses for " + nanos / World.MILLI + " ms");
@@ -110,13 +114,9 @@ final class Faults {
   }
 
   private void partition() {
-    Site site = center.anySite();
+    Target site = targets.get();
     List<String> all =
-        Stream.concat(
-                site.hosts.stream().map(host -> host.address),
-                clients.stream()
-                    .filter(client -> client.site == site)
-                    .map(client -> client.process.host()))
+        Stream.concat(site.hosts().stream().map(host -> host.address), site.clients().stream())
             .toList();
     List<String> side = center.oneIn(2) ? center.some(all) : List.of(center.pick(all));
     long nanos = center.someNanos();
@@ -128,24 +128,24 @@ final class Faults {
 
   /** The first host usually leads the metadata group. Its followers then see each past state of the metadata, while other groups move on. */
   private void delayLinks() {
-    Site site = center.anySite();
-    Host from = center.oneIn(2) ? site.hosts.get(0) : center.pick(site.hosts);
-    Host to = center.pick(site.hosts);
+    Target site = targets.get();
+    Machine from = center.oneIn(2) ? site.hosts().get(0) : center.pick(site.hosts());
+    Machine to = center.pick(site.hosts());
     long nanos = center.random.nextLong(3 * World.SECOND);
     center.note("net", "delays " + from + " to " + to + " by " + nanos / World.MILLI + " ms");
     center.network.delay(new Link(from.address, to.address), nanos, 4 * center.someNanos());
   }
 
   private void fillDisk() {
-    Host host = anyHost();
+    Machine host = anyHost();
     center.note(host, "has a full disk");
     host.directory.disk.fill(center.someNanos());
   }
 
-  void heal() {
+  void heal(List<? extends Machine> hosts) {
     center.network.healAll();
     center.network.setCalm(true);
-    for (Host host : center.hosts()) {
+    for (Machine host : hosts) {
       host.directory.disk.heal();
       host.process().ifPresent(SimProcess::resume);
       host.release();

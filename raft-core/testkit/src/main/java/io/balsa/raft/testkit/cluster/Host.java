@@ -24,7 +24,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** A machine, whose supervisor keeps a real server running. */
-final class Host {
+final class Host extends Machine {
   private static final Pattern ELSEWHERE = Pattern.compile("set moved-from to (\\w+)");
 
   final Site site;
@@ -32,11 +32,8 @@ final class Host {
   final boolean isWitness;
   final String zone;
 
-  /** The address in the site's configuration, and the one that the machine has now. */
+  /** The address in the site's configuration, which may differ from the machine's. */
   String endpoint;
-
-  String address;
-  Directory directory;
 
   /** Whether the host has ever run without its first directory, or at another address. */
   boolean hasLeftHome;
@@ -48,12 +45,6 @@ final class Host {
   /** The wanted hosts in the configuration of the running server. */
   List<Host> wanted = List.of();
 
-  private final Datacenter center;
-
-  private @Nullable SimProcess process;
-  private @Nullable RaftServer server;
-  private long downUntil;
-
   /** The endpoints of the site when the server was configured. */
   private String endpoints = "";
 
@@ -61,31 +52,19 @@ final class Host {
   private String movedFrom = "";
 
   Host(Datacenter center, Site site, String name, boolean isWitness) {
-    this.center = center;
+    super(center, site.name + name);
     this.site = site;
     this.name = name;
     this.isWitness = isWitness;
     zone = center.world.isEnabled("zones", 0.3) && !isWitness ? "z" + center.random.nextInt(3) : "";
-    endpoint = site.name + name;
-    address = endpoint;
+    endpoint = address;
     refills = center.world.isEnabled("automatic-refills", 0.75);
-    directory = new Directory(center.world, endpoint);
-  }
-
-  Optional<SimProcess> process() {
-    return Optional.ofNullable(process).filter(SimProcess::isAlive);
-  }
-
-  Optional<RaftServer> server() {
-    return process().flatMap(alive -> Optional.ofNullable(server));
   }
 
   void supervise() {
     identify();
-    if (process().isEmpty() && center.world.now() >= downUntil) {
-      SimProcess started = center.world.newProcess(address);
-      process = started;
-      server = null;
+    if (isDueToStart()) {
+      SimProcess started = newProcess();
       RaftServer.Builder builder = configure(started);
       started.onCrash(this::recordIdentity);
       started.spawn(() -> start(builder, started));
@@ -224,12 +203,6 @@ final class Host {
         .ifPresent(owner -> owner.damage.onDirectory(name, identity.directory()));
   }
 
-  /** Kills the server. The supervisor starts it again after this time. */
-  void stop(long nanos) {
-    process().ifPresent(SimProcess::crash);
-    downUntil = center.world.now() + nanos;
-  }
-
   /** Returns the one of its two endpoints that the host doesn't use now. */
   String otherEndpoint() {
     return endpoint.equals(toString()) ? this + "x" : toString();
@@ -246,11 +219,6 @@ final class Host {
 
   boolean hasFormerEndpoints() {
     return !endpoints.equals(Site.seeds(site.hosts));
-  }
-
-  /** Ends a downtime. */
-  void release() {
-    downUntil = 0;
   }
 
   /** Stops the server, and returns its former directory. */

@@ -4,6 +4,7 @@ import io.balsa.raft.session.SessionStateMachine;
 import io.balsa.raft.spi.DurableStateMachine;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
+import io.balsa.raft.testkit.disk.Directories;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

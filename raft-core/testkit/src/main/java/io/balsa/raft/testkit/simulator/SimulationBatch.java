@@ -5,6 +5,7 @@ import io.balsa.raft.model.MayGrow;
 import io.balsa.raft.spi.StateMachine;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.StringJoiner;
 import java.util.TreeMap;
@@ -34,7 +35,8 @@ public final class SimulationBatch {
    * absent.
    */
   @MayGrow
-  public record Totals(@Internal SortedMap<Coverage, Long> reached, @Internal SortedMap<CrashPoint, Long> crashes) {
+  public record Totals(
+      @Internal SortedMap<Coverage, Long> reached, @Internal SortedMap<CrashPoint, Long> crashes) {
     /** Returns a summary. The maps contain the details. */
     @Override
     public String toString() {
@@ -68,10 +70,29 @@ public final class SimulationBatch {
    * @throws SimulationFailure for the first seed that fails, reduced to its simplest run
    */
   public static <S extends StateMachine<?>> Totals runFresh(int seeds, SimOptions<S> options) {
-    long first = Long.getLong("sim.first", System.currentTimeMillis() % 1_000_000_000L * 1_000);
     int count = Integer.getInteger("sim.seeds", seeds);
+    return runAll(announceFirst(count), count, options.within(scope(options.scope())));
+  }
+
+  /** Like {@link #runFresh(int, SimOptions)}, for any simulation. */
+  @Internal
+  public static void runFresh(int seeds, SeedRunner runner) {
+    int count = Integer.getInteger("sim.seeds", seeds);
+    long first = announceFirst(count);
+    RunScope scope = scope(RunScope.FULL);
+    for (long seed = first; seed < first + count; seed++) {
+      Optional<SeedRunner.Finding> failure = runner.run(seed, scope);
+      if (failure.isPresent()) {
+        throw simplify(runner, failure.get());
+      }
+    }
+    runner.checkNames(first, scope);
+  }
+
+  private static long announceFirst(int count) {
+    long first = Long.getLong("sim.first", System.currentTimeMillis() % 1_000_000_000L * 1_000);
     System.out.println("simulator: " + count + " seeds from -Dsim.first=" + first);
-    return runAll(first, count, options.within(scope(options.scope())));
+    return first;
   }
 
   /**
@@ -98,15 +119,17 @@ public final class SimulationBatch {
     try {
       return Simulator.run(seed, options);
     } catch (SimulationFailure failure) {
-      String summary = failure.finding().report().lines().findFirst().orElseThrow();
-      System.out.println("simulator: " + summary);
-      System.out.println("Reproduce with: " + properties(failure.finding()));
-      System.out.println("Simplifying the failing run ...");
-      SimulatorSeeds seeds = new SimulatorSeeds(options);
-      SeedRunner.Finding smallest = seeds.explain(Shrinker.smallest(seeds, failure.finding()));
-      throw SimulationFailure.ofSimplest(
-          smallest, "Reproduce with: " + properties(smallest), Boolean.getBoolean("sim.events"));
+      throw simplify(new SimulatorSeeds(options), failure.finding());
     }
+  }
+
+  private static SimulationFailure simplify(SeedRunner seeds, SeedRunner.Finding found) {
+    System.out.println("simulator: " + found.report().lines().findFirst().orElseThrow());
+    System.out.println("Reproduce with: " + properties(found));
+    System.out.println("Simplifying the failing run ...");
+    SeedRunner.Finding smallest = seeds.explain(Shrinker.smallest(seeds, found));
+    return SimulationFailure.ofSimplest(
+        smallest, "Reproduce with: " + properties(smallest), Boolean.getBoolean("sim.events"));
   }
 
   private static RunScope scope(RunScope given) {

@@ -4,6 +4,7 @@ import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.spi.DurableStateMachine;
 import io.balsa.raft.spi.StateMachine;
+import io.balsa.raft.testkit.disk.Directories;
 import java.nio.file.Path;
 import java.util.function.LongUnaryOperator;
 

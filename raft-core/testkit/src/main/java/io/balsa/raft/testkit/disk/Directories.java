@@ -1,4 +1,4 @@
-package io.balsa.raft.testkit.simulator;
+package io.balsa.raft.testkit.disk;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -9,13 +9,13 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** Copies and deletes the real directories of durable state machines. */
-final class Directories {
+public final class Directories {
   private static final int ATTEMPTS_MAX = 100;
 
   private Directories() {}
 
   /** Replaces the target with a copy of the source. Repeats the copy if a thread of a database has changed the source meanwhile. */
-  static void copy(Path source, Path target) {
+  public static void copy(Path source, Path target) {
     Exception failure = null;
     for (int i = 0; i < ATTEMPTS_MAX; i++) {
       delete(target);
@@ -34,7 +34,7 @@ final class Directories {
     throw new IllegalStateException("can't make a consistent copy of " + source, failure);
   }
 
-  static void delete(Path directory) {
+  public static void delete(Path directory) {
     try {
       for (Path file : sizes(directory).descendingKeySet()) {
         Files.delete(file);
