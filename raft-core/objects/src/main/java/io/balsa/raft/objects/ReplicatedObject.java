@@ -1,16 +1,20 @@
 package io.balsa.raft.objects;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.balsa.raft.ReadMode;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.objects.Proxies.Encoded;
 import io.balsa.raft.server.RaftClient;
 import io.balsa.raft.server.RaftGroup;
+import io.balsa.raft.server.Subscription;
+import io.balsa.raft.session.RaftSession;
 import io.balsa.raft.session.SessionException;
 import io.balsa.raft.spi.StateMachine;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -52,6 +56,7 @@ public final class ReplicatedObject<T> {
 
   private final RaftGroup group;
   private final Proxies<T> proxies;
+  private final Workers workers;
   private final T sync;
 
   /** A call of one method of an object. */
@@ -68,9 +73,20 @@ public final class ReplicatedObject<T> {
     void on(T object) throws Exception;
   }
 
+  /** What a worker does with a job. It may block, and should end when its thread is interrupted. */
+  @FunctionalInterface
+  public interface Task<T, J> {
+    /**
+     * @param object makes blocking calls without a timeout, in the session that has taken the job
+     * @throws Exception gives the job back
+     */
+    void run(T object, J job) throws Exception;
+  }
+
   ReplicatedObject(RaftGroup group, Operations<T> operations) {
     this.group = group;
     this.proxies = new Proxies<>(operations);
+    this.workers = new Workers(group);
     this.sync = sync(ReadMode.LINEARIZABLE);
   }
 
@@ -191,6 +207,42 @@ public final class ReplicatedObject<T> {
    */
   public <E> ObjectEvents<T, E> events(Topic<E> topic) {
     return new ObjectEvents<>(group.events(), proxies, topic).prefix("");
+  }
+
+  /**
+   * Starts a worker, which takes and runs one job after the other. Call this method once for each job that should run at the
+   * same time. Doesn't block.
+   *
+   * <pre>{@code
+   * queue.work(JobQueue.WAITING, JobQueue::take, (jobs, job) -> {
+   *   render(job);
+   *   jobs.finish(job.id());
+   * });
+   * }</pre>
+   *
+   * <p>Each worker has a session of its own. The session ends if the process dies or loses contact with the group, if the task
+   * throws an exception, or if the worker is closed. The task is then interrupted, its further commands fail, and the object's
+   * {@link io.balsa.raft.session.SessionListener} must let the job wait again. A worker that isn't closed continues in a new session.
+   *
+   * <p>When the server or client is closed, a running task first has six seconds to finish.
+   *
+   * @param waiting the topic on which the object publishes the number of waiting jobs, whenever that number changes
+   * @param take calls a command that assigns a job to {@link ObjectContext#session}, and returns empty only if none waits
+   * @param task must end the assignment with a command before it returns
+   * @return closes the worker at once, without waiting for its task
+   */
+  @CanIgnoreReturnValue
+  public <J> Subscription work(Topic<Integer> waiting, Call<T, Optional<J>> take, Task<T, J> task) {
+    return workers.add(new Worker<>(this, group, waiting, take, task));
+  }
+
+  /** Returns the object for blocking calls that wait until their outcome is known, or the session has ended. */
+  T inSession(RaftSession<Bytes> session) {
+    return proxies.create(
+        call ->
+            call.operation().isQuery()
+                ? callAndWait(call, ReadMode.LINEARIZABLE, NO_TIMEOUT)
+                : block(call, () -> session.propose(call.bytes(), call.operation()::receive)));
   }
 
   /** Returns the command's own future, so that the session notices if the caller gives up. */

@@ -1,0 +1,202 @@
+package io.balsa.raft.objects;
+
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.server.RaftGroup;
+import io.balsa.raft.server.Subscription;
+import io.balsa.raft.session.RaftSession;
+import io.balsa.raft.session.SessionEvent;
+import io.balsa.raft.spi.RaftRuntime;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One {@link ReplicatedObject#work}. It takes its jobs in a session of its own, and gives a job back in only one way: by ending
+ * that session. Thread-safe.
+ */
+final class Worker<T, J> implements Subscription {
+  private static final Logger log = LoggerFactory.getLogger(Worker.class);
+
+  /** The pause after a failure. Doesn't grow, because the next job may have another cause to fail, or none. */
+  private static final Duration PAUSE = Duration.ofSeconds(1);
+
+  private final ReplicatedObject<T> object;
+  private final RaftGroup group;
+  private final ReplicatedObject.Call<T, Optional<J>> take;
+  private final ReplicatedObject.Task<T, J> task;
+  private final RaftRuntime.Lane lane;
+  private final WakeUps wakeUps;
+  private final Subscription reports;
+  private final CompletableFuture<Void> ended = new CompletableFuture<>();
+
+  // The following fields are guarded by the monitor of this object.
+  /** Null if the next attempt must open a session. */
+  private @Nullable CompletableFuture<RaftSession<Bytes>> session;
+
+  /** The thread that is taking or running a job of {@link #session}. */
+  private @Nullable Thread thread;
+
+  private boolean hasJob;
+  private boolean isStopped;
+
+  Worker(
+      ReplicatedObject<T> object,
+      RaftGroup group,
+      Topic<Integer> waiting,
+      ReplicatedObject.Call<T, Optional<J>> take,
+      ReplicatedObject.Task<T, J> task) {
+    this.object = object;
+    this.group = group;
+    this.take = take;
+    this.task = task;
+    RaftRuntime runtime = group.client().runtime();
+    lane = runtime.lane("balsa-worker-" + group.name());
+    wakeUps = new WakeUps(runtime, lane, this::attempt);
+    // At the start and after a gap, the number is unknown.
+    reports =
+        object
+            .events(waiting)
+            .subscribe(event -> wakeUps.onReport(event.value()), () -> wakeUps.onReport(1));
+  }
+
+  private void attempt() {
+    CompletableFuture<RaftSession<Bytes>> own;
+    synchronized (this) {
+      if (isStopped) {
+        return;
+      }
+      if (session == null) {
+        session = openSession();
+      }
+      own = session;
+    }
+    var unused = own.whenComplete((open, failure) -> lane.execute(() -> runIn(own)));
+  }
+
+  private CompletableFuture<RaftSession<Bytes>> openSession() {
+    CompletableFuture<RaftSession<Bytes>> opening = group.openSession();
+    // A suspended session may expire at any moment, and another worker then gets the job.
+    var unused =
+        opening.thenAccept(
+            open ->
+                open.onEvent(
+                    event -> {
+                      if (event != SessionEvent.RESUMED) {
+                        end(opening);
+                      }
+                    }));
+    return opening;
+  }
+
+  private void runIn(CompletableFuture<RaftSession<Bytes>> own) {
+    boolean isDone = false;
+    try {
+      if (begin(own)) {
+        T calls = object.inSession(own.join());
+        Optional<J> job = take.on(calls);
+        wakeUps.onTake(job.isPresent());
+        if (job.isPresent() && beginJob(own)) {
+          task.run(calls, job.get());
+        }
+      }
+      isDone = true;
+    } catch (Exception e) {
+      report(own, e);
+    } finally {
+      leave();
+      if (isDone) {
+        wakeUps.onIdle();
+      } else {
+        end(own);
+        lane.schedule(PAUSE, wakeUps::onIdle);
+      }
+    }
+  }
+
+  private synchronized boolean begin(CompletableFuture<RaftSession<Bytes>> own) {
+    thread = own.equals(session) ? Thread.currentThread() : null;
+    return thread != null;
+  }
+
+  private synchronized boolean beginJob(CompletableFuture<RaftSession<Bytes>> own) {
+    hasJob = own.equals(session) && !isStopped;
+    return hasJob;
+  }
+
+  /** Also clears an interrupt that arrived too late for the job. */
+  private synchronized void leave() {
+    thread = null;
+    hasJob = false;
+    var unused = Thread.interrupted();
+  }
+
+  private synchronized void report(CompletableFuture<RaftSession<Bytes>> own, Exception failure) {
+    if (own.equals(session)) {
+      log.warn(
+          "a worker of {} has failed. It gives its job back, and continues in {} s",
+          group.name(),
+          PAUSE.toSeconds(),
+          failure);
+    } else if (hasJob && !isStopped) {
+      log.warn(
+          "a worker of {} has lost its job, because it was out of contact with the group for too long ({})",
+          group.name(),
+          failure.toString());
+    }
+  }
+
+  /** Ends the session unless it has been replaced, and then interrupts its job, whose commands fail from now on. */
+  private void end(@Nullable CompletableFuture<RaftSession<Bytes>> own) {
+    if (own == null) {
+      return;
+    }
+    own.cancel(false);
+    var unused = own.thenCompose(RaftSession::close);
+    synchronized (this) {
+      if (own.equals(session)) {
+        session = null;
+        if (thread != null) {
+          thread.interrupt();
+        }
+      }
+    }
+  }
+
+  /** Takes no further job, but lets the present one finish. */
+  void stop() {
+    stop(true);
+  }
+
+  private void stop(boolean letsJobFinish) {
+    CompletableFuture<RaftSession<Bytes>> ending;
+    synchronized (this) {
+      isStopped = true;
+      ending = hasJob && letsJobFinish ? null : session;
+    }
+    reports.close();
+    end(ending);
+    var unused = lane.shutdown().thenRun(() -> ended.complete(null));
+  }
+
+  /** Returns a future that completes when the worker is stopped, and its task has returned. */
+  CompletableFuture<Void> ended() {
+    return ended;
+  }
+
+  boolean isCaller() {
+    return lane.isCurrent();
+  }
+
+  @Override
+  public CompletableFuture<Void> started() {
+    return reports.started();
+  }
+
+  @Override
+  public void close() {
+    stop(false);
+  }
+}
