@@ -6,6 +6,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.balsa.examples.jobs.JobService;
 import io.balsa.kv.testkit.process.FreePorts;
 import io.balsa.raft.server.RaftAdmin;
 import io.balsa.raft.server.RaftServer;
@@ -15,7 +16,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -31,6 +34,7 @@ class HealthyClusterTest {
   private static final Duration PATIENCE = Duration.ofMinutes(1);
 
   private final Map<String, RaftServer> servers = new TreeMap<>();
+  private final BlockingQueue<String> done = new LinkedBlockingQueue<>();
   private final ListAppender<ILoggingEvent> log = new ListAppender<>();
   private final Logger logger = (Logger) LoggerFactory.getLogger("io.balsa");
 
@@ -54,7 +58,7 @@ class HealthyClusterTest {
   }
 
   @Test
-  void restartJoinAndLeaveCauseNoWarning() {
+  void restartJoinAndLeaveCauseNoWarning() throws InterruptedException {
     List<Integer> ports = FreePorts.take(4);
     String seeds =
         "n1=127.0.0.1:%d,n2=127.0.0.1:%d,n3=127.0.0.1:%d"
@@ -63,6 +67,7 @@ class HealthyClusterTest {
     RaftAdmin admin = server("n1").admin();
     admin.bootstrap();
     admin.awaitReady(PATIENCE);
+    assertThat(done.take()).isEqualTo("report");
 
     server("n2").close();
     start("n2", seeds);
@@ -76,7 +81,10 @@ class HealthyClusterTest {
     admin.awaitReady(PATIENCE);
     server("n3").close();
 
-    assertThat(OrdersExample.orderTwice(server("n4"), "key")).containsExactly(1L, 1L);
+    JobService.queue(server("n4")).sync().add("task");
+    while (!done.take().equals("task")) {
+      assertThat(server("n4").stopped()).isNotDone();
+    }
     assertThat(log.list).noneMatch(line -> line.getLevel().isGreaterOrEqual(Level.WARN));
   }
 
@@ -85,6 +93,10 @@ class HealthyClusterTest {
   }
 
   private void start(String name, String seeds) {
-    servers.put(name, OrdersExample.host(RaftServer.builder(name, dir.resolve(name), seeds)));
+    RaftServer.Builder builder = RaftServer.builder(name, dir.resolve(name), seeds);
+    JobService.host(builder);
+    servers.put(name, builder.start());
+    JobService.work(server(name), job -> done.add(job.task()));
+    JobService.addReports(server(name));
   }
 }
