@@ -27,11 +27,10 @@
       <groupId>io.balsa</groupId>
       <artifactId>balsa-kv-simulator</artifactId>
     </dependency>
-    <!-- Its launchers are tested here. -->
+    <!-- Its applications are simulated here, and its launchers are tested. -->
     <dependency>
       <groupId>io.balsa</groupId>
       <artifactId>examples-quickstart</artifactId>
-      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>

@@ -1,7 +1,11 @@
 package io.balsa.examples.simulate;
 
+import io.balsa.examples.simulate.apps.ConfigWorkload;
+import io.balsa.examples.simulate.apps.JobsWorkload;
+import io.balsa.examples.simulate.apps.LedgerWorkload;
 import io.balsa.kv.simulator.StoreSeeds;
 import io.balsa.kv.simulator.careless.CarelessStoreSeeds;
+import io.balsa.raft.testkit.SimCluster;
 import io.balsa.raft.testkit.careless.CarelessSeeds;
 import io.balsa.raft.testkit.cluster.ClusterSeeds;
 import io.balsa.raft.testkit.simulator.RegisterMap;
@@ -26,6 +30,12 @@ enum Workload implements Supplier<SeedRunner> {
   CLUSTER,
   /** One cluster of servers, any subset of which is emptied, damaged, rolled back, moved or copied. */
   CARELESS,
+  /** The example of a configuration service, with subscribers and registrations. */
+  CONFIG,
+  /** The example of a job queue, with workers. */
+  JOBS,
+  /** The example of a ledger, on real RocksDB. */
+  LEDGER,
   /** Whole members of the store. */
   STORE,
   /** Members of the store, any subset of which is emptied, damaged, rolled back, moved or copied. */
@@ -43,6 +53,9 @@ enum Workload implements Supplier<SeedRunner> {
       case GROUPS -> library(SimOptions.of(RegisterMap.always(toString())));
       case CLUSTER -> new ClusterSeeds();
       case CARELESS -> new CarelessSeeds();
+      case CONFIG -> SimCluster.runner(ConfigWorkload::run);
+      case JOBS -> SimCluster.runner(JobsWorkload::run);
+      case LEDGER -> SimCluster.runner(LedgerWorkload::run);
       case STORE -> new StoreSeeds();
       case STORE_CARELESS -> new CarelessStoreSeeds();
     };

@@ -1,0 +1,20 @@
+package io.balsa.examples.simulate.apps;
+
+import com.google.errorprone.annotations.FormatMethod;
+import com.google.errorprone.annotations.FormatString;
+import io.balsa.raft.testkit.invariant.PropertyViolation;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/** Reports what the workloads of the applications find. */
+final class Oracle {
+  private Oracle() {}
+
+  @FormatMethod
+  static void check(
+      boolean holds, String property, @FormatString String format, @Nullable Object... arguments) {
+    if (!holds) {
+      throw new PropertyViolation(property, String.format(Locale.ROOT, format, arguments));
+    }
+  }
+}
