@@ -8,12 +8,15 @@ import io.balsa.raft.objects.ObjectContext;
 import io.balsa.raft.objects.ReplicatedObject;
 import io.balsa.raft.server.RaftClient;
 import io.balsa.raft.server.Subscription;
+import io.balsa.raft.session.SessionException;
 import io.balsa.raft.testkit.SimClient;
 import io.balsa.raft.testkit.SimCluster;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -28,14 +31,33 @@ class WorkerTest {
   private static final Duration HOUR = Duration.ofHours(1);
   private final List<String> steps = new ArrayList<>();
 
+  private final Set<Long> endedSessions = new HashSet<>();
+
   /** The calls of {@code take} on all three replicas. */
   private int takes;
 
   private Runnable onTake = () -> takes++;
 
   private final class CountedJobs extends Jobs {
+    private final ObjectContext context;
+
     CountedJobs(ObjectContext context) {
       super(context);
+      this.context = context;
+    }
+
+    /** The number of another key must not hide the job. */
+    @Override
+    public long add(String task) {
+      long id = super.add(task);
+      context.publish(WAITING, "other", 0);
+      return id;
+    }
+
+    @Override
+    public void onSessionEnded(long session) {
+      endedSessions.add(session);
+      super.onSessionEnded(session);
     }
 
     @Override
@@ -58,6 +80,7 @@ class WorkerTest {
               client -> {
                 sleep(client, 10);
                 assertThat(takes / 3).as("one at each start").isEqualTo(30);
+                assertThat(endedSessions).hasSize(30);
                 takes = 0;
                 for (int i = 1; i <= 10; i++) {
                   add(client);
@@ -107,11 +130,59 @@ class WorkerTest {
                 process.client(),
                 job -> {
                   steps.add("attempt " + job.attempt());
-                  if (job.attempt() < 3) {
+                  if (job.attempt() <= 2) {
                     throw new IllegalStateException("planned");
                   }
                 }));
     assertThat(steps).containsExactly("attempt 1", "attempt 2", "attempt 3");
+  }
+
+  @Test
+  void jobThatTheTaskLeavesUnfinishedIsRepeated() {
+    simulateOneJob(
+        process ->
+            JobService.queue(process.client())
+                .work(
+                    JobQueue.WAITING,
+                    JobQueue::take,
+                    (jobs, job) -> steps.add("attempt " + job.attempt())));
+    assertThat(steps).startsWith("attempt 1", "attempt 2", "attempt 3");
+  }
+
+  @Test
+  void queriesOfAClosedWorkerFail() {
+    simulateOneJob(
+        process -> {
+          Subscription worker =
+              JobService.queue(process.client())
+                  .work(
+                      JobQueue.WAITING,
+                      JobQueue::take,
+                      (jobs, job) -> {
+                        assertThatThrownBy(() -> process.sleep(HOUR))
+                            .isInstanceOf(InterruptedException.class);
+                        assertThatThrownBy(jobs::unfinished).isInstanceOf(SessionException.class);
+                        steps.add("refused");
+                      });
+          sleep(process.client(), 1);
+          worker.close();
+        });
+    assertThat(steps).containsExactly("refused");
+  }
+
+  @Test
+  void closingTheClientWaitsForAllStuckWorkersAtOnce() {
+    simulateOneJob(
+        process -> {
+          for (int i = 0; i < 8; i++) {
+            add(process.client());
+            JobService.work(process.client(), job -> sleep(process.client(), 60));
+          }
+          sleep(process.client(), 1);
+          process.client().close();
+          steps.add("closed within nine seconds");
+        });
+    assertThat(steps).hasSize(1);
   }
 
   @ParameterizedTest

@@ -7,7 +7,6 @@ import io.balsa.raft.objects.Proxies.Encoded;
 import io.balsa.raft.server.RaftClient;
 import io.balsa.raft.server.RaftGroup;
 import io.balsa.raft.server.Subscription;
-import io.balsa.raft.session.RaftSession;
 import io.balsa.raft.session.SessionException;
 import io.balsa.raft.spi.StateMachine;
 import java.nio.file.Path;
@@ -52,11 +51,10 @@ import org.jspecify.annotations.Nullable;
  * @param <T> the interface of the object
  */
 public final class ReplicatedObject<T> {
-  private static final Duration NO_TIMEOUT = Duration.ofDays(36_500);
+  static final Duration NO_TIMEOUT = Duration.ofDays(36_500);
 
   private final RaftGroup group;
   private final Proxies<T> proxies;
-  private final Workers workers;
   private final T sync;
 
   /** A call of one method of an object. */
@@ -86,7 +84,6 @@ public final class ReplicatedObject<T> {
   ReplicatedObject(RaftGroup group, Operations<T> operations) {
     this.group = group;
     this.proxies = new Proxies<>(operations);
-    this.workers = new Workers(group);
     this.sync = sync(ReadMode.LINEARIZABLE);
   }
 
@@ -226,23 +223,25 @@ public final class ReplicatedObject<T> {
    *
    * <p>When the server or client is closed, a running task first has six seconds to finish.
    *
-   * @param waiting the topic on which the object publishes the number of waiting jobs, whenever that number changes
+   * @param waiting the topic on which the object publishes the number of waiting jobs, whenever that number changes. The
+   *     numbers of different keys are added
    * @param take calls a command that assigns a job to {@link ObjectContext#session}, and returns empty only if none waits
-   * @param task must end the assignment with a command before it returns
+   * @param task must end the assignment with a command before it returns. Without any command, it has failed
    * @return closes the worker at once, without waiting for its task
    */
   @CanIgnoreReturnValue
   public <J> Subscription work(Topic<Integer> waiting, Call<T, Optional<J>> take, Task<T, J> task) {
+    Workers workers = group.client().shared(Workers.class, Workers::new);
     return workers.add(new Worker<>(this, group, waiting, take, task));
   }
 
   /** Returns the object for blocking calls that wait until their outcome is known, or the session has ended. */
-  T inSession(RaftSession<Bytes> session) {
+  T inSession(WorkerSession session) {
     return proxies.create(
         call ->
             call.operation().isQuery()
-                ? callAndWait(call, ReadMode.LINEARIZABLE, NO_TIMEOUT)
-                : block(call, () -> session.propose(call.bytes(), call.operation()::receive)));
+                ? call.operation().decodeResult(block(call, () -> session.query(call)))
+                : block(call, () -> session.propose(call)));
   }
 
   /** Returns the command's own future, so that the session notices if the caller gives up. */

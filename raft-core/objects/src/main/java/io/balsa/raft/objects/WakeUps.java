@@ -2,6 +2,9 @@ package io.balsa.raft.objects;
 
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
 
 /**
  * Decides when an idle worker tries to take a job, from the published numbers of waiting jobs. Thread-safe.
@@ -18,7 +21,13 @@ final class WakeUps {
   private final RaftRuntime.Lane lane;
   private final Runnable attempt;
 
-  private int waiting;
+  /** The positive numbers by the keys of their events. The empty key stands for jobs whose events were missed. */
+  private final Map<Optional<String>, Report> reports = new HashMap<>();
+
+  /** The sum of the reports. */
+  private long waiting;
+
+  private long attempts;
 
   /** When {@link #waiting} last rose from 0, and this worker's delay from then on. */
   private long waitingSince;
@@ -31,10 +40,10 @@ final class WakeUps {
   /** Whether the present attempt follows a report, and not directly another attempt. */
   private boolean wasWoken;
 
-  /** Whether a report has arrived since the present attempt began. It may be newer than that attempt's result. */
-  private boolean hasNewReport;
-
   private RaftRuntime.Timer timer = () -> {};
+
+  /** A number of jobs, which arrived after this many attempts had begun. */
+  private record Report(int count, long attempts) {}
 
   /** @param attempt runs on the lane, and not again before {@link #onIdle} */
   WakeUps(RaftRuntime runtime, RaftRuntime.Lane lane, Runnable attempt) {
@@ -43,13 +52,22 @@ final class WakeUps {
     this.attempt = attempt;
   }
 
-  synchronized void onReport(int count) {
+  void onReport(String key, int count) {
+    update(Optional.of(key), count);
+  }
+
+  /** Called at the start and after a gap in the events, when any number of jobs may wait. */
+  void onReset() {
+    update(Optional.empty(), 1);
+  }
+
+  private synchronized void update(Optional<String> key, int count) {
     if (waiting <= 0) {
       waitingSince = runtime.nanoTime();
       delayNanos = runtime.random().nextLong(DELAY_NANOS_MAX);
     }
-    waiting = count;
-    hasNewReport = true;
+    Report former = count > 0 ? reports.put(key, new Report(count, attempts)) : reports.remove(key);
+    waiting += Math.max(0, count) - (former == null ? 0 : former.count());
     wasWoken |= isIdle;
     schedule();
   }
@@ -58,8 +76,10 @@ final class WakeUps {
     if (hasJob || wasWoken) {
       isEager = hasJob;
     }
-    if (!hasJob && !hasNewReport) {
-      waiting = 0;
+    if (!hasJob) {
+      // A report that has arrived during this attempt may be newer than its result.
+      reports.values().removeIf(report -> report.attempts() < attempts);
+      waiting = reports.values().stream().mapToLong(Report::count).sum();
     }
   }
 
@@ -79,7 +99,7 @@ final class WakeUps {
       timer = lane.schedule(Duration.ofNanos(left), this::schedule);
     } else {
       isIdle = false;
-      hasNewReport = false;
+      attempts++;
       lane.execute(attempt);
     }
   }

@@ -1,10 +1,7 @@
 package io.balsa.raft.objects;
 
-import io.balsa.raft.model.Bytes;
 import io.balsa.raft.server.RaftGroup;
 import io.balsa.raft.server.Subscription;
-import io.balsa.raft.session.RaftSession;
-import io.balsa.raft.session.SessionEvent;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.util.Optional;
@@ -23,6 +20,9 @@ final class Worker<T, J> implements Subscription {
   /** The pause after a failure. Doesn't grow, because the next job may have another cause to fail, or none. */
   private static final Duration PAUSE = Duration.ofSeconds(1);
 
+  /** An idle session would keep the group awake, and occupy one of its limited places. */
+  private static final Duration IDLE_MAX = Duration.ofSeconds(5);
+
   private final ReplicatedObject<T> object;
   private final RaftGroup group;
   private final ReplicatedObject.Call<T, Optional<J>> take;
@@ -32,9 +32,12 @@ final class Worker<T, J> implements Subscription {
   private final Subscription reports;
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
+  /** Only the lane uses it. */
+  private RaftRuntime.Timer idleTimer = () -> {};
+
   // The following fields are guarded by the monitor of this object.
   /** Null if the next attempt must open a session. */
-  private @Nullable CompletableFuture<RaftSession<Bytes>> session;
+  private @Nullable WorkerSession session;
 
   /** The thread that is taking or running a job of {@link #session}. */
   private @Nullable Thread thread;
@@ -55,51 +58,44 @@ final class Worker<T, J> implements Subscription {
     RaftRuntime runtime = group.client().runtime();
     lane = runtime.lane("balsa-worker-" + group.name());
     wakeUps = new WakeUps(runtime, lane, this::attempt);
-    // At the start and after a gap, the number is unknown.
+
     reports =
         object
             .events(waiting)
-            .subscribe(event -> wakeUps.onReport(event.value()), () -> wakeUps.onReport(1));
+            .subscribe(event -> wakeUps.onReport(event.key(), event.value()), wakeUps::onReset);
   }
 
   private void attempt() {
-    CompletableFuture<RaftSession<Bytes>> own;
+    WorkerSession own;
     synchronized (this) {
       if (isStopped) {
         return;
       }
       if (session == null) {
-        session = openSession();
+        WorkerSession opened = new WorkerSession(group);
+        session = opened;
+        opened.whenLost(() -> end(opened));
       }
       own = session;
     }
-    var unused = own.whenComplete((open, failure) -> lane.execute(() -> runIn(own)));
+    idleTimer.cancel();
+    own.whenOpened(() -> lane.execute(() -> runIn(own)));
   }
 
-  private CompletableFuture<RaftSession<Bytes>> openSession() {
-    CompletableFuture<RaftSession<Bytes>> opening = group.openSession();
-    // A suspended session may expire at any moment, and another worker then gets the job.
-    var unused =
-        opening.thenAccept(
-            open ->
-                open.onEvent(
-                    event -> {
-                      if (event != SessionEvent.RESUMED) {
-                        end(opening);
-                      }
-                    }));
-    return opening;
-  }
-
-  private void runIn(CompletableFuture<RaftSession<Bytes>> own) {
+  private void runIn(WorkerSession own) {
     boolean isDone = false;
     try {
       if (begin(own)) {
-        T calls = object.inSession(own.join());
+        T calls = object.inSession(own);
         Optional<J> job = take.on(calls);
         wakeUps.onTake(job.isPresent());
         if (job.isPresent() && beginJob(own)) {
+          long commands = own.commands();
           task.run(calls, job.get());
+          if (own.commands() == commands) {
+            throw new IllegalStateException(
+                "the task has returned without finishing its job: call a command of the object that it receives");
+          }
         }
       }
       isDone = true;
@@ -108,6 +104,7 @@ final class Worker<T, J> implements Subscription {
     } finally {
       leave();
       if (isDone) {
+        idleTimer = lane.schedule(IDLE_MAX, () -> end(own));
         wakeUps.onIdle();
       } else {
         end(own);
@@ -116,12 +113,12 @@ final class Worker<T, J> implements Subscription {
     }
   }
 
-  private synchronized boolean begin(CompletableFuture<RaftSession<Bytes>> own) {
+  private synchronized boolean begin(WorkerSession own) {
     thread = own.equals(session) ? Thread.currentThread() : null;
     return thread != null;
   }
 
-  private synchronized boolean beginJob(CompletableFuture<RaftSession<Bytes>> own) {
+  private synchronized boolean beginJob(WorkerSession own) {
     hasJob = own.equals(session) && !isStopped;
     return hasJob;
   }
@@ -133,7 +130,7 @@ final class Worker<T, J> implements Subscription {
     var unused = Thread.interrupted();
   }
 
-  private synchronized void report(CompletableFuture<RaftSession<Bytes>> own, Exception failure) {
+  private synchronized void report(WorkerSession own, Exception failure) {
     if (own.equals(session)) {
       log.warn(
           "a worker of {} has failed. It gives its job back, and continues in {} s",
@@ -149,12 +146,11 @@ final class Worker<T, J> implements Subscription {
   }
 
   /** Ends the session unless it has been replaced, and then interrupts its job, whose commands fail from now on. */
-  private void end(@Nullable CompletableFuture<RaftSession<Bytes>> own) {
+  private void end(@Nullable WorkerSession own) {
     if (own == null) {
       return;
     }
-    own.cancel(false);
-    var unused = own.thenCompose(RaftSession::close);
+    own.end();
     synchronized (this) {
       if (own.equals(session)) {
         session = null;
@@ -171,7 +167,7 @@ final class Worker<T, J> implements Subscription {
   }
 
   private void stop(boolean letsJobFinish) {
-    CompletableFuture<RaftSession<Bytes>> ending;
+    WorkerSession ending;
     synchronized (this) {
       isStopped = true;
       ending = hasJob && letsJobFinish ? null : session;
@@ -193,6 +189,11 @@ final class Worker<T, J> implements Subscription {
   @Override
   public CompletableFuture<Void> started() {
     return reports.started();
+  }
+
+  @Override
+  public Optional<Throwable> failure() {
+    return reports.failure();
   }
 
   @Override

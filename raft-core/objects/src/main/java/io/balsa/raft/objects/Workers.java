@@ -1,18 +1,17 @@
 package io.balsa.raft.objects;
 
-import io.balsa.raft.server.RaftGroup;
+import io.balsa.raft.server.RaftClient;
 import io.balsa.raft.server.Subscription;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The workers of one object, which end before their client closes its locks and sessions. The workers of all objects stop at
+ * The workers of one client, which end before it closes its locks and sessions. They all stop at
  * once, so that closing takes less than the ten seconds after which Docker kills a process. Thread-safe.
  */
 final class Workers {
@@ -20,22 +19,21 @@ final class Workers {
   private static final Duration TASKS_MAX = Duration.ofSeconds(6);
   private static final Duration INTERRUPTED_TASKS_MAX = Duration.ofSeconds(1);
 
-  private final RaftGroup group;
+  private final RaftClient client;
   private final List<Worker<?, ?>> workers = new CopyOnWriteArrayList<>();
-  private final AtomicBoolean isRegistered = new AtomicBoolean();
+
   private volatile boolean isClosing;
 
-  Workers(RaftGroup group) {
-    this.group = group;
+  Workers(RaftClient client) {
+    this.client = client;
+    CompletableFuture<Long> stoppedAt = client.closing().thenApply(closing -> stopAll());
+    client.beforeClose(() -> awaitEnd(stoppedAt.join()));
   }
 
   Subscription add(Worker<?, ?> worker) {
     workers.add(worker);
     var unused = worker.ended().thenRun(() -> workers.remove(worker));
-    if (!isRegistered.getAndSet(true)) {
-      CompletableFuture<Long> stoppedAt = group.client().closing().thenApply(closing -> stopAll());
-      group.client().beforeClose(() -> awaitEnd(stoppedAt.join()));
-    }
+
     if (isClosing) {
       worker.stop();
     }
@@ -45,11 +43,11 @@ final class Workers {
   private long stopAll() {
     isClosing = true;
     workers.forEach(Worker::stop);
-    return group.client().runtime().nanoTime();
+    return client.runtime().nanoTime();
   }
 
   private void awaitEnd(long stoppedAt) {
-    RaftRuntime runtime = group.client().runtime();
+    RaftRuntime runtime = client.runtime();
     List<Worker<?, ?>> others = workers.stream().filter(worker -> !worker.isCaller()).toList();
     CompletableFuture<Void> ended =
         CompletableFuture.allOf(
@@ -58,8 +56,7 @@ final class Workers {
     others.forEach(Worker::close);
     if (!runtime.awaitQuietly(ended, INTERRUPTED_TASKS_MAX)) {
       log.warn(
-          "a worker of {} is still running, although it was interrupted. Another worker may repeat its job meanwhile",
-          group.name());
+          "a worker is still running, although it was interrupted. Another worker may repeat its job meanwhile");
     }
   }
 }

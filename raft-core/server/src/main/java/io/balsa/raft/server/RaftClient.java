@@ -1,5 +1,6 @@
 package io.balsa.raft.server;
 
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.runtime.ThreadRuntime;
 import io.balsa.raft.server.client.Calls;
 import io.balsa.raft.server.client.ClusterClient;
@@ -16,6 +17,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,6 +44,7 @@ public final class RaftClient implements RaftService {
 
   private final Deque<Runnable> closingTasks = new ConcurrentLinkedDeque<>();
   private final CompletableFuture<Void> closing = new CompletableFuture<>();
+  private final Map<Class<?>, Object> shared = new ConcurrentHashMap<>();
   private final LockClient holds;
   private final ReplicatedLocks locks;
 
@@ -104,6 +107,12 @@ public final class RaftClient implements RaftService {
   /** Registers a task that {@link #close} runs first, while the client still works. The latest task runs first. */
   public void beforeClose(Runnable task) {
     closingTasks.push(task);
+  }
+
+  /** Returns this client's only instance of a class of another module. */
+  @Internal
+  public <T> T shared(Class<T> type, Function<RaftClient, T> factory) {
+    return type.cast(shared.computeIfAbsent(type, first -> factory.apply(this)));
   }
 
   /** Fails all pending calls, and waits up to two seconds until the groups have released the client's locks and sessions. Idempotent. */
