@@ -21,6 +21,8 @@ module io.balsa.raft {
   exports io.balsa.raft.runtime;
   exports io.balsa.raft.session;
   exports io.balsa.raft.spi;
+  exports io.balsa.raft.comparison to
+      io.balsa.raft.server;
   exports io.balsa.raft.expiry to
       io.balsa.raft.server;
 

@@ -5,6 +5,7 @@ import io.balsa.raft.driver.GroupDriver;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HostIdentity;
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipChange;
 import io.balsa.raft.model.NodeId;
@@ -405,6 +406,17 @@ public final class RaftNode<R> implements AutoCloseable {
    */
   public CompletableFuture<Long> takeSnapshot() {
     return driver.takeSnapshot();
+  }
+
+  /** Like {@link #takeSnapshot}, and then removes the entries through this index, even if the settings would keep them. */
+  @Internal
+  public CompletableFuture<Long> compactLog(long throughIndex) {
+    return takeSnapshot()
+        .thenApply(
+            saved -> {
+              driver.removeEntries(Math.min(saved, throughIndex));
+              return saved;
+            });
   }
 
   /**

@@ -74,7 +74,8 @@ final class PackageDependencyTest {
               Map.entry("failpoint", List.of()),
               Map.entry("invariant", List.of()),
               Map.entry("expiry", List.of("spi", "model")),
-              Map.entry("session", List.of("expiry", "spi", "model", "invariant"))));
+              Map.entry("comparison", List.of("spi", "model")),
+              Map.entry("session", List.of("comparison", "expiry", "spi", "model", "invariant"))));
 
   /** The facade's result types, which the driver may use because it creates them. */
   private static final List<String> FACADE_VALUES = List.of("Outcome", "NodeStatus", "ReadMode");
@@ -99,6 +100,7 @@ final class PackageDependencyTest {
                 "session",
                 "expiry",
                 "lifecycle",
+                "comparison",
                 "driver",
                 "identity",
                 "memory",

@@ -227,6 +227,11 @@ public final class GroupDriver<R> {
     return result;
   }
 
+  /** Removes the entries through an index that a completed snapshot contains. */
+  public void removeEntries(long throughIndex) {
+    applier.compaction().remove(throughIndex);
+  }
+
   public void limitLog(long bytesMax) {
     boolean isLower = bytesMax < applier.compaction().bytesMax();
     applier.compaction().setBytesMax(bytesMax);

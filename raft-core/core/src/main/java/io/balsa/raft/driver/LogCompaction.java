@@ -100,8 +100,13 @@ final class LogCompaction {
 
   /** Removes the excess entries that need no new snapshot or flush, for which a full disk has no room. Thread-safe. */
   void removeDurableExcess() {
+    remove(applied.indexKeeping(bytesMax / 2));
+  }
+
+  /** Removes entries, as far as the last snapshot or flush contains them. Thread-safe. */
+  void remove(long throughIndex) {
     long durable = durableIndex;
-    long through = Math.min(durable, applied.indexKeeping(bytesMax / 2));
+    long through = Math.min(durable, throughIndex);
     inbox.accept(new Input.SnapshotTaken(durable, through, through));
   }
 

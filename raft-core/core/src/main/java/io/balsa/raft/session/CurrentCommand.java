@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The command that the wrapped state machine is applying, and the events of its batch. Confined to the apply thread. */
 final class CurrentCommand implements CommandContext {
+  final ResultDigest digest;
   private @Nullable EventSink sink;
   private @Nullable Entry entry;
   private long session;
@@ -27,6 +28,10 @@ final class CurrentCommand implements CommandContext {
 
   /** The position of the current command's first event in {@link #events}. */
   private int firstEvent;
+
+  CurrentCommand(ResultDigest digest) {
+    this.digest = digest;
+  }
 
   void publishTo(EventSink value) {
     sink = value;
@@ -100,6 +105,7 @@ final class CurrentCommand implements CommandContext {
     events.add(
         new Published(
             requireCommand().index(), Objects.requireNonNull(key), Objects.requireNonNull(value)));
+    digest.onEvent(key, value);
   }
 
   private Entry requireCommand() {

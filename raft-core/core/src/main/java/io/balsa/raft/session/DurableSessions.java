@@ -30,6 +30,7 @@ final class DurableSessions<R> extends SessionStateMachine<R>
     this.durable = durable;
     this.rows = rows;
     this.journal = new SessionJournal(rows);
+    comparisonState().load(rows);
     replaceTable(journal.load());
   }
 
@@ -45,6 +46,7 @@ final class DurableSessions<R> extends SessionStateMachine<R>
         () -> {
           super.applyBatch(commands, through, results, onProgress);
           journal.save(table);
+          comparisonState().save(rows);
         });
     isAheadOfState = false;
   }
@@ -73,6 +75,7 @@ final class DurableSessions<R> extends SessionStateMachine<R>
   @Override
   public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
     durable.restore(meta, snapshot);
+    comparisonState().load(rows);
     replaceTable(journal.load());
     current.onLoaded(meta.last());
   }

@@ -1,5 +1,7 @@
 package io.balsa.raft.session;
 
+import io.balsa.raft.comparison.ComparisonCommand;
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.InvalidConfigException;
@@ -82,6 +84,10 @@ final class SessionBatch<R> {
   private void apply(int position, Entry entry) {
     Optional<SessionCommand> decoded = SessionCommand.decode(entry.payload());
     if (decoded.isEmpty()) {
+      if (ComparisonCommand.hasMagic(entry.payload())) {
+        flushAll();
+        current.digest.state.apply(entry);
+      }
       deliver(position, new SessionResult.InvalidCommand<>());
       return;
     }
@@ -174,7 +180,10 @@ final class SessionBatch<R> {
       for (long session : ended) {
         current.begin(entry, session);
         call(() -> listener.onSessionEnded(session), () -> "the end of a session");
+        current.digest.onSessionEnded(entry, session);
       }
+    } else {
+      ended.forEach(session -> current.digest.onSessionEnded(entry, session));
     }
   }
 
@@ -204,7 +213,7 @@ final class SessionBatch<R> {
     } catch (InvalidConfigException e) {
       throw e; // its message is complete
     } catch (RuntimeException e) {
-      String description = stateMachine.getClass().getName() + " failed at " + place.get();
+      String description = stateMachine.describeClass() + " failed at " + place.get();
       // Never a StorageException.Retryable: the node would repeat the whole batch, but the session
       // table has changed.
       throw e instanceof StorageException
@@ -237,10 +246,12 @@ final class SessionBatch<R> {
     public void add(R result) {
       Collected command = collected.get(count++);
       boolean usesSession = current.usesSession();
+      Bytes encoded = codec.encode(result);
+      current.digest.onResult(command.entry(), encoded);
       beginNext();
       deliver(command.position(), new SessionResult.Applied<>(result, usesSession));
       if (command.session() != 0) {
-        store(command, CommandOutcome.result(codec.encode(result), usesSession));
+        store(command, CommandOutcome.result(encoded, usesSession));
       }
     }
 
@@ -253,6 +264,7 @@ final class SessionBatch<R> {
     public void refuse(String reason) {
       Collected command = collected.get(count++);
       current.events().clear();
+      current.digest.onRefusal(command.entry());
       beginNext();
       deliver(command.position(), new SessionResult.Refused<>(reason));
       if (command.session() != 0) {

@@ -1,10 +1,12 @@
 package io.balsa.raft.session;
 
 import io.balsa.raft.RaftNode;
+import io.balsa.raft.comparison.ComparisonState;
 import io.balsa.raft.expiry.LeaseTimer;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.spi.DurableStateMachine;
@@ -33,7 +35,7 @@ import java.util.function.Consumer;
  * session.close().join();
  * }</pre>
  *
- * <p>Calls the wrapped state machine on the apply thread. Snapshots contain the session table, followed by the wrapped
+ * <p>Calls the wrapped state machine on the apply thread. Snapshots contain the session table and the digest of the results, followed by the wrapped
  * state.
  *
  * <p>Wrap a {@link DurableStateMachine} with {@link #of}. It stores the session table together with its state, and the replica
@@ -48,7 +50,7 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
   private final ResultCodec<R> codec;
   private final LeaseTimer<Long> expiry = SessionTable.newTimer();
   SessionTable table = new SessionTable();
-  final CurrentCommand current = new CurrentCommand();
+  final CurrentCommand current;
 
   /** Throws {@link InvalidConfigException} if the state machine is a {@link DurableStateMachine}; see {@link #of}. */
   public SessionStateMachine(StateMachine<R> stateMachine, ResultCodec<R> codec) {
@@ -60,6 +62,7 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
     }
     this.stateMachine = stateMachine;
     this.codec = codec;
+    this.current = new CurrentCommand(new ResultDigest(stateMachine));
     table.expireWith(expiry);
     stateMachine.attach(current);
   }
@@ -94,6 +97,13 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
   /** Sets the receiver of the events, which are otherwise discarded. Call it before the node starts. */
   public void publishTo(EventSink sink) {
     current.publishTo(sink);
+  }
+
+  /** Returns the digests by which a {@code RaftServer} compares its replicas. */
+  @Internal
+  @SuppressWarnings("exports")
+  public ComparisonState comparisonState() {
+    return current.digest.state;
   }
 
   /** Returns the wrapped state machine, for queries. */
@@ -187,11 +197,13 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
   @Override
   public Snapshot capture() {
     SessionTable captured = table.copy();
+    Snapshot digests = comparisonState().capture();
     Snapshot inner = stateMachine.capture();
     return new Snapshot() {
       @Override
       public void writeTo(DataOutputStream sink) throws IOException {
         captured.writeTo(sink);
+        digests.writeTo(sink);
         inner.writeTo(sink);
       }
 
@@ -205,6 +217,7 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
   @Override
   public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
     replaceTable(SessionTable.readFrom(snapshot));
+    comparisonState().restore(snapshot);
     stateMachine.restore(meta, snapshot);
     current.onLoaded(meta.last());
   }
@@ -251,6 +264,11 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
       }
     }
     return result.toString();
+  }
+
+  @Override
+  public String describeClass() {
+    return stateMachine.describeClass();
   }
 
   @Override

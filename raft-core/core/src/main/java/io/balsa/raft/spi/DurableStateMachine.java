@@ -49,7 +49,8 @@ public interface DurableStateMachine<R> extends StateMachine<R> {
   }
 
   /**
-   * Numbered rows that a state machine stores for {@code SessionStateMachine}. The rows are part of its flushes and
+   * Numbered rows that a state machine stores for {@code SessionStateMachine}. A number can be negative.
+   * The rows are part of its flushes and
    * snapshots, but not of its {@link #checksum}, because they differ between replicas. Called by one thread at a time.
    */
   interface SessionRows {

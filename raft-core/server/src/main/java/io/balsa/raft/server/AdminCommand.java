@@ -37,6 +37,7 @@ public final class AdminCommand {
                                     creates it from the archive, up to a time like 2030-01-31T12:00:00Z
         release-name NAME           frees the name of a deleted group that removed or emptied hosts never stopped.
                                     Their former directories MUST NEVER RUN AGAIN
+        repair-group NAME [HOST]    replaces its diverged replicas. With a host, the group first ADOPTS THAT STATE
         finalize-upgrade            enables the new commands; afterwards, no host can return to older code
         recover [LOST_HOST,...]     recovers groups without a majority; CAN LOSE COMMANDS.
                                     Recovered locks grant nothing for a minute
@@ -146,6 +147,8 @@ public final class AdminCommand {
       case "restore-group/2" -> admin.restoreGroup(args.get(0), Instant.parse(args.get(1)));
       case "restore-group/3" ->
           admin.restoreGroup(args.get(0), Instant.parse(args.get(1)), args.get(2));
+      case "repair-group/1" -> admin.repairGroup(args.get(0));
+      case "repair-group/2" -> admin.repairGroup(args.get(0), args.get(1));
       case "release-name/1" -> admin.releaseName(args.get(0));
       case "finalize-upgrade/0" -> admin.finalizeUpgrade();
       case "recover/0", "recover/1" ->

@@ -28,9 +28,9 @@ public final class ClusterStatus {
   public enum Health {
     /** It has a leader, and the replicas at all its places have caught up. */
     HEALTHY,
-    /** It serves, but a replica is silent, has stopped, or is still being filled. */
+    /** It serves, but a replica is silent, has stopped or diverged, or is still being filled. */
     DEGRADED,
-    /** It has no leader that answers, or is deleted. */
+    /** It has no leader that answers and agrees with the group, or is deleted. */
     UNAVAILABLE,
     /** Its state machine has stopped on so many hosts that the others are no majority. */
     FAILED
@@ -143,7 +143,7 @@ public final class ClusterStatus {
       if (view.hasFailed(group)) {
         return Health.FAILED;
       } else if (group.getState() != GroupRecord.State.LIVE
-          || view.leader(group.getId()).isEmpty()) {
+          || view.leader(group.getId()).filter(leader -> !leader.hasDiverged()).isEmpty()) {
         return Health.UNAVAILABLE;
       }
       return view.readyHosts(group.getId()).containsAll(group.getPlacesList())

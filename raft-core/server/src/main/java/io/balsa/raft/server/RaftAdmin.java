@@ -5,6 +5,7 @@ import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.server.admin.AdminCalls;
 import io.balsa.raft.server.admin.ClusterView;
+import io.balsa.raft.server.admin.GroupRepair;
 import io.balsa.raft.server.admin.Recovery;
 import io.balsa.raft.server.client.ClusterClient;
 import io.balsa.raft.server.metadata.Metadata;
@@ -298,6 +299,22 @@ public final class RaftAdmin {
                   AdminRequest.newBuilder().setFinalizeUpgrade(requests.get(i)));
     }
     return obstacle;
+  }
+
+  /**
+   * Replaces the {@linkplain RaftServer.Builder#compareReplicas diverged} replicas of a group with copies of the state that it serves,
+   * one at a time. Correct the code first. Returns when all replicas that answer agree. The former files are kept for the retention.
+   */
+  public void repairGroup(String name) {
+    repairGroup(name, "");
+  }
+
+  /**
+   * Like {@link #repairGroup(String)}, but the group first adopts the state of this host's replica. <b>If this replica has diverged,
+   * acknowledged commands may have other effects afterwards.</b>
+   */
+  public void repairGroup(String name, String keptHost) {
+    calls.repeat(client.timeout(), new GroupRepair(calls, name, keptHost)::advance);
   }
 
   /** Stops a group. Its data is kept for the {@linkplain RaftServer.Builder#retention retention}, and then deleted. */

@@ -218,6 +218,7 @@ public final class RaftServer implements RaftService {
     private Relocation relocation = Relocation.NONE;
     private int replicas = 3;
     private boolean isWitness;
+    private boolean comparesReplicas = true;
     private String zone = "";
     private boolean refillsEmptyDirectory;
     private RaftConfig config = RaftConfig.DEFAULT;
@@ -354,6 +355,15 @@ public final class RaftServer implements RaftService {
      */
     public Builder zone(String name) {
       zone = name;
+      return this;
+    }
+
+    /**
+     * Sets whether the replicas of each group compare digests of their results and states, so that one that differs stops serving.
+     * Default: true. Use the same value on all hosts; that of a group's leader counts. See {@link RaftAdmin#repairGroup(String)}.
+     */
+    public Builder compareReplicas(boolean isEnabled) {
+      comparesReplicas = isEnabled;
       return this;
     }
 
@@ -508,6 +518,7 @@ public final class RaftServer implements RaftService {
           opener,
           replicas,
           isWitness,
+          comparesReplicas,
           zone,
           refillsEmptyDirectory ? config.toBuilder().refillEmptyDirectory(true).build() : config,
           timeout,

@@ -35,8 +35,10 @@ final class ServerPackagesTest {
           List.of("client", "metadata", "rpc"),
           "controller",
           List.of("metadata", "settings"),
+          "divergence",
+          List.of("settings"),
           "host",
-          List.of("controller", "locks", "metadata", "settings", "events", "rpc"));
+          List.of("divergence", "controller", "locks", "metadata", "settings", "events", "rpc"));
 
   @Test
   void packagesDependOneWay() {

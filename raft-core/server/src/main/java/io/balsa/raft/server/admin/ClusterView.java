@@ -75,6 +75,10 @@ public record ClusterView(
           && report.getTerm() - other.report.getTerm() > ELECTIONS_MAX;
     }
 
+    public boolean hasDiverged() {
+      return !report.getDivergence().isEmpty();
+    }
+
     boolean hasData() {
       return report.getFailure().isEmpty() && !report.getBlank();
     }
@@ -127,7 +131,7 @@ public record ClusterView(
   }
 
   public List<String> readyHosts(long group) {
-    return ready(group).stream().map(Copy::host).toList();
+    return ready(group).stream().filter(copy -> !copy.hasDiverged()).map(Copy::host).toList();
   }
 
   public List<Copy> ready(long group) {
@@ -501,6 +505,13 @@ public record ClusterView(
       pending.add(replica + " is stalled: " + copy.report().getStall());
     } else if (!copy.report().getProblem().isEmpty()) {
       pending.add(replica + " takes no part: " + copy.report().getProblem());
+    } else if (copy.hasDiverged()) {
+      pending.add(replica + " has diverged: " + copy.report().getDivergence());
+    } else if (copy.report().getComparing() && copy.report().getReady()) {
+      pending.add(replica + " hasn't been compared with the others yet");
+    } else if (!copy.report().getLostHistory().isEmpty()
+        && copy.report().getLeader().equals(copy.host())) {
+      pending.add("each replica of " + group + " has diverged: " + copy.report().getLostHistory());
     }
   }
 

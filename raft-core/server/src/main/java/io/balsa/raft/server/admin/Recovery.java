@@ -53,8 +53,12 @@ public record Recovery(ClusterView view, Set<String> lost) {
     } else if (current.stream().anyMatch(copy -> !copy.report().getLeader().isEmpty())) {
       return new Wait("a replica of " + name + " still hears a leader");
     }
+    // The survivor fills all others, so it must not have diverged, unless all have.
     Optional<Copy> newest =
-        current.stream().filter(copy -> !isWitness(copy)).max(Comparator.comparing(Copy::last));
+        current.stream()
+            .filter(copy -> !isWitness(copy))
+            .max(
+                Comparator.comparing((Copy copy) -> !copy.hasDiverged()).thenComparing(Copy::last));
     return newest.isEmpty()
         ? new Wait(
             "no host that answers has data of "
@@ -141,7 +145,7 @@ public record Recovery(ClusterView view, Set<String> lost) {
     return 2 * voters.stream().filter(condition).count() > voters.size();
   }
 
-  private static AdminRequest.Replica.Builder replica(Copy copy) {
+  static AdminRequest.Replica.Builder replica(Copy copy) {
     return AdminRequest.Replica.newBuilder()
         .setHost(copy.host())
         .setGroup(copy.report().getGroup())

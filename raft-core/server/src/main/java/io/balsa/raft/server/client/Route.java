@@ -33,7 +33,7 @@ final class Route {
   /** The rounds of a search after the last request, which outlast the backoff of a session. */
   private static final int ROUNDS = 12;
 
-  private static final String NO_REPLICA = "has no replica";
+  private static final String NO_REPLICA = "has no replica that serves";
 
   private final String group;
   private final Hosts hosts;
@@ -186,7 +186,7 @@ final class Route {
   synchronized Throwable explain(Throwable failure) {
     String advice =
         problems.values().stream().allMatch(NO_REPLICA::equals)
-            ? ". Check the name; RaftAdmin.status lists the groups"
+            ? ". Check the name; RaftAdmin.status lists the groups, and the replicas that have stopped or diverged"
             : "";
     return problems.isEmpty()
         ? failure

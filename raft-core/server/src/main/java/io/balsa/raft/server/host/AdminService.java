@@ -37,6 +37,7 @@ final class AdminService {
   private final ServerContext server;
   private final Replicas replicas;
   private final ReplicaRepairs repairs;
+  private final DivergedReplicas diverged;
   private final Archives archives;
   private final RaftRuntime.Lane lane;
   private final RaftRuntime.Lane timers;
@@ -57,6 +58,7 @@ final class AdminService {
     this.server = server;
     this.replicas = replicas;
     this.repairs = repairs;
+    this.diverged = new DivergedReplicas(server, replicas);
     this.archives = archives;
     this.lane = lane;
     this.timers = timers;
@@ -119,6 +121,8 @@ final class AdminService {
                       replica.getGroup(), replica.getEpoch(), replica.getKnownEpoch()));
       case DISCARD ->
           onReplica(request.getDiscard(), replica -> replicas.discardMetadata(replica.getEpoch()));
+      case KEEP_REPLICA -> onReplica(request.getKeepReplica(), diverged::keep);
+      case REPLACE_REPLICA -> onReplica(request.getReplaceReplica(), diverged::replace);
       case FINALIZE_UPGRADE -> finalizeUpgrade(request.getFinalizeUpgrade());
       case FINALIZE_FACTORY ->
           change(
@@ -167,6 +171,7 @@ final class AdminService {
                   (group, failure) ->
                       report.addReplicasBuilder().setGroup(group).setFailure(failure));
               report.getReplicasBuilderList().forEach(repairs::explain);
+              report.getReplicasBuilderList().forEach(diverged::explain);
               return Protobuf.encode(report);
             });
   }

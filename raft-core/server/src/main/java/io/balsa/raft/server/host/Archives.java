@@ -13,6 +13,7 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.Membership;
+import io.balsa.raft.server.divergence.DivergenceCheck;
 import io.balsa.raft.server.metadata.GroupTags;
 import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
@@ -56,8 +57,8 @@ final class Archives {
     return server.settings().archives().map(archives -> archives.apply(group));
   }
 
-  /** Archives a replica while it leads, until it stops. */
-  void startArchiver(String name, RaftNode<?> node) {
+  /** Archives a replica while it leads and agrees with its group, until it stops. */
+  void startArchiver(String name, RaftNode<?> node, DivergenceCheck check) {
     of(name)
         .ifPresent(
             archive -> {
@@ -66,7 +67,7 @@ final class Archives {
                       node,
                       archive,
                       server.settings().archiverConfig(),
-                      () -> GroupTags.target(node),
+                      () -> GroupTags.target(node).filter(any -> !check.isQuarantined()),
                       () -> Bytes.EMPTY);
               archivers.put(name, archiver);
               var unused =

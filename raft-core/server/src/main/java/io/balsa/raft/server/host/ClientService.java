@@ -11,6 +11,7 @@ import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.Participation;
 import io.balsa.raft.model.ReadFailedException;
 import io.balsa.raft.model.RejectReason;
+import io.balsa.raft.server.divergence.DivergenceCheck;
 import io.balsa.raft.server.events.EventFeed;
 import io.balsa.raft.server.rpc.Failures;
 import io.balsa.raft.server.rpc.LocalServer;
@@ -71,11 +72,13 @@ final class ClientService implements ClientHandler, LocalServer {
   void add(
       String name,
       RaftNode<SessionResult<Bytes>> node,
+      DivergenceCheck check,
       EventFeed events,
       Predicate<Bytes> isReserved) {
     Served served =
         new Served(
             node,
+            check,
             new SessionGateway<>(node, limits(), isReserved),
             events,
             new LagMonitor(node, timers));
@@ -145,9 +148,9 @@ final class ClientService implements ClientHandler, LocalServer {
   private CompletableFuture<Outcome<Bytes>> inGroup(
       Request request, Function<Served, CompletableFuture<Outcome<Bytes>>> action) {
     Served served = groups.get(request.group());
-    return served == null
+    return served == null || served.check().isQuarantined()
         ? CompletableFuture.completedFuture(Response.rejected(RejectReason.NOT_A_MEMBER))
-        : action.apply(served);
+        : action.apply(served).thenApply(served::unlessQuarantined);
   }
 
   private static Outcome<Bytes> answer(Bytes body) {
@@ -166,6 +169,7 @@ final class ClientService implements ClientHandler, LocalServer {
 
   private record Served(
       RaftNode<SessionResult<Bytes>> node,
+      DivergenceCheck check,
       SessionGateway<Bytes> gateway,
       EventFeed events,
       LagMonitor lag) {
@@ -196,9 +200,15 @@ final class ClientService implements ClientHandler, LocalServer {
               });
     }
 
+    /** A request may have waited for the entry that has shown the divergence. */
+    Outcome<Bytes> unlessQuarantined(Outcome<Bytes> outcome) {
+      return check.isQuarantined() ? new Outcome.Unknown<>() : outcome;
+    }
+
     Rank rank() {
       NodeStatus status = node.status();
       if (node.stopped().isDone()
+          || check.isQuarantined()
           || status.participation() != Participation.MEMBER
           || !status.membership().contains(status.self())) {
         return Rank.ABSENT;

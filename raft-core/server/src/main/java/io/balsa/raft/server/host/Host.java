@@ -11,6 +11,8 @@ import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.RaftException;
 import io.balsa.raft.server.controller.Controller;
+import io.balsa.raft.server.divergence.DivergenceCheck;
+import io.balsa.raft.server.divergence.DivergenceChecks;
 import io.balsa.raft.server.events.EventBuffer;
 import io.balsa.raft.server.events.EventFeed;
 import io.balsa.raft.server.locks.JobLeaseMachine;
@@ -108,7 +110,8 @@ public final class Host implements AutoCloseable {
             transport,
             new AddressBook(settings, transport, log),
             new ConcurrentHashMap<>(),
-            new Abstentions(settings.self()));
+            new Abstentions(settings.self()),
+            startup.add(new DivergenceChecks(settings, runtime)));
     RaftHost.Builder host =
         RaftHost.builder(settings.self())
             .runtime(runtime)
@@ -241,7 +244,8 @@ public final class Host implements AutoCloseable {
         String name,
         RaftNode<SessionResult<Bytes>> node,
         StateMachine<Bytes> machine,
-        EventBuffer events) {
+        EventBuffer events,
+        DivergenceCheck check) {
       Predicate<Bytes> isReserved = command -> false;
       if (machine instanceof LockMachine) {
         isReserved = LockMachine::isExpiry;
@@ -249,7 +253,7 @@ public final class Host implements AutoCloseable {
         isReserved = JobLeaseMachine::isAging;
       }
       onOpen.accept(name, node);
-      service.add(name, node, EventFeed.start(node, machine, events, eventLane), isReserved);
+      service.add(name, node, check, EventFeed.start(node, machine, events, eventLane), isReserved);
     }
 
     @Override

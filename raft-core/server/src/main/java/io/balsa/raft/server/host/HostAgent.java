@@ -223,6 +223,9 @@ final class HostAgent {
     GroupRecord report = move.report();
     if (report.equals(group) && !moves.containsKey(group.getId())) {
       move.nextChange()
+          .filter(
+              next ->
+                  server.checks().of(group.getId()).map(check -> check.allows(next)).orElse(true))
           .ifPresentOrElse(
               next ->
                   moves.put(

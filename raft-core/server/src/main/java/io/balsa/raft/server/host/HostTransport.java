@@ -3,14 +3,17 @@ package io.balsa.raft.server.host;
 import io.balsa.raft.lifecycle.QuorumProbe;
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.server.divergence.DivergenceChecks;
 import io.balsa.raft.spi.Transport;
 import io.balsa.raft.spi.Transport.ClientHandler;
+import io.balsa.raft.spi.Transport.Inbound;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 
 /**
- * The transport as Raft sees it: the address book filters its endpoints, and probes stand in for damaged replicas. Thread-safe.
+ * The transport as Raft sees it: the address book filters its endpoints, probes stand in for damaged replicas, and diverged
+ * replicas send no snapshots. Thread-safe.
  *
  * @param probes by group; {@link ReplicaRepairs} adds and removes them
  */
@@ -18,7 +21,8 @@ record HostTransport(
     Transport transport,
     AddressBook addresses,
     Map<Long, QuorumProbe> probes,
-    Abstentions abstentions)
+    Abstentions abstentions,
+    DivergenceChecks checks)
     implements Transport {
   @Override
   public void setEndpoint(NodeId peer, String endpoint) {
@@ -57,7 +61,10 @@ record HostTransport(
 
   @Override
   public void send(NodeId to, List<GroupMessage> messages) {
-    transport.send(to, messages);
+    List<GroupMessage> allowed = checks.withoutDivergedState(messages);
+    if (!allowed.isEmpty()) {
+      transport.send(to, allowed);
+    }
   }
 
   @Override
@@ -67,6 +74,7 @@ record HostTransport(
 
   @Override
   public void close() {
+    checks.close();
     transport.close();
   }
 }

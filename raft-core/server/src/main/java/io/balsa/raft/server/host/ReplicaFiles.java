@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /** The files of a server that belong to no store. Blocks; used on one thread at a time. */
@@ -25,6 +26,7 @@ final class ReplicaFiles {
    *   groups/ID          contains the name of a group, whose replica runs even while the metadata is unavailable
    *   deleted/ID         the same for a deleted group, whose data is kept for a while, and during a restore
    *   damaged/ID         describes the damage of a replica, which must not run again
+   *   diverged/ID        describes how a replica differs from its group
    *   kind               whether the replicas are those of a data host or of a witness
    *   superseded/        see SupersededReplicas
    *   imports/           the scratch directories of Imports
@@ -35,11 +37,13 @@ final class ReplicaFiles {
   private static final String RUNNING = "groups";
   private static final String DELETED = "deleted";
   private static final String DAMAGED = "damaged";
+  private static final String DIVERGED = "diverged";
   private static final String KIND = "kind";
   private static final String ID = "\\d{1,18}";
 
   private final Disk disk;
   private final Path root;
+  private final RaftRuntime.Lane lane;
 
   /** A copy of the directories of marks. */
   final SortedMap<Long, String> running;
@@ -47,6 +51,7 @@ final class ReplicaFiles {
   final SortedMap<Long, String> deleted;
 
   private final SortedMap<Long, String> damaged;
+  private final SortedMap<Long, String> diverged;
   final SupersededReplicas superseded;
 
   private interface Step<T> {
@@ -54,12 +59,14 @@ final class ReplicaFiles {
   }
 
   ReplicaFiles(ServerContext server, RaftRuntime.Lane lane, Predicate<GroupRecord> isHealthy) {
+    this.lane = lane;
     this.disk = server.settings().disk();
     this.root = server.settings().directory();
     this.superseded = onDisk(() -> SupersededReplicas.open(server, lane, isHealthy));
     this.running = onDisk(() -> listRunning(disk, root));
     this.deleted = onDisk(() -> list(disk, root.resolve(DELETED)));
     this.damaged = onDisk(() -> list(disk, root.resolve(DAMAGED)));
+    this.diverged = onDisk(() -> list(disk, root.resolve(DIVERGED)));
     running.keySet().forEach(group -> unmark(DELETED, deleted, group)); // A crash can leave both.
     String kind = server.settings().isWitness() ? "witness" : "data host";
     String stored = onDisk(() -> storedKind(kind));
@@ -103,6 +110,7 @@ final class ReplicaFiles {
     disk.deleteAll(root.resolve(RUNNING));
     disk.deleteAll(root.resolve(DELETED));
     disk.deleteAll(root.resolve(DAMAGED));
+    disk.deleteAll(root.resolve(DIVERGED));
     disk.force(root);
   }
 
@@ -130,6 +138,23 @@ final class ReplicaFiles {
   /** A restart may not find the damage again: a rolled-back replica looks intact. */
   void markDamaged(long group, String damage) {
     mark(DAMAGED, damaged, group, damage);
+  }
+
+  /** Returns the stored finding of a diverged replica, or "". */
+  String divergence(long group) {
+    return diverged.getOrDefault(group, "");
+  }
+
+  /** Stores a finding, or deletes it if it is empty. Does nothing once the replica has stopped, because another may follow. Thread-safe. */
+  void markDivergedSoon(long group, String finding, CompletableFuture<Void> stopped) {
+    lane.execute(
+        () -> {
+          if (!stopped.isDone() && finding.isEmpty()) {
+            unmark(DIVERGED, diverged, group);
+          } else if (!stopped.isDone()) {
+            mark(DIVERGED, diverged, group, finding);
+          }
+        });
   }
 
   void requireUndamaged(long group) {
@@ -167,6 +192,7 @@ final class ReplicaFiles {
               superseded.finish(GroupId.of(group), state, damaged.containsKey(group));
               return state;
             }));
+    unmark(DIVERGED, diverged, group);
     unmark(DAMAGED, damaged, group);
   }
 

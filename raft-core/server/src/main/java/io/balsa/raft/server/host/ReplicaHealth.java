@@ -1,5 +1,6 @@
 package io.balsa.raft.server.host;
 
+import io.balsa.raft.server.divergence.DivergenceCheck;
 import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.metadata.Stops;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
@@ -50,7 +51,11 @@ final class ReplicaHealth {
           "the cluster looks for it at " + own.getEndpoint() + "; see RaftAdmin.status");
     }
     return unhealthy(metadata)
-        .filter(group -> own.getReplaced() || holdsHostBack(withOwnStop(group)))
+        .filter(
+            group ->
+                mayHaveDivergedAtStart(group)
+                    || (!replicas.isReady(group)
+                        && (own.getReplaced() || holdsHostBack(withOwnStop(group)))))
         .findFirst()
         .map(this::describe)
         .or(this::whyCutOff);
@@ -73,7 +78,33 @@ final class ReplicaHealth {
   }
 
   private Stream<GroupRecord> unhealthy(Metadata metadata) {
-    return metadata.live().stream().filter(group -> isNeededBy(group) && !replicas.isReady(group));
+    return metadata.live().stream()
+        .filter(
+            group ->
+                isNeededBy(group) && (!replicas.isReady(group) || disagreement(group).isPresent()));
+  }
+
+  private Optional<String> disagreement(GroupRecord group) {
+    DivergenceCheck check = server.checks().of(group.getId()).orElse(null);
+    if (check == null) {
+      return Optional.empty();
+    }
+    return Stream.of(check.finding(), check.loss())
+        .filter(text -> !text.isEmpty())
+        .findFirst()
+        .map(text -> " has diverged: " + text)
+        .or(
+            () ->
+                Optional.of(" hasn't been compared with the others yet")
+                    .filter(text -> check.isPending() && replicas.isReady(group)));
+  }
+
+  /** A group that has failed or hasn't begun can't compare its replicas, and must not hold the host back for that. */
+  private boolean mayHaveDivergedAtStart(GroupRecord group) {
+    return restarted.contains(group.getId())
+        && group.getSettled() > 0
+        && server.checks().of(group.getId()).filter(DivergenceCheck::mayBeBrokenByStart).isPresent()
+        && !new Stops(group).hasFailed();
   }
 
   private boolean isNeededBy(GroupRecord group) {
@@ -90,6 +121,7 @@ final class ReplicaHealth {
         + replicas
             .failureOf(group.getId())
             .map(failure -> " has stopped: " + failure)
+            .or(() -> disagreement(group))
             .orElse(" has no leader, or hasn't caught up");
   }
 

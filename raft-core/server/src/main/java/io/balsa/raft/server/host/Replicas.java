@@ -16,6 +16,7 @@ import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.Role.Stall;
 import io.balsa.raft.model.StorageException;
+import io.balsa.raft.server.divergence.DivergenceCheck;
 import io.balsa.raft.server.events.EventBuffer;
 import io.balsa.raft.server.events.EventMemory;
 import io.balsa.raft.server.metadata.GroupTags;
@@ -100,7 +101,8 @@ final class Replicas {
         String name,
         RaftNode<SessionResult<Bytes>> node,
         StateMachine<Bytes> machine,
-        EventBuffer events);
+        EventBuffer events,
+        DivergenceCheck check);
 
     void onStatusChange();
 
@@ -303,14 +305,24 @@ final class Replicas {
     StateMachine<Bytes> machine = newMachine(id.value(), name);
     EventBuffer events = new EventBuffer(eventMemory);
     RaftNode<SessionResult<Bytes>> node;
+    SessionStateMachine<Bytes> sessions;
     try {
-      SessionStateMachine<Bytes> sessions = SessionStateMachine.of(machine, ResultCodec.BYTES);
+      sessions = SessionStateMachine.of(machine, ResultCodec.BYTES);
       sessions.publishTo(events);
       node = host.createGroup(id, sessions, initial);
     } catch (RuntimeException e) {
       closeMachine(machine);
       throw e;
     }
+    DivergenceCheck check =
+        server
+            .checks()
+            .add(
+                name,
+                node,
+                sessions,
+                files.divergence(id.value()),
+                finding -> files.markDivergedSoon(id.value(), finding, node.stopped()));
     node.onRemoved(listener::onStatusChange); // A move is no reason for a warning.
     AtomicBoolean isClosed = new AtomicBoolean();
     register(
@@ -326,9 +338,9 @@ final class Replicas {
           }
         });
     log.info("{}: opened its replica of {} (g{})", server.name(), name, id.value());
-    listener.onOpen(name, node, machine, events);
+    listener.onOpen(name, node, machine, events, check);
     node.start();
-    archives.startArchiver(name, node);
+    archives.startArchiver(name, node, check);
   }
 
   /** A crash may have interrupted the deletion of a replica, or the copy before it. */
@@ -445,6 +457,12 @@ final class Replicas {
   void closeAll() {
     List.copyOf(open.keySet()).forEach(this::close);
     closers.close();
+  }
+
+  /** Stops a running replica for good. The next attempt to open it finds it damaged, which begins its repair. */
+  void giveUp(long group, String reason) {
+    files.markDamaged(group, reason);
+    closeThen(group, () -> {});
   }
 
   /** Deletes a replica that its group no longer needs. */

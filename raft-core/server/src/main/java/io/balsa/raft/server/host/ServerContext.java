@@ -1,6 +1,7 @@
 package io.balsa.raft.server.host;
 
 import io.balsa.raft.RaftHost;
+import io.balsa.raft.server.divergence.DivergenceChecks;
 import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.metadata.MetadataMachine;
 import io.balsa.raft.server.settings.ServerSettings;
@@ -16,6 +17,10 @@ record ServerContext(
 
   AddressBook addresses() {
     return transport.addresses();
+  }
+
+  DivergenceChecks checks() {
+    return transport.checks();
   }
 
   Metadata metadataForClients() {

@@ -50,6 +50,7 @@ public record ServerSettings(
     BiFunction<Path, Function<Path, StateMachine<Bytes>>, StateMachine<Bytes>> opener,
     int replicas,
     boolean isWitness,
+    boolean comparesReplicas,
     String zone,
     RaftConfig config,
     Duration timeout,

@@ -10,7 +10,9 @@ import io.balsa.raft.spi.StateMachine;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** A state machine whose state is its history: the text of all its commands, such as {@code "A1 A4 B7 "}. */
@@ -50,6 +52,13 @@ final class Journal implements StateMachine<Bytes> {
         () -> machine + " applies " + text + "of another site");
     history += text;
     return Bytes.utf8(history);
+  }
+
+  /** A false alarm is logged with an exception, which fails the run. */
+  @Override
+  public Optional<LongSupplier> captureDigest(int finalized) {
+    long digest = history.hashCode();
+    return Optional.of(() -> digest);
   }
 
   @Override

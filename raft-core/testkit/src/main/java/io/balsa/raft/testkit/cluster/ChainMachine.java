@@ -17,6 +17,8 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** A state machine whose state is a hash chain of its commands. It shows each step to the {@link Histories}. */
@@ -146,6 +148,13 @@ class ChainMachine implements StateMachine<Bytes>, SessionListener, AutoCloseabl
             .putLong(histories.eraOf(this, 0).number)
             .putLong(finalized)
             .array());
+  }
+
+  /** A false alarm is logged with an exception, which fails the run. */
+  @Override
+  public Optional<LongSupplier> captureDigest(int finalized) {
+    long digest = chain.hash;
+    return Optional.of(() -> digest);
   }
 
   @Override

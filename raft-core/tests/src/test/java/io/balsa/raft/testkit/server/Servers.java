@@ -60,6 +60,7 @@ final class Servers {
   BiConsumer<String, RaftServer.Builder> settings = (host, builder) -> {};
   UnaryOperator<Disk> mounts = disk -> disk;
   boolean refillsEmptyDirectories = true;
+  List<String> declaredGroups = GROUPS;
   String seeds = "n1=n1,n2=n2,n3=n3";
 
   /** The hosts on which a command of {@link #GROUPS} with a negative amount never returns. */
@@ -177,7 +178,7 @@ final class Servers {
             .config(RaftConfig.builder().snapshotEveryEntries(20).keepEntries(5).build())
             .groups((name, directory) -> new Counter())
             .allowAdministration(certificate -> true);
-    GROUPS.forEach(group -> builder.group(group, directory -> counterOn(host)));
+    declaredGroups.forEach(group -> builder.group(group, directory -> counterOn(host)));
     if (refillsEmptyDirectories) {
       builder.refillEmptyDirectory();
     }

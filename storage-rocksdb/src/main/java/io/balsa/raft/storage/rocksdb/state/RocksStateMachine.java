@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -105,6 +106,7 @@ public abstract class RocksStateMachine<R>
   @Override
   public final void onSessionEnded(long session) {
     onSessionEnded(writer.rows(), session);
+    writer.rows().digest().endCommand();
   }
 
   /**
@@ -202,6 +204,13 @@ public abstract class RocksStateMachine<R>
   @Override
   public final Optional<SessionRows> sessionRows() {
     return Optional.of(writer);
+  }
+
+  /** Returns a digest of all commands' writes, which takes no scan. Override this method if equal rows can have different bytes. */
+  @Override
+  public Optional<LongSupplier> captureDigest(int version) {
+    long digest = writer.digest();
+    return Optional.of(() -> digest);
   }
 
   @Override

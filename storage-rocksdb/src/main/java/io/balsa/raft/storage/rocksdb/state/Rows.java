@@ -25,7 +25,7 @@ final class Rows implements Batch, AutoCloseable {
   /*
    *   0 | key        a row of the application
    *   1 | number     a row of the sessions
-   *   2              the term and the index of the last applied entry
+   *   2              the term and the index of the last applied entry, and the WriteDigest
    *
    * Every file contains the last row. If it came first, files of ascending keys would overlap all older files.
    */
@@ -41,6 +41,7 @@ final class Rows implements Batch, AutoCloseable {
   private final WriteBatchWithIndex changes = new WriteBatchWithIndex(true);
   private org.rocksdb.@Nullable Snapshot snapshot;
   private @Nullable Entry entry;
+  private @Nullable WriteDigest digest;
   private long bytes;
   private Thread thread = Thread.currentThread();
   private Runnable checkOpen = () -> {};
@@ -133,11 +134,13 @@ final class Rows implements Batch, AutoCloseable {
   @Override
   public void put(Bytes key, Bytes value) {
     set(APPLICATION, key, value.toByteArray());
+    digest().onWrite(key, value);
   }
 
   @Override
   public void delete(Bytes key) {
     set(APPLICATION, key, null);
+    digest().onWrite(key, null);
   }
 
   /** @param value null to delete the row */
@@ -164,15 +167,25 @@ final class Rows implements Batch, AutoCloseable {
     entry = command;
     hasSavePoint = false;
     try {
-      return function.apply(this, command.payload());
+      R result = function.apply(this, command.payload());
+      digest().endCommand();
+      return result;
     } catch (RuntimeException e) {
       if (hasSavePoint && changes.isOwningHandle()) {
         run(changes::rollbackToSavePoint);
+        digest().discardCommand();
       }
       throw e;
     } finally {
       entry = null;
     }
+  }
+
+  WriteDigest digest() {
+    if (digest == null) {
+      digest = new WriteDigest(get(APPLIED, Bytes.EMPTY).map(row -> row.getLong(16)).orElse(0L));
+    }
+    return digest;
   }
 
   EntryId lastApplied() {
@@ -186,7 +199,11 @@ final class Rows implements Batch, AutoCloseable {
     set(
         APPLIED,
         Bytes.EMPTY,
-        ByteBuffer.allocate(16).putLong(last.term()).putLong(last.index()).array());
+        ByteBuffer.allocate(24)
+            .putLong(last.term())
+            .putLong(last.index())
+            .putLong(digest().value())
+            .array());
     database.write(changes);
     return bytes;
   }

@@ -60,6 +60,16 @@ final class StateWriter implements SessionRows {
     return Objects.requireNonNull(pending, "no entry is being applied");
   }
 
+  /** Returns the digest of all writes, including those of the current batch. */
+  synchronized long digest() {
+    if (pending != null) {
+      return pending.digest().value();
+    }
+    try (Rows stored = new Rows(database.retain())) {
+      return stored.digest().value();
+    }
+  }
+
   synchronized void checkIdle() {
     if (pending != null) {
       throw new IllegalStateException("a write is unfinished: open the state machine again");

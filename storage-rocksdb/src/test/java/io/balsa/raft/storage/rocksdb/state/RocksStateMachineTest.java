@@ -148,6 +148,43 @@ final class RocksStateMachineTest {
     }
   }
 
+  @Test
+  void digestCoversOnlyTheEffectsOfCommands() throws IOException {
+    try (Scripted one = new Scripted(dir.resolve("one"));
+        Scripted other = new Scripted(dir.resolve("other"))) {
+      one.then(db -> List.of(A, B).forEach(key -> db.put(key, A))).run();
+      one.then(db -> {}).then(db -> db.delete(B)).run();
+      other
+          .then(
+              db -> {
+                db.put(B, B);
+                List.of(B, A).forEach(key -> db.put(key, A));
+              })
+          .then(
+              db -> {
+                db.put(A, B);
+                throw new StateMachine.CommandRefusedException("reverted");
+              })
+          .then(db -> db.delete(B))
+          .run();
+      assertThat(digestOf(other)).isEqualTo(digestOf(one));
+
+      one.then(db -> db.put(A, A)).run();
+      other.then(db -> db.put(A, B)).run();
+      assertThat(digestOf(other)).isNotEqualTo(digestOf(one));
+
+      try (var snapshot = one.capture();
+          var in = new DataInputStream(snapshot.open().orElseThrow())) {
+        other.restore(new SnapshotMeta(new EntryId(1, 9), SnapshotMeta.NONE.membership()), in);
+      }
+      assertThat(digestOf(other)).isEqualTo(digestOf(one));
+    }
+  }
+
+  private static long digestOf(Scripted machine) {
+    return machine.captureDigest(0).orElseThrow().getAsLong();
+  }
+
   private void deleteFiles(String glob) throws IOException {
     try (var files = Files.newDirectoryStream(dir.resolve("db-1"), glob)) {
       for (Path file : files) {

@@ -1,0 +1,181 @@
+package io.balsa.raft.comparison;
+
+import io.balsa.raft.comparison.ComparisonCommand.Begin;
+import io.balsa.raft.comparison.ComparisonCommand.Report;
+import io.balsa.raft.comparison.ComparisonCommand.Switch;
+import io.balsa.raft.comparison.ComparisonCommand.Verdict;
+import io.balsa.raft.model.NodeId;
+import java.io.DataInput;
+import java.io.DataOutput;
+import java.io.IOException;
+import java.util.Collections;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** The latest round, and the findings so far. Part of the replicated state, and equal on all replicas that agree. Immutable. */
+public final class Comparison {
+  // The fields change only before an instance is returned.
+  private final boolean isOn;
+  private final SortedMap<NodeId, Report> reports = new TreeMap<>();
+  private final SortedSet<NodeId> diverged = new TreeSet<>();
+  private long round;
+  private long decidedRound;
+  private long ownResults;
+  private String chosen = "";
+  private String loss = "";
+  private Optional<ReplicaDigest> verdict = Optional.empty();
+  private Optional<Entries> contradiction = Optional.empty();
+
+  /** A range of the log. */
+  public record Entries(long fromIndex, long throughIndex) {}
+
+  Comparison(boolean isOn) {
+    this.isOn = isOn;
+  }
+
+  public boolean isOn() {
+    return isOn;
+  }
+
+  /** Returns the index of the entry that has begun the latest round; 0 before the first. */
+  public long round() {
+    return round;
+  }
+
+  /** Returns the latest round with a verdict. */
+  public long decidedRound() {
+    return decidedRound;
+  }
+
+  public boolean awaitsVerdict() {
+    return round > 0 && verdict.isEmpty();
+  }
+
+  /** Returns the digest of this replica's results at the beginning of the round. */
+  public long ownResults() {
+    return ownResults;
+  }
+
+  /** See {@link Begin}. */
+  public String chosen() {
+    return chosen;
+  }
+
+  public SortedMap<NodeId, Report> reports() {
+    return Collections.unmodifiableSortedMap(reports);
+  }
+
+  public Optional<ReplicaDigest> verdict() {
+    return verdict;
+  }
+
+  /** Returns the replicas whose last judged report differed from its verdict. */
+  public SortedSet<NodeId> diverged() {
+    return Collections.unmodifiableSortedSet(diverged);
+  }
+
+  /** If this replica's results contradict the last verdict, returns where they began to differ. A replay finds this by itself. */
+  public Optional<Entries> contradiction() {
+    return contradiction;
+  }
+
+  /** See {@link Verdict}. The text stays until an administrator chooses a replica. */
+  public String loss() {
+    return loss;
+  }
+
+  /** @param results the digest of this replica's results before the command */
+  Comparison after(ComparisonCommand command, long index, long results) {
+    if (command instanceof Switch change && change.isOn() != isOn) {
+      return new Comparison(change.isOn());
+    }
+    Comparison next = Encoding.decode(Encoding.encode(this::writeTo), Comparison::readFrom);
+    if (command instanceof Begin begin && isOn) {
+      next.begin(begin, index, results);
+    } else if (command instanceof Report report && report.round() == round) {
+      next.reports.putIfAbsent(report.replica(), report);
+      next.judge(report);
+    } else if (command instanceof Verdict given && given.round() == round && awaitsVerdict()) {
+      next.decide(given);
+    }
+    return next;
+  }
+
+  private void begin(Begin begin, long index, long results) {
+    round = index;
+    decidedRound = decidedRound < index ? decidedRound : 0; // An imported state has another log.
+    ownResults = results;
+    chosen = begin.chosen();
+    loss = chosen.isEmpty() ? loss : "";
+    reports.clear();
+    verdict = Optional.empty();
+  }
+
+  private void decide(Verdict given) {
+    if (given.digest().results() == ownResults) {
+      contradiction = Optional.empty();
+    } else if (contradiction.isEmpty()) {
+      contradiction = Optional.of(new Entries(decidedRound + 1, round));
+    }
+    decidedRound = round;
+    verdict = Optional.of(given.digest());
+    loss = given.loss().isEmpty() ? loss : given.loss();
+    reports.values().forEach(this::judge);
+    diverged.retainAll(given.members());
+  }
+
+  private void judge(Report report) {
+    if (verdict.filter(report.digest()::matches).isPresent()) {
+      diverged.remove(report.replica());
+    } else if (verdict.isPresent()) {
+      diverged.add(report.replica());
+    }
+  }
+
+  void writeTo(DataOutput out) throws IOException {
+    out.writeBoolean(isOn);
+    out.writeLong(round);
+    out.writeLong(decidedRound);
+    out.writeLong(ownResults);
+    out.writeUTF(chosen);
+    out.writeUTF(loss);
+    Encoding.writeNodes(diverged, out);
+    out.writeInt(reports.size());
+    for (Report report : reports.values()) {
+      report.writeTo(out);
+    }
+    out.writeBoolean(verdict.isPresent());
+    if (verdict.isPresent()) {
+      verdict.get().writeTo(out);
+    }
+    out.writeBoolean(contradiction.isPresent());
+    if (contradiction.isPresent()) {
+      out.writeLong(contradiction.get().fromIndex());
+      out.writeLong(contradiction.get().throughIndex());
+    }
+  }
+
+  static Comparison readFrom(DataInput in) throws IOException {
+    Comparison read = new Comparison(in.readBoolean());
+    read.round = in.readLong();
+    read.decidedRound = in.readLong();
+    read.ownResults = in.readLong();
+    read.chosen = in.readUTF();
+    read.loss = in.readUTF();
+    read.diverged.addAll(Encoding.readNodes(in));
+    for (int left = in.readInt(); left > 0; left--) {
+      Report report = (Report) ComparisonCommand.readFrom(in);
+      read.reports.put(report.replica(), report);
+    }
+    if (in.readBoolean()) {
+      read.verdict = Optional.of(ReplicaDigest.readFrom(in));
+    }
+    if (in.readBoolean()) {
+      read.contradiction = Optional.of(new Entries(in.readLong(), in.readLong()));
+    }
+    return read;
+  }
+}

@@ -1,0 +1,117 @@
+package io.balsa.raft.comparison;
+
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.NodeId;
+import java.io.DataInput;
+import java.io.DataOutput;
+import java.io.IOException;
+import java.util.SortedSet;
+
+/** A log entry by which the replicas compare themselves: a magic number, a kind, and the fields. Only members propose it. */
+public sealed interface ComparisonCommand {
+  int MAGIC = 0xBA15D1FF;
+  byte BEGIN = 1;
+  byte REPORT = 2;
+  byte VERDICT = 3;
+  byte SWITCH = 4;
+
+  /** How far a replica's digest can be trusted, in descending order. The ordinals are stored. */
+  enum Standing {
+    /** It has matched a verdict since it loaded its state, and so has computed what the clients have seen. */
+    CONFIRMED,
+    /** It has just loaded its state, and may have replayed the log with other code. */
+    LOADED,
+    /** It has diverged before, but its results match the last verdict. */
+    SUSPECT,
+    /** Its results contradict the last verdict. */
+    CONTRADICTED
+  }
+
+  /**
+   * Begins a round, whose number is the index of this entry, and abandons the previous one.
+   *
+   * @param version the group's finalized version, for {@code StateMachine.captureDigest}
+   * @param chosen the host whose state an administrator wants to keep; usually empty
+   */
+  record Begin(int version, String chosen) implements ComparisonCommand {
+    @Override
+    public void writeTo(DataOutput out) throws IOException {
+      out.writeByte(BEGIN);
+      out.writeInt(version);
+      out.writeUTF(chosen);
+    }
+  }
+
+  /** A replica's digest. It may follow the verdict. */
+  record Report(long round, NodeId replica, ReplicaDigest digest, Standing standing)
+      implements ComparisonCommand {
+    @Override
+    public void writeTo(DataOutput out) throws IOException {
+      out.writeByte(REPORT);
+      out.writeLong(round);
+      out.writeUTF(replica.value());
+      digest.writeTo(out);
+      out.writeByte(standing.ordinal());
+    }
+  }
+
+  /**
+   * The digest that counts as the group's. Only the first verdict of a round has an effect.
+   *
+   * @param members the present members; the divergence of all others is forgotten
+   * @param loss empty, or a text for operators if no replica has continued the history of the last verdict
+   */
+  record Verdict(long round, ReplicaDigest digest, SortedSet<NodeId> members, String loss)
+      implements ComparisonCommand {
+    @Override
+    public void writeTo(DataOutput out) throws IOException {
+      out.writeByte(VERDICT);
+      out.writeLong(round);
+      digest.writeTo(out);
+      Encoding.writeNodes(members, out);
+      out.writeUTF(loss);
+    }
+  }
+
+  /** Turns the digests on or off on all replicas. A change forgets all earlier results and findings. */
+  record Switch(boolean isOn) implements ComparisonCommand {
+    @Override
+    public void writeTo(DataOutput out) throws IOException {
+      out.writeByte(SWITCH);
+      out.writeBoolean(isOn);
+    }
+  }
+
+  /** Writes the kind and the fields. */
+  void writeTo(DataOutput out) throws IOException;
+
+  default Bytes encode() {
+    return Encoding.encode(
+        out -> {
+          out.writeInt(MAGIC);
+          writeTo(out);
+        });
+  }
+
+  static boolean hasMagic(Bytes payload) {
+    return payload.size() >= Integer.BYTES && payload.asByteBuffer().getInt() == MAGIC;
+  }
+
+  static ComparisonCommand readFrom(DataInput in) throws IOException {
+    byte kind = in.readByte();
+    return switch (kind) {
+      case BEGIN -> new Begin(in.readInt(), in.readUTF());
+      case REPORT ->
+          new Report(
+              in.readLong(),
+              NodeId.of(in.readUTF()),
+              ReplicaDigest.readFrom(in),
+              Standing.values()[in.readByte()]);
+      case VERDICT ->
+          new Verdict(
+              in.readLong(), ReplicaDigest.readFrom(in), Encoding.readNodes(in), in.readUTF());
+      case SWITCH -> new Switch(in.readBoolean());
+      default -> throw new IOException("a newer version of Balsa wrote the kind " + kind);
+    };
+  }
+}

@@ -1,0 +1,342 @@
+package io.balsa.raft.server.divergence;
+
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.Outcome;
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.comparison.Comparison;
+import io.balsa.raft.comparison.ComparisonCommand;
+import io.balsa.raft.comparison.ComparisonCommand.Begin;
+import io.balsa.raft.comparison.ComparisonCommand.Report;
+import io.balsa.raft.comparison.ComparisonCommand.Standing;
+import io.balsa.raft.comparison.ComparisonCommand.Switch;
+import io.balsa.raft.comparison.ComparisonCommand.Verdict;
+import io.balsa.raft.comparison.ComparisonState;
+import io.balsa.raft.comparison.ReplicaDigest;
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.MembershipChange;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.Participation;
+import io.balsa.raft.session.SessionStateMachine;
+import java.util.Collections;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One replica's part in the comparisons of its group. It keeps no plan: each step follows from the replicated {@link Comparison}, so
+ * a new leader continues a round. Runs on the lane of the {@link DivergenceChecks}; public methods are thread-safe, and don't block.
+ */
+public final class DivergenceCheck implements ComparisonState.Observer {
+  private static final Logger log = LoggerFactory.getLogger(DivergenceCheck.class);
+
+  /** The leader waits for missing reports for this many election timeouts, and as many times the cost of its own digest. */
+  private static final int PATIENCE = 3;
+
+  /** The same for a replica that has received the round, and so is only slow. */
+  private static final int PATIENCE_WITH_SLOW = 30;
+
+  private static final long NEVER = Long.MAX_VALUE;
+
+  private final DivergenceChecks host;
+  private final RaftNode<?> node;
+  private final SessionStateMachine<?> machine;
+  private final Quarantine quarantine;
+  private final Attempt request;
+  private final Attempt handover;
+  private final Attempt snapshot;
+
+  private volatile boolean hasCaughtUp;
+
+  /** Null until a round begins after the replica has caught up and loaded its state. Set by the apply thread. */
+  private volatile @Nullable OwnDigest own;
+
+  /** The last round after which this replica has saved the group's history in a snapshot, and how long that took. */
+  private volatile long savedRound;
+
+  private volatile long saveNanos;
+
+  /** When this replica first saw results that no round covers. Followers note it too, so that a new leader doesn't wait again. */
+  private long newResultsAt = NEVER;
+
+  DivergenceCheck(
+      DivergenceChecks host,
+      RaftNode<?> node,
+      SessionStateMachine<?> machine,
+      Quarantine quarantine) {
+    this.host = host;
+    this.node = node;
+    this.machine = machine;
+    this.quarantine = quarantine;
+    request = new Attempt(host.lane, this::advance);
+    handover = new Attempt(host.lane, () -> {});
+    snapshot = new Attempt(host.lane, this::advance);
+  }
+
+  /** Returns whether the replica must neither answer clients nor pass its state on. It still stores the log, and votes. */
+  public boolean isQuarantined() {
+    return isEnabled() && quarantine.holds(comparison());
+  }
+
+  /** Returns whether the replica still waits for its first comparison since its start. */
+  public boolean isPending() {
+    return isEnabled() && (!quarantine.isCompared() || (isQuarantined() && finding().isEmpty()));
+  }
+
+  /** Returns whether this start has made the replica diverge, or may have. Its host then isn't ready. */
+  public boolean mayBeBrokenByStart() {
+    return isEnabled() && quarantine.mayBeBrokenByStart(comparison());
+  }
+
+  /** Returns how the replica has diverged, and what to do; empty if it hasn't. */
+  public String finding() {
+    return isEnabled() ? quarantine.finding() : "";
+  }
+
+  /** See {@link Comparison#loss}. */
+  public String loss() {
+    return comparison().loss();
+  }
+
+  /** Returns whether an empty replica would receive the group's history from this one, and not compute it again from the log. */
+  public boolean canRefill() {
+    return savedRound > 0 && !isQuarantined();
+  }
+
+  /** Returns false for a move that would lose the group's history, or would make its quorum depend on a replica under repair. */
+  public boolean allows(MembershipChange change) {
+    Set<NodeId> diverged = comparison().diverged();
+    Membership members = node.status().membership();
+    if (!change.voters().containsAll(members.voters())
+        && !Collections.disjoint(change.voters(), diverged)) {
+      return change.voters().size() > 2 && change.voters().stream().anyMatch(this::hasAgreed);
+    }
+    // One of two voters gives up its vote for its repair.
+    return diverged.stream()
+        .filter(change.promotable()::contains)
+        .noneMatch(id -> members.isNonVotingLearner(id) && !members.promotable().contains(id));
+  }
+
+  private boolean hasAgreed(NodeId replica) {
+    Comparison now = comparison();
+    return !now.awaitsVerdict()
+        && now.reports().containsKey(replica)
+        && !now.diverged().contains(replica);
+  }
+
+  /** Begins a round in which this replica's state becomes the group's, unless such a round is open. */
+  public void choose() {
+    host.lane.execute(
+        () -> {
+          NodeStatus status = node.status();
+          Comparison now = comparison();
+          if (hasCaughtUp && !(now.awaitsVerdict() && now.chosen().equals(status.self().value()))) {
+            begin(status, status.self().value());
+          }
+        });
+  }
+
+  @Override
+  public void onRound(Comparison begun, int version) {
+    if (hasCaughtUp) { // A replay would capture the state once for each past round.
+      forgetDigest();
+      OwnDigest digest = new OwnDigest(begun, version, machine.inner(), node.runtime());
+      own = digest;
+      if (digest.value().isEmpty()) {
+        host.pool.execute(
+            () -> {
+              digest.compute();
+              onChange();
+            });
+      }
+      onChange();
+    }
+  }
+
+  @Override
+  public void onLoaded(Comparison loaded) {
+    forgetDigest();
+    own = null;
+    host.lane.execute(() -> quarantine.onLoaded(loaded));
+    onChange();
+  }
+
+  private void forgetDigest() {
+    Optional.ofNullable(own).ifPresent(OwnDigest::abandon);
+  }
+
+  @Override
+  public void onChange() {
+    host.lane.execute(this::advance);
+  }
+
+  boolean hasNewResults() {
+    return machine.comparisonState().results() != comparison().ownResults();
+  }
+
+  void onTick() {
+    request.onTick();
+    handover.onTick();
+    snapshot.onTick();
+    advance();
+  }
+
+  private void advance() {
+    NodeStatus status = node.status();
+    if (node.stopped().isDone() || status.participation() != Participation.MEMBER) {
+      return;
+    } else if (!hasCaughtUp) {
+      if (status.leader().isPresent()) {
+        request.maybeStart(() -> node.readBarrier().thenApply(index -> hasCaughtUp = true));
+      }
+      return;
+    }
+    Comparison now = comparison();
+    if (status.isLeader() && now.isOn() != isEnabled()) {
+      propose(new Switch(isEnabled()));
+    } else if (!now.isOn() || hasNothingToCompare(now, status)) {
+      quarantine.lift(now);
+    } else {
+      takePart(now, status);
+    }
+  }
+
+  private boolean hasNothingToCompare(Comparison now, NodeStatus status) {
+    Membership members = status.membership();
+    boolean isAlone =
+        status.isLeader() && members.members().size() - members.witnesses().size() == 1;
+    boolean isUnused = now.round() == 0 && !hasNewResults();
+    return (isAlone || isUnused) && !quarantine.holds(now) && !now.awaitsVerdict();
+  }
+
+  private void takePart(Comparison now, NodeStatus status) {
+    OwnDigest latest = own;
+    Optional<ReplicaDigest> digest =
+        latest != null && latest.round == now.round() ? latest.value() : Optional.empty();
+    boolean isWaiting = hasNewResults() && !now.awaitsVerdict();
+    newResultsAt = isWaiting ? Math.min(newResultsAt, node.runtime().nanoTime()) : NEVER;
+    quarantine.judge(now, digest);
+    Standing standing = quarantine.standing(now, status.membership());
+    saveHistory(now, standing);
+    if (status.leader().isEmpty()) {
+      return;
+    } else if (latest == null && standing != Standing.CONFIRMED) {
+      begin(status, "");
+    } else if (digest.isPresent() && !now.reports().containsKey(status.self())) {
+      propose(new Report(now.round(), status.self(), digest.get(), standing));
+    } else if (status.isLeader() && !now.awaitsVerdict()) {
+      beginIfDue(now, status, latest);
+    } else if (status.isLeader() && latest != null && digest.isPresent()) {
+      decide(now, status, latest);
+    }
+    if (status.isLeader() && now.diverged().contains(status.self())) {
+      Set<NodeId> successors = dataVoters(status);
+      successors.removeAll(now.diverged());
+      handover.maybeStart(() -> node.transferLeadership(successors).thenApply(done -> true));
+    }
+    
+  }
+
+  private void beginIfDue(Comparison now, NodeStatus status, @Nullable OwnDigest last) {
+    long nanos = node.runtime().nanoTime();
+    
+    long costNanos = saveNanos + (last == null ? 0 : last.costNanos());
+    if (newResultsAt != NEVER
+        && nanos - newResultsAt >= host.pauseNanos(costNanos)
+        && (last == null || isLate(now, status, last))) {
+      begin(status, "");
+    }
+  }
+
+  /** Returns whether all running replicas should have reported in this round. */
+  private boolean isLate(Comparison now, NodeStatus leader, OwnDigest digest) {
+    boolean isAnySlow =
+        leader.matchIndex().entrySet().stream()
+            .anyMatch(
+                peer ->
+                    peer.getValue() >= now.round()
+                        && !leader.membership().isWitness(peer.getKey())
+                        && !now.reports().containsKey(peer.getKey()));
+    return node.runtime().nanoTime() - digest.capturedAt
+        >= (isAnySlow ? PATIENCE_WITH_SLOW : PATIENCE)
+            * (host.electionNanos() + digest.costNanos());
+  }
+
+  private void begin(NodeStatus status, String chosen) {
+    propose(new Begin(status.committedMembership().version(), chosen));
+  }
+
+  private void decide(Comparison now, NodeStatus status, OwnDigest digest) {
+
+    VerdictRule rule =
+        new VerdictRule(now.reports().values(), dataVoters(status), status.self(), now.chosen());
+    Report winner = rule.winner(isLate(now, status, digest)).orElse(null);
+    if (winner == null) {
+      return;
+    }
+    String loss =
+        rule.losesHistory(winner)
+            ? quarantine.findings.lostHistory(winner.replica(), quarantine.suspects(now))
+            : "";
+    request.maybeStart(
+        () -> {
+          if (!loss.isEmpty()) {
+            log.error(
+                "{}: all replicas of {} have diverged",
+                status.self(),
+                quarantine.findings.group(),
+                new DivergenceException(loss));
+          }
+          return commit(
+              new Verdict(now.round(), winner.digest(), status.membership().members(), loss));
+        });
+  }
+
+  /**
+   * While another replica differs, a replay of the log can't be trusted. A snapshot lets this replica keep the history when it is
+   * restarted or upgraded. Without the first entry of the log, new replicas receive this snapshot too. After a loss, only the log
+   * can bring the history back.
+   */
+  private void saveHistory(Comparison now, Standing standing) {
+    if (now.diverged().isEmpty() || !now.loss().isEmpty() || standing != Standing.CONFIRMED) {
+      savedRound = 0;
+      saveNanos = 0;
+    } else if (savedRound < now.round() && hasAgreed(host.settings.self())) {
+      long start = node.runtime().nanoTime();
+      snapshot.maybeStart(
+          () ->
+              node.compactLog(1)
+                  .thenApply(
+                      done -> {
+                        savedRound = now.round();
+                        saveNanos = node.runtime().nanoTime() - start;
+                        return true;
+                      }));
+    }
+  }
+
+  private void propose(ComparisonCommand command) {
+    request.maybeStart(() -> commit(command));
+  }
+
+  private CompletableFuture<Boolean> commit(ComparisonCommand command) {
+    return node.proposeUrgent(command.encode()).thenApply(Outcome.Committed.class::isInstance);
+  }
+
+  private static Set<NodeId> dataVoters(NodeStatus status) {
+    Set<NodeId> voters = new TreeSet<>(status.membership().voters());
+    voters.removeAll(status.membership().witnesses());
+    return voters;
+  }
+
+  private Comparison comparison() {
+    return machine.comparisonState().comparison();
+  }
+
+  private boolean isEnabled() {
+    return host.settings.comparesReplicas();
+  }
+}

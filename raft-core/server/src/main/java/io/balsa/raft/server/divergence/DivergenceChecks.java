@@ -1,0 +1,107 @@
+package io.balsa.raft.server.divergence;
+
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.message.GroupMessage;
+import io.balsa.raft.message.Message;
+import io.balsa.raft.server.settings.ServerSettings;
+import io.balsa.raft.session.SessionStateMachine;
+import io.balsa.raft.spi.RaftRuntime;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
+
+/** The checks of a host's replicas, with their threads and their common pace. Thread-safe. */
+public final class DivergenceChecks implements AutoCloseable {
+  /** The election timeouts from a command until its round. */
+  private static final int PAUSE_ELECTIONS_MIN = 5;
+
+  /** The rounds of all groups together take a fiftieth of one thread's time. */
+  private static final int PAUSE_PER_COST = 50;
+
+  /** An estimate for the log entries of a round. */
+  private static final long ROUND_COST_NANOS = 500_000;
+
+  final ServerSettings settings;
+  final RaftRuntime.Lane lane;
+  final RaftRuntime.Pool pool;
+  private final Map<Long, DivergenceCheck> checks = new ConcurrentSkipListMap<>();
+
+  /** The replicas with commands that await a round. Used on the lane. */
+  private long busyReplicas;
+
+  public DivergenceChecks(ServerSettings settings, RaftRuntime runtime) {
+    this.settings = settings;
+    lane = runtime.lane("balsa-compare");
+    pool = runtime.pool("balsa-digest", 2);
+    lane.repeat(Duration.ofNanos(electionNanos() / 2), this::tick);
+  }
+
+  /**
+   * Checks a replica until it stops. Call it before the node starts.
+   *
+   * @param finding the stored finding of an earlier start; usually empty
+   * @param store stores a finding, or deletes it if it is empty. Must not block
+   */
+  public DivergenceCheck add(
+      String name,
+      RaftNode<?> node,
+      SessionStateMachine<?> machine,
+      String finding,
+      Consumer<String> store) {
+    long group = node.status().group().value();
+    DivergenceCheck check =
+        new DivergenceCheck(
+            this, node, machine, new Quarantine(name, settings.self(), machine, finding, store));
+    checks.put(group, check);
+    machine.comparisonState().observe(check);
+    node.addListener(status -> check.onChange());
+    var unused = node.stopped().whenComplete((done, failure) -> checks.remove(group, check));
+    return check;
+  }
+
+  /** Returns the check of a running replica. Witnesses and the metadata group have none. */
+  public Optional<DivergenceCheck> of(long group) {
+    return Optional.ofNullable(checks.get(group));
+  }
+
+  /** Returns the messages without the snapshots of quarantined replicas. */
+  public List<GroupMessage> withoutDivergedState(List<GroupMessage> messages) {
+    for (GroupMessage message : messages) {
+      if (hasDivergedState(message)) {
+        return messages.stream().filter(each -> !hasDivergedState(each)).toList();
+      }
+    }
+    return messages;
+  }
+
+  private boolean hasDivergedState(GroupMessage sent) {
+    return sent.message() instanceof Message.InstallSnapshotRequest
+        && of(sent.group().value()).filter(DivergenceCheck::isQuarantined).isPresent();
+  }
+
+  private void tick() {
+    busyReplicas = checks.values().stream().filter(DivergenceCheck::hasNewResults).count();
+    checks.values().forEach(DivergenceCheck::onTick);
+  }
+
+  /** Returns the time from a command until its round, for a group whose last round had this cost. */
+  long pauseNanos(long costNanos) {
+    return Math.max(
+        PAUSE_ELECTIONS_MIN * electionNanos(),
+        PAUSE_PER_COST * (ROUND_COST_NANOS + costNanos) * Math.max(1, busyReplicas));
+  }
+
+  long electionNanos() {
+    return settings.config().electionTimeoutNanos();
+  }
+
+  /** Doesn't wait for a digest that is being computed. */
+  @Override
+  public void close() {
+    lane.shutdown();
+    pool.shutdown();
+  }
+}

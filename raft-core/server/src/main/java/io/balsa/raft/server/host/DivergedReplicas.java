@@ -1,0 +1,75 @@
+package io.balsa.raft.server.host;
+
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.lifecycle.DirectoryRepair;
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.MembershipChange;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.server.divergence.DivergenceCheck;
+import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
+import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/** Reports this host's diverged replicas, and executes the steps of {@code RaftAdmin.repairGroup}. Thread-safe. */
+record DivergedReplicas(ServerContext server, Replicas replicas) {
+  void explain(ReplicaReport.Builder report) {
+    server
+        .checks()
+        .of(report.getGroup())
+        .ifPresent(
+            check ->
+                report
+                    .setComparing(check.isPending())
+                    .setDivergence(check.finding())
+                    .setLostHistory(check.loss())
+                    .setCanRefill(check.canRefill()));
+  }
+
+  void keep(AdminRequest.Replica request) {
+    server.checks().of(request.getGroup()).ifPresent(DivergenceCheck::choose);
+  }
+
+  /**
+   * Hands a diverged replica to the {@link ReplicaRepairs}, as if it were damaged. Runs on the lane of the {@link HostAgent}.
+   *
+   * @throws IllegalStateException with the reason to repeat the request
+   */
+  void replace(AdminRequest.Replica request) {
+    long group = request.getGroup();
+    String finding = server.checks().of(group).map(DivergenceCheck::finding).orElse("");
+    Replica replica = replicas.open.get(group);
+    if (finding.isEmpty() || replica == null || replicas.isClosing(group)) {
+      throw new IllegalStateException("it runs no diverged replica of g" + group);
+    }
+    List<Long> earlier = replicas.files.superseded.timesOf(replica.id());
+    if (DirectoryRepair.refusal(earlier, server.runtime().currentTimeMillis()).isPresent()) {
+      throw new IllegalStateException(
+          "its replica was replaced twice within ten minutes. Correct the code, and wait");
+    }
+    NodeStatus status = replica.status();
+    if (isNeededForQuorum(status.membership(), status.self())
+        || isNeededForQuorum(status.committedMembership(), status.self())) {
+      var unused = replica.node().orElseThrow().changeMembership(demotion(status));
+      throw new IllegalStateException("its replica is giving up its vote");
+    }
+    replicas.giveUp(group, "it has diverged, and an administrator has requested its repair");
+  }
+
+  /** The other one of two voters couldn't commit this demotion alone. */
+  private static boolean isNeededForQuorum(Membership members, NodeId self) {
+    return members.isVoter(self) && members.voters().size() <= 2;
+  }
+
+  private static MembershipChange demotion(NodeStatus status) {
+    Membership members = status.membership();
+    SortedSet<NodeId> voters = new TreeSet<>(members.voters());
+    SortedSet<NodeId> learners = new TreeSet<>(members.learners());
+    voters.remove(status.self());
+    learners.add(status.self());
+    return new MembershipChange(
+        Optional.of(status.membershipId()), voters, learners, members.promotable(), true);
+  }
+}
