@@ -15,9 +15,7 @@
   <description>Measures Balsa and its peers: the only module that needs them.</description>
 
   <properties>
-    <jraft.version>1.4.1</jraft.version>
     <ratis.version>3.3.0</ratis.version>
-    <ratis.thirdparty.version>1.1.0</ratis.thirdparty.version>
   </properties>
 
   <dependencies>
@@ -35,7 +33,7 @@
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>
-      <artifactId>balsa-raft</artifactId>
+      <artifactId>balsa-raft-objects</artifactId>
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>
@@ -81,105 +79,61 @@
       <groupId>io.netty</groupId>
       <artifactId>netty-transport-classes-epoll</artifactId>
     </dependency>
-    <!--
-      What bench raft measures us against. Compiled against, and never on a class path together with us or with each other: each
-      runs in a JVM of its own, from target/dist/peers, with the libraries that it was released with (see below).
-    -->
-    <dependency>
-      <groupId>com.alipay.sofa</groupId>
-      <artifactId>jraft-core</artifactId>
-      <version>${jraft.version}</version>
-      <scope>provided</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
+    <!-- The peers of bench raft. They are copied to target/dist/peers, and only their own JVMs load them. -->
     <dependency>
       <groupId>org.apache.ratis</groupId>
       <artifactId>ratis-server</artifactId>
       <version>${ratis.version}</version>
       <scope>provided</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <dependency>
       <groupId>org.apache.ratis</groupId>
-      <artifactId>ratis-server-api</artifactId>
+      <artifactId>ratis-grpc</artifactId>
       <version>${ratis.version}</version>
       <scope>provided</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <dependency>
       <groupId>org.apache.ratis</groupId>
-      <artifactId>ratis-common</artifactId>
+      <artifactId>ratis-metrics-default</artifactId>
       <version>${ratis.version}</version>
       <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.zookeeper</groupId>
+      <artifactId>zookeeper</artifactId>
+      <version>3.9.6</version>
+      <scope>provided</scope>
       <exclusions>
         <exclusion>
-          <groupId>*</groupId>
+          <groupId>io.netty</groupId>
           <artifactId>*</artifactId>
         </exclusion>
       </exclusions>
     </dependency>
     <dependency>
-      <groupId>org.apache.ratis</groupId>
-      <artifactId>ratis-client</artifactId>
-      <version>${ratis.version}</version>
+      <groupId>org.apache.curator</groupId>
+      <artifactId>curator-framework</artifactId>
+      <version>5.9.0</version>
       <scope>provided</scope>
       <exclusions>
         <exclusion>
-          <groupId>*</groupId>
+          <groupId>org.apache.zookeeper</groupId>
           <artifactId>*</artifactId>
         </exclusion>
       </exclusions>
     </dependency>
+    <!-- ZooKeeper's server needs these two, but leaves them to its distribution. -->
     <dependency>
-      <groupId>org.apache.ratis</groupId>
-      <artifactId>ratis-netty</artifactId>
-      <version>${ratis.version}</version>
+      <groupId>io.dropwizard.metrics</groupId>
+      <artifactId>metrics-core</artifactId>
+      <version>4.1.12.1</version>
       <scope>provided</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <dependency>
-      <groupId>org.apache.ratis</groupId>
-      <artifactId>ratis-proto</artifactId>
-      <version>${ratis.version}</version>
+      <groupId>org.xerial.snappy</groupId>
+      <artifactId>snappy-java</artifactId>
+      <version>1.1.10.5</version>
       <scope>provided</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.ratis</groupId>
-      <artifactId>ratis-thirdparty-misc</artifactId>
-      <version>${ratis.thirdparty.version}</version>
-      <scope>provided</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <dependency>
       <groupId>ch.qos.logback</groupId>
@@ -194,178 +148,15 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
-          <!-- Each peer with the dependencies that its own POM names. -->
           <execution>
             <id>collect-peers</id>
             <phase>package</phase>
             <goals>
-              <goal>copy</goal>
+              <goal>copy-dependencies</goal>
             </goals>
             <configuration>
-              <artifactItems>
-                <artifactItem>
-                  <groupId>com.alipay.sofa</groupId>
-                  <artifactId>jraft-core</artifactId>
-                  <version>${jraft.version}</version>
-                  <outputDirectory>${project.build.directory}/dist/peers/sofajraft</outputDirectory>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>com.alipay.sofa</groupId>
-                  <artifactId>bolt</artifactId>
-                  <version>1.6.12</version>
-                  <outputDirectory>${project.build.directory}/dist/peers/sofajraft</outputDirectory>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>com.alipay.sofa.common</groupId>
-                  <artifactId>sofa-common-tools</artifactId>
-                  <version>1.4.0</version>
-                  <outputDirectory>${project.build.directory}/dist/peers/sofajraft</outputDirectory>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>com.alipay.sofa</groupId>
-                  <artifactId>hessian</artifactId>
-                  <version>3.5.5</version>
-                  <outputDirectory>${project.build.directory}/dist/peers/sofajraft</outputDirectory>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>io.netty</groupId>
-                  <artifactId>netty-all</artifactId>
-                  <version>4.1.42.Final</version>
-                  <outputDirectory>${project.build.directory}/dist/peers/sofajraft</outputDirectory>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>org.rocksdb</groupId>
-                  <artifactId>rocksdbjni</artifactId>
-                  <version>8.8.1</version>
-                  <outputDirectory>${project.build.directory}/dist/peers/sofajraft</outputDirectory>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>com.lmax</groupId>
-                  <artifactId>disruptor</artifactId>
-                  <version>3.3.7</version>
-                  <outputDirectory>${project.build.directory}/dist/peers/sofajraft</outputDirectory>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>com.google.protobuf</groupId>
-                  <artifactId>protobuf-java</artifactId>
-                  <version>3.25.5</version>
-                  <outputDirectory>${project.build.directory}/dist/peers/sofajraft</outputDirectory>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>org.jctools</groupId>
-                  <artifactId>jctools-core</artifactId>
-                  <version>2.1.1</version>
-                  <outputDirectory>${project.build.directory}/dist/peers/sofajraft</outputDirectory>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>net.java.dev.jna</groupId>
-                  <artifactId>jna</artifactId>
-                  <version>5.14.0</version>
-                  <outputDirectory>${project.build.directory}/dist/peers/sofajraft</outputDirectory>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>org.ow2.asm</groupId>
-                  <artifactId>asm</artifactId>
-                  <version>6.0</version>
-                  <outputDirectory>${project.build.directory}/dist/peers/sofajraft</outputDirectory>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>commons-io</groupId>
-                  <artifactId>commons-io</artifactId>
-                  <version>2.20.0</version>
-                  <outputDirectory>${project.build.directory}/dist/peers/sofajraft</outputDirectory>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>org.apache.commons</groupId>
-                  <artifactId>commons-lang3</artifactId>
-                  <version>3.18.0</version>
-                  <outputDirectory>${project.build.directory}/dist/peers/sofajraft</outputDirectory>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>com.google.guava</groupId>
-                  <artifactId>guava</artifactId>
-                  <version>27.0-jre</version>
-                  <outputDirectory>${project.build.directory}/dist/peers/sofajraft</outputDirectory>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>io.dropwizard.metrics</groupId>
-                  <artifactId>metrics-core</artifactId>
-                  <version>4.0.2</version>
-                  <outputDirectory>${project.build.directory}/dist/peers/sofajraft</outputDirectory>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>org.slf4j</groupId>
-                  <artifactId>slf4j-api</artifactId>
-                  <version>${slf4j.version}</version>
-                  <outputDirectory>${project.build.directory}/dist/peers/sofajraft</outputDirectory>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>org.apache.ratis</groupId>
-                  <artifactId>ratis-server</artifactId>
-                  <version>${ratis.version}</version>
-                  <outputDirectory>${project.build.directory}/dist/peers/ratis</outputDirectory>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>org.apache.ratis</groupId>
-                  <artifactId>ratis-server-api</artifactId>
-                  <version>${ratis.version}</version>
-                  <outputDirectory>${project.build.directory}/dist/peers/ratis</outputDirectory>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>org.apache.ratis</groupId>
-                  <artifactId>ratis-common</artifactId>
-                  <version>${ratis.version}</version>
-                  <outputDirectory>${project.build.directory}/dist/peers/ratis</outputDirectory>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>org.apache.ratis</groupId>
-                  <artifactId>ratis-client</artifactId>
-                  <version>${ratis.version}</version>
-                  <outputDirectory>${project.build.directory}/dist/peers/ratis</outputDirectory>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>org.apache.ratis</groupId>
-                  <artifactId>ratis-netty</artifactId>
-                  <version>${ratis.version}</version>
-                  <outputDirectory>${project.build.directory}/dist/peers/ratis</outputDirectory>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>org.apache.ratis</groupId>
-                  <artifactId>ratis-proto</artifactId>
-                  <version>${ratis.version}</version>
-                  <outputDirectory>${project.build.directory}/dist/peers/ratis</outputDirectory>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>org.apache.ratis</groupId>
-                  <artifactId>ratis-metrics-api</artifactId>
-                  <version>${ratis.version}</version>
-                  <outputDirectory>${project.build.directory}/dist/peers/ratis</outputDirectory>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>org.apache.ratis</groupId>
-                  <artifactId>ratis-metrics-default</artifactId>
-                  <version>${ratis.version}</version>
-                  <outputDirectory>${project.build.directory}/dist/peers/ratis</outputDirectory>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>org.apache.ratis</groupId>
-                  <artifactId>ratis-thirdparty-misc</artifactId>
-                  <version>${ratis.thirdparty.version}</version>
-                  <outputDirectory>${project.build.directory}/dist/peers/ratis</outputDirectory>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>jakarta.annotation</groupId>
-                  <artifactId>jakarta.annotation-api</artifactId>
-                  <version>1.3.5</version>
-                  <outputDirectory>${project.build.directory}/dist/peers/ratis</outputDirectory>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>org.slf4j</groupId>
-                  <artifactId>slf4j-api</artifactId>
-                  <version>${slf4j.version}</version>
-                  <outputDirectory>${project.build.directory}/dist/peers/ratis</outputDirectory>
-                </artifactItem>
-              </artifactItems>
+              <includeScope>provided</includeScope>
+              <outputDirectory>${project.build.directory}/dist/peers</outputDirectory>
             </configuration>
           </execution>
         </executions>

@@ -41,19 +41,21 @@ class BenchProcessIT {
         QuickBench.run(
             temporary,
             "raft",
-            "--systems=sofajraft,balsa-file,sofajraft",
+            "--systems=zookeeper,balsa,zookeeper",
+            "--clients=2",
+            "--subscribers=20",
             "--in-flight=16",
             "--seconds=0.3",
             "--warm-up=0.2");
 
     // Balsa always runs first, because the others are compared with it.
-    assertThat(lines).hasSize(2);
+    assertThat(lines).hasSize(4);
     assertThat(lines)
         .allMatch(
             line ->
-                QuickBench.positive(line, "perSecond")
+                QuickBench.positive(line, "p50Millis")
                     && QuickBench.positive(line, "flushesPerSecond"));
-    assertThat(lines.get(1).has("oursPerSecond")).isTrue();
+    assertThat(lines.get(2).has("oursPerSecond")).isTrue();
   }
 
   @Test
@@ -95,7 +97,7 @@ class BenchProcessIT {
             "--systems=paxos");
 
     assertThat(status).isEqualTo(1);
-    assertThat(output.toString()).contains("unknown system paxos").contains("sofajraft");
+    assertThat(output.toString()).contains("unknown system paxos").contains("zookeeper");
   }
 
   @Test

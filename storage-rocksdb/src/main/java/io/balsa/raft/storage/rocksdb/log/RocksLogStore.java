@@ -298,7 +298,7 @@ public final class RocksLogStore implements LogStore {
   }
 
   /** Returns the number of synced writes since the store was opened, for benchmarks. */
-  public long syncs() {
+  long syncs() {
     return syncs.get();
   }
 

@@ -32,6 +32,15 @@ final class Pages {
       |---|--:|--:|--:|--:|
       """;
 
+  private static final String LIBRARY_HEADER =
+      """
+
+      The library, with a state machine of bytes on three `RaftServer`s and clients over TCP, divided by its peers:
+
+      | | rate | CPU per operation | p50 latency |
+      |---|--:|--:|--:|
+      """;
+
   private final Path root;
   private final List<Row> runs = new ArrayList<>();
   private final List<Pair> pairs = new ArrayList<>();
@@ -80,7 +89,7 @@ final class Pages {
       text.append("\n## " + figure.title + "\n\n![The ratios of the table](" + chart + ")\n\n");
       text.append(table(figure));
     }
-    files.put(page, filled(page, text + sitesTable(sites) + conditions()));
+    files.put(page, filled(page, text + sitesTable(sites) + libraryTable() + conditions()));
     Path readme = root.resolve("README.md");
     files.put(readme, filled(readme, summary()));
     return files;
@@ -122,19 +131,42 @@ final class Pages {
   private String libraries() {
     String ratios =
         libraries.stream()
-            .filter(row -> row.figure("oursPerSecond").isPresent())
-            .map(
-                row -> {
-                  double ratio = row.figure("oursPerSecond").orElseThrow();
-                  return String.format(
-                      Locale.ROOT,
-                      (ratio < 1 ? "**%.2f ×**" : "%.2f ×") + " %s with %s in flight",
-                      ratio,
-                      row.text("system"),
-                      Pair.count(row, "inFlight"));
-                })
-            .collect(Collectors.joining(", "));
-    return ratios.isEmpty() ? "" : "\nThe library's rate of proposals is " + ratios + ".\n";
+            .filter(row -> !row.text("system").startsWith("Balsa"))
+            .map(Pages::libraryRatios)
+            .collect(Collectors.joining());
+    return ratios.isEmpty() ? "" : LIBRARY_HEADER + ratios;
+  }
+
+  private static String libraryRatios(Row peer) {
+    StringBuilder line = new StringBuilder("| " + peer.text("system") + ", " + peer.text("case"));
+    for (String field : List.of("oursPerSecond", "oursCpuMicros", "oursP50Millis")) {
+      line.append(" |");
+      peer.figure(field)
+          .ifPresent(
+              ratio ->
+                  line.append(
+                      String.format(
+                          Locale.ROOT,
+                          Pair.isLoss(ratio, field.equals("oursPerSecond"))
+                              ? " **%.2f ×**"
+                              : " %.2f ×",
+                          ratio)));
+    }
+    return line + " |\n";
+  }
+
+  private String libraryTable() {
+    StringBuilder text =
+        new StringBuilder(
+            "\n## The library\n\n| | commands/s | CPU µs | p50 ms | p99 ms |\n|---|--:|--:|--:|--:|\n");
+    for (Row row : libraries) {
+      text.append("| " + row.text("system") + ", " + row.text("case"));
+      for (String field : List.of("perSecond", "cpuMicros", "p50Millis", "p99Millis")) {
+        text.append(row.figure(field).isPresent() ? cell(row, field) : " |");
+      }
+      text.append(" |\n");
+    }
+    return libraries.isEmpty() ? "" : text.toString();
   }
 
   private String table(Figure figure) {

@@ -4,29 +4,23 @@ import io.balsa.kv.testkit.process.HarnessException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** A measured combination of library and log store. */
+/** A measured system. */
 enum Contender {
-  BALSA_FILE("balsa, file log", "", ""),
-  BALSA_ROCKSDB("balsa, rocksdb", "", ""),
-  SOFAJRAFT("sofajraft", "sofajraft", "jraft-core"),
-  RATIS("ratis", "ratis", "ratis-server");
-
-  private static final Pattern TRIAL_NEEDS =
-      Pattern.compile("(examples-[a-z]+|balsa-kv-testkit|HdrHistogram|gson)-[0-9].*[.]jar");
+  BALSA("Balsa", ""),
+  BALSA_NO_DIGESTS("Balsa, no digests", ""),
+  BALSA_OBJECTS("Balsa, objects", ""),
+  RATIS("Ratis", "ratis-server"),
+  ZOOKEEPER("ZooKeeper", "zookeeper");
 
   private final String label;
-  private final String directory;
   private final String artifact;
 
-  Contender(String label, String directory, String artifact) {
+  Contender(String label, String artifact) {
     this.label = label;
-    this.directory = directory;
     this.artifact = artifact;
   }
 
@@ -44,7 +38,11 @@ enum Contender {
   }
 
   boolean isPeer() {
-    return !directory.isEmpty();
+    return !artifact.isEmpty();
+  }
+
+  boolean hasEvents() {
+    return this != RATIS;
   }
 
   /** Returns the display name, followed by the version for libraries other than Balsa. */
@@ -53,7 +51,7 @@ enum Contender {
   }
 
   private String version(Path dist) {
-    Path peers = dist.resolve("peers").resolve(directory);
+    Path peers = dist.resolve("peers");
     try (Stream<Path> jars = Files.list(peers)) {
       return jars.map(jar -> jar.getFileName().toString())
           .filter(jar -> jar.matches(artifact + "-[0-9].*[.]jar"))
@@ -65,20 +63,8 @@ enum Contender {
     }
   }
 
-  /** Returns the class path, which excludes Balsa if another library is measured. */
   List<String> classPath(Path dist) {
-    Path lib = dist.resolve("lib");
-    if (!isPeer()) {
-      return List.of(lib + "/*");
-    }
-    List<String> classPath = new ArrayList<>();
-    classPath.add(dist.resolve("peers").resolve(directory) + "/*");
-    try (Stream<Path> jars = Files.list(lib)) {
-      jars.filter(jar -> TRIAL_NEEDS.matcher(jar.getFileName().toString()).matches())
-          .forEach(jar -> classPath.add(jar.toString()));
-    } catch (IOException e) {
-      throw new HarnessException("can't read " + lib + ": run ./mvnw package first", e);
-    }
-    return classPath;
+    String lib = dist.resolve("lib") + "/*";
+    return isPeer() ? List.of(dist.resolve("peers") + "/*", lib) : List.of(lib);
   }
 }

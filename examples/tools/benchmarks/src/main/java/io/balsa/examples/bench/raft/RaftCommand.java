@@ -1,55 +1,55 @@
 package io.balsa.examples.bench.raft;
 
+import io.balsa.examples.bench.raft.trial.Plan;
 import io.balsa.examples.bench.report.BenchCommand;
 import io.balsa.examples.bench.report.Column;
 import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.RoundOptions;
 import io.balsa.examples.bench.report.Row;
 import io.balsa.examples.bench.report.ScratchOption;
+import io.balsa.kv.testkit.process.HarnessException;
 import io.balsa.kv.testkit.process.Trees;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code bench raft}: the Raft libraries without a key-value store. */
+/** {@code bench raft}: the library as an application uses it, beside Ratis and ZooKeeper. */
 @Command(
     name = "raft",
     description = {
-      "Runs three nodes of each Raft library in one JVM over loopback TCP, with a trivial state"
-          + " machine and a log that is flushed before each acknowledgement. A fixed number of"
-          + " proposals is in flight at the leader. Each library runs in its own JVM with the same"
-          + " options and its own dependencies. All settings have their defaults, except the limits"
-          + " of proposals in flight, the election timeout (one second for all) and snapshots, which are off."
+      "Runs three servers of each system, and its own clients, in one JVM over loopback TCP."
+          + " The clients put values into a replicated map, and each log is flushed before an"
+          + " acknowledgement. Balsa runs RaftServer and RaftClient, Ratis runs on gRPC, and"
+          + " ZooKeeper is called through Curator. Then one client changes a key 50 times a second,"
+          + " and subscribers, ten to a client, wait for its events."
     },
     footerHeading = "%nFigures (medians of the rounds):%n",
     footer = {
-      "  PER SECOND  proposals applied at the leader per second",
-      "  P50 … P99.9 milliseconds from a proposal until it is applied at the leader",
-      "  CPU/PROP    CPU microseconds of the whole JVM, all three nodes and the proposers, per proposal",
-      "  FLUSHES/S   log flushes of all three nodes, counted with JVM events (FileChannel.force), RocksDB's statistics",
-      "              (SOFAJRaft) or Balsa's own counter",
+      "  PER SECOND  completed commands",
+      "  P50, P99    milliseconds from a client's call until its result, or until a subscriber's event",
+      "  CPU/OP      CPU microseconds of the servers and clients together, per command or received event",
+      "  FLUSHES/S   of all three servers, counted with JVM events (FileChannel.force)",
       "  HEAP MB     of the whole JVM, after a full collection",
-      "  ERR         proposals that failed",
-      "  ×           proposals per second of Balsa (file log) divided by those of this line",
-      "  ×CPU, ×P50  the same ratio for CPU/PROP and P50"
+      "  ERR         commands that failed",
+      "  ×           commands per second of Balsa divided by those of this line",
+      "  ×CPU, ×P50  the same ratio for CPU/OP and P50"
     })
 public final class RaftCommand extends BenchCommand {
   private static final List<Column> COLUMNS =
       List.of(
-          Column.text("system", "SYSTEM", 16),
+          Column.text("system", "SYSTEM", 17),
+          Column.text("case", "CASE", 30),
           Column.number("payloadBytes", "BYTES", 0),
-          Column.number("inFlight", "IN FLIGHT", 0),
           Column.number("perSecond", "PER SECOND", 0),
           Column.number("p50Millis", "P50", 2),
           Column.number("p99Millis", "P99", 2),
-          Column.number("p999Millis", "P99.9", 2),
-          Column.number("cpuMicros", "CPU/PROP", 1),
+          Column.number("cpuMicros", "CPU/OP", 1),
           Column.number("flushesPerSecond", "FLUSHES/S", 0),
           Column.number("heapMebibytes", "HEAP MB", 0),
           Column.number("errors", "ERR", 0),
@@ -65,27 +65,45 @@ public final class RaftCommand extends BenchCommand {
       names = "--systems",
       paramLabel = "NAME",
       split = ",",
-      description = "balsa-file, balsa-rocksdb, sofajraft, ratis (default: all).")
+      description = "balsa, balsa-no-digests, balsa-objects, ratis, zookeeper (default: all).")
   private List<String> systems = List.of();
 
   @Option(
       names = "--bytes",
       paramLabel = "N",
       split = ",",
-      description = "Payload sizes in bytes (default: 16,256,1024; quick: 16).")
-  private @Nullable List<Integer> payloads;
+      description = "Payload sizes in bytes (default: 256).")
+  private List<Integer> payloads = List.of(256);
 
   @Option(
       names = "--in-flight",
       paramLabel = "N",
       split = ",",
-      description = "Proposals in flight (default: 1,64,1024,8192; quick: 1,1024).")
-  private @Nullable List<Integer> inFlight;
+      description = "Commands in flight, of all clients together (default: 1,256).")
+  private List<Integer> inFlight = List.of(1, 256);
+
+  @Option(
+      names = "--clients",
+      paramLabel = "N",
+      split = ",",
+      description = "Clients that send the commands (default: 1,16).")
+  private List<Integer> clients = List.of(1, 16);
+
+  @Option(
+      names = "--subscribers",
+      paramLabel = "N",
+      description = "Subscribers; 0 measures no events (default: 1000).")
+  private int subscribers = 1_000;
 
   public RaftCommand() {}
 
   @Override
   protected void measure(Report report) {
+    if (subscribers < 0
+        || Stream.of(payloads, inFlight, clients).flatMap(List::stream).anyMatch(n -> n < 1)) {
+      throw new HarnessException(
+          "--bytes, --in-flight and --clients must be positive, and --subscribers at least 0");
+    }
     // The enum starts with Balsa, because the other results are compared with its results.
     List<Contender> contenders =
         systems.isEmpty()
@@ -98,31 +116,33 @@ public final class RaftCommand extends BenchCommand {
     report.begin(COLUMNS);
     for (Contender contender : contenders) {
       Trial trial = new Trial(contender, dist, root);
-      List<Row> rows = trial.run(report, plan());
+      List<Row> rows = trial.run(report, plan(contender));
       Map<String, List<Row>> cases = new LinkedHashMap<>();
       rows.forEach(row -> cases.computeIfAbsent(title(row), t -> new ArrayList<>()).add(row));
       cases.forEach(
           (title, measured) -> {
             Row row = new Row().with("system", contender.title(dist)).with(Row.medians(measured));
             report.add(withRatios(row, balsa.getOrDefault(title, new Row())));
-            if (contender == Contender.BALSA_FILE) {
+            if (contender == Contender.BALSA) {
               balsa.put(title, row);
             }
           });
     }
   }
 
-  private Trial.Plan plan() {
-    return new Trial.Plan(
-        chosen(payloads, List.of(16), List.of(16, 256, 1024)),
-        chosen(inFlight, List.of(1, 1024), List.of(1, 64, 1024, 8192)),
+  private Plan plan(Contender contender) {
+    return new Plan(
+        payloads,
+        inFlight,
+        clients,
+        contender.hasEvents() ? subscribers : 0,
         rounds.warmUp(isQuick()).toMillis(),
         rounds.measured(isQuick()).toMillis(),
         rounds.count(isQuick()));
   }
 
   private static String title(Row row) {
-    return row.figure("payloadBytes").orElse(0) + " " + row.figure("inFlight").orElse(0);
+    return row.figure("payloadBytes").orElse(0) + " " + row.text("case");
   }
 
   private static Row withRatios(Row row, Row ours) {

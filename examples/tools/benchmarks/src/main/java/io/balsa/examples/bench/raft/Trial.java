@@ -1,5 +1,7 @@
 package io.balsa.examples.bench.raft;
 
+import com.google.gson.Gson;
+import io.balsa.examples.bench.raft.trial.Plan;
 import io.balsa.examples.bench.raft.trial.TrialMain;
 import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.Row;
@@ -21,7 +23,9 @@ import java.util.stream.Collectors;
 /** Measures one library in its own JVM. */
 final class Trial {
 
-  private static final int NODES = 3;
+  /** Three servers, with up to three ports each. */
+  private static final int PORTS = 9;
+
   private static final int WORDS_SHOWN = 2_000;
 
   /** The same JVM options for all libraries, so that the cost of garbage collection is comparable. */
@@ -36,10 +40,6 @@ final class Trial {
           "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
           "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED",
           "-Dlogback.configurationFile=io/balsa/kv/testkit/logback.xml");
-
-  /** The measured cases: every combination of a payload size and a number of proposals in flight. Immutable. */
-  record Plan(
-      List<Integer> payloads, List<Integer> inFlight, long warmUpMillis, long millis, int rounds) {}
 
   private final Contender contender;
   private final Path dist;
@@ -112,12 +112,8 @@ final class Trial {
     command.add(TrialMain.class.getName());
     command.add(contender.option());
     command.add(dir.toString());
-    command.add(commas(FreePorts.take(NODES)));
-    command.add(commas(plan.payloads()));
-    command.add(commas(plan.inFlight()));
-    command.add(Long.toString(plan.warmUpMillis()));
-    command.add(Long.toString(plan.millis()));
-    command.add(Integer.toString(plan.rounds()));
+    command.add(commas(FreePorts.take(PORTS)));
+    command.add(new Gson().toJson(plan));
     return command;
   }
 

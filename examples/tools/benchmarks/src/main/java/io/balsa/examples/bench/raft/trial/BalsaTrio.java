@@ -1,127 +1,138 @@
 package io.balsa.examples.bench.raft.trial;
 
-import io.balsa.raft.Outcome;
-import io.balsa.raft.RaftHost;
-import io.balsa.raft.RaftNode;
-import io.balsa.raft.file.FileLogStore;
-import io.balsa.raft.file.FileSnapshotStore;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
-import io.balsa.raft.model.GroupId;
-import io.balsa.raft.model.NodeId;
-import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.SnapshotMeta;
-import io.balsa.raft.spi.LogStore;
+import io.balsa.raft.objects.ReplicatedMap;
+import io.balsa.raft.server.RaftClient;
+import io.balsa.raft.server.RaftGroup;
+import io.balsa.raft.server.RaftServer;
+import io.balsa.raft.spi.CommandContext;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
-import io.balsa.raft.storage.rocksdb.log.RocksLogStore;
-import io.balsa.raft.transport.netty.NettyTransport;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BiConsumer;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Balsa over Netty with its defaults, except that it takes no snapshots. */
+/** Balsa's {@link RaftServer} and {@link RaftClient}, with their defaults. */
 final class BalsaTrio implements Trio {
-  private static final RaftConfig CONFIG =
-      RaftConfig.builder().snapshotEveryEntries(Long.MAX_VALUE).build();
+  private static final String GROUP = "map";
 
-  private final List<RaftHost> hosts = new ArrayList<>();
-  private final Map<NodeId, RaftNode<Long>> nodes = new TreeMap<>();
-  private final List<RocksLogStore> rocks = new ArrayList<>();
-  private volatile RaftNode<Long> leader;
+  enum Variant {
+    /** A state machine of bytes, like those of the peers. */
+    BYTES,
+    /** The same, without the comparison of the replicas. */
+    NO_DIGESTS,
+    /** A {@link ReplicatedMap}, which encodes calls as JSON, and returns the previous value. */
+    OBJECTS
+  }
 
-  BalsaTrio(boolean onRocks, Path dir, List<Integer> ports) {
-    Map<NodeId, InetSocketAddress> addresses = addresses(ports);
-    for (NodeId self : addresses.keySet()) {
-      Path data = dir.resolve(self.value());
-      RaftHost host =
-          RaftHost.builder(self)
-              .transport(NettyTransport.between(self, addresses))
-              .logStore(store(onRocks, data.resolve("log")))
-              .snapshotStore(FileSnapshotStore.at(data.resolve("snapshots")))
-              .config(CONFIG)
-              .start()
-              .bootstrap(addresses.keySet());
-      hosts.add(host);
-      nodes.put(self, host.openGroup(GroupId.of(0), new Counter(), addresses.keySet()));
+  private final Variant variant;
+  private final String seeds;
+
+  BalsaTrio(Variant variant, Path dir, List<Integer> ports) {
+    this.variant = variant;
+    this.seeds =
+        ports.stream()
+            .map(port -> "n" + port + "=127.0.0.1:" + port)
+            .collect(Collectors.joining(","));
+    List<RaftServer> servers = ports.stream().map(port -> start("n" + port, dir)).toList();
+    servers.get(0).admin().bootstrap();
+    servers.get(0).admin().awaitReady(DEADLINE);
+  }
+
+  private RaftServer start(String name, Path dir) {
+    return RaftServer.builder(name, dir.resolve(name), seeds)
+        .compareReplicas(variant != Variant.NO_DIGESTS)
+        .group(
+            GROUP,
+            variant == Variant.OBJECTS
+                ? ReplicatedMap.hosting(Integer.class, Bytes.class)
+                : unused -> new MapMachine())
+        .start();
+  }
+
+  @Override
+  public Client connect() {
+    RaftGroup group = RaftClient.builder(seeds).connect().group(GROUP);
+    return variant == Variant.OBJECTS
+        ? new MapClient(ReplicatedMap.of(group, Integer.class, Bytes.class))
+        : new BytesClient(group);
+  }
+
+  private record BytesClient(RaftGroup group) implements Client {
+    @Override
+    public CompletableFuture<?> put(int key, byte[] value) {
+      return group.propose(Bytes.wrap(Trio.encode(key, value)));
     }
-    leader = nodes.values().iterator().next();
-  }
-
-  private static Map<NodeId, InetSocketAddress> addresses(List<Integer> ports) {
-    Map<NodeId, InetSocketAddress> addresses = new TreeMap<>();
-    ports.forEach(
-        port -> addresses.put(NodeId.of("n" + port), new InetSocketAddress("127.0.0.1", port)));
-    return addresses;
-  }
-
-  @Override
-  public void findLeader() {
-    leader = Objects.requireNonNull(nodes.get(leader.awaitLeader(DEADLINE)));
-  }
-
-  private LogStore store(boolean onRocks, Path path) {
-    if (!onRocks) {
-      return FileLogStore.at(path);
-    }
-    RocksLogStore store = RocksLogStore.at(path);
-    rocks.add(store);
-    return store;
-  }
-
-  @Override
-  public void propose(byte[] command, BiConsumer<@Nullable Object, @Nullable Throwable> done) {
-    var ignored =
-        leader
-            .propose(Bytes.wrap(command))
-            .whenComplete(
-                (outcome, failure) -> {
-                  boolean committed = outcome instanceof Outcome.Committed<Long>;
-                  Throwable why =
-                      committed || failure != null
-                          ? failure
-                          : new IllegalStateException(String.valueOf(outcome));
-                  done.accept(outcome, why);
-                });
-  }
-
-  @Override
-  public long nativeFlushes() {
-    return rocks.stream().mapToLong(RocksLogStore::syncs).sum();
-  }
-
-  @Override
-  public void close() {
-    hosts.forEach(RaftHost::close);
-  }
-
-  /** Counts commands in memory. */
-  private static final class Counter implements StateMachine<Long> {
-    private final AtomicLong count = new AtomicLong();
 
     @Override
-    public Long apply(EntryId id, Bytes command) {
-      return count.incrementAndGet();
+    public void subscribe(int key, Runnable listener) {
+      group
+          .events()
+          .key(Bytes.ofLong(key))
+          .subscribe(event -> listener.run(), () -> {})
+          .started()
+          .join();
+    }
+  }
+
+  private record MapClient(ReplicatedMap<Integer, Bytes> map) implements Client {
+    @Override
+    public CompletableFuture<?> put(int key, byte[] value) {
+      return map.put(key, Bytes.wrap(value));
+    }
+
+    @Override
+    public void subscribe(int key, Runnable listener) {
+      map.events().key(key).subscribe(event -> listener.run(), () -> {}).started().join();
+    }
+  }
+
+  /** Stores each value, and publishes it. */
+  private static final class MapMachine implements StateMachine<Bytes> {
+    private final Map<Long, Bytes> values = new TreeMap<>();
+    private @Nullable CommandContext context;
+
+    @Override
+    public void attach(CommandContext context) {
+      this.context = context;
+    }
+
+    @Override
+    public Bytes apply(EntryId id, Bytes command) {
+      Bytes value = command.slice(Long.BYTES);
+      values.put(command.getLong(0), value);
+      Objects.requireNonNull(context).publish(command.slice(0, Long.BYTES), value);
+      return Bytes.EMPTY;
     }
 
     @Override
     public Snapshot capture() {
-      long captured = count.get();
-      return sink -> sink.writeLong(captured);
+      Map<Long, Bytes> captured = new TreeMap<>(values);
+      return sink -> {
+        sink.writeInt(captured.size());
+        for (Map.Entry<Long, Bytes> entry : captured.entrySet()) {
+          sink.writeLong(entry.getKey());
+          sink.writeInt(entry.getValue().size());
+          sink.write(entry.getValue().toByteArray());
+        }
+      };
     }
 
     @Override
     public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
-      count.set(snapshot.readLong());
+      values.clear();
+      for (int left = snapshot.readInt(); left > 0; left--) {
+        values.put(snapshot.readLong(), Bytes.wrap(snapshot.readNBytes(snapshot.readInt())));
+      }
     }
   }
 }

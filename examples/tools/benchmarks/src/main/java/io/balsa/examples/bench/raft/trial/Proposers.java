@@ -1,7 +1,9 @@
 package io.balsa.examples.bench.raft.trial;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.HdrHistogram.ConcurrentHistogram;
@@ -15,9 +17,8 @@ final class Proposers {
   private static final Duration EXTENSION = Duration.ofMillis(100);
   private static final int EXTENSIONS_MAX = 600;
 
-  private final Trio trio;
-
-  private final byte[] command;
+  private final List<Trio.Client> clients;
+  private final byte[] value;
   private final CountDownLatch running;
   private final Histogram latency = new ConcurrentHistogram(MOST_NANOS, 3);
   private final AtomicLong errors = new AtomicLong();
@@ -26,16 +27,22 @@ final class Proposers {
   private volatile boolean measuring;
   private volatile boolean stopped;
 
-  Proposers(Trio trio, int payloadBytes, int count) {
-    this.trio = trio;
-    this.command = new byte[payloadBytes];
+  Proposers(List<Trio.Client> clients, int payloadBytes, int count) {
+    this.clients = clients;
+    this.value = randomValue(payloadBytes);
     this.running = new CountDownLatch(count);
+  }
+
+  static byte[] randomValue(int bytes) {
+    byte[] value = new byte[bytes];
+    ThreadLocalRandom.current().nextBytes(value);
+    return value;
   }
 
   void start() {
     long count = running.getCount();
-    for (long i = 0; i < count; i++) {
-      propose();
+    for (int i = 0; i < count; i++) {
+      propose(clients.get(i % clients.size()));
     }
   }
 
@@ -50,11 +57,6 @@ final class Proposers {
     for (int i = 0; i < EXTENSIONS_MAX && !gaveUp && latency.getTotalCount() == 0; i++) {
       pass(EXTENSION);
     }
-  }
-
-  /** Returns whether all proposers have stopped because of too many errors. */
-  boolean gaveUp() {
-    return gaveUp;
   }
 
   /** Starts counting applied commands. */
@@ -84,22 +86,24 @@ final class Proposers {
     return firstError;
   }
 
-  private void propose() {
+  private void propose(Trio.Client client) {
     if (stopped || errors.get() > ERRORS_MAX) {
       running.countDown();
       return;
     }
     long start = System.nanoTime();
-    trio.propose(command, (result, failure) -> done(start, failure));
+    int key = ThreadLocalRandom.current().nextInt(Trio.KEYS);
+    var unused =
+        client.put(key, value).whenComplete((result, failure) -> done(client, start, failure));
   }
 
-  private void done(long start, @Nullable Throwable failure) {
+  private void done(Trio.Client client, long start, @Nullable Throwable failure) {
     if (failure != null) {
       errors.incrementAndGet();
       firstError = firstError.isEmpty() ? failure.toString() : firstError;
     } else if (measuring) {
       latency.recordValue(Math.min(System.nanoTime() - start, MOST_NANOS));
     }
-    propose();
+    propose(client);
   }
 }

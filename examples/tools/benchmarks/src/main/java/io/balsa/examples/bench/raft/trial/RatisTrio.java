@@ -3,39 +3,33 @@ package io.balsa.examples.bench.raft.trial;
 import io.balsa.kv.testkit.process.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BiConsumer;
-import org.apache.ratis.RaftConfigKeys;
+import org.apache.ratis.client.RaftClient;
 import org.apache.ratis.client.RaftClientConfigKeys;
 import org.apache.ratis.conf.RaftProperties;
-import org.apache.ratis.netty.NettyConfigKeys;
+import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
-import org.apache.ratis.protocol.RaftClientReply;
-import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
-import org.apache.ratis.rpc.SupportedRpcType;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.apache.ratis.util.TimeDuration;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Ratis over Netty with its defaults: a segmented log that is flushed per batch. Requests go directly to the leader's
- * server without a client connection. Two settings differ from the defaults. The limit of requests in flight is higher,
- * so that 8192 concurrent requests are accepted. The election timeout is one second, as for all libraries.
+ * Ratis over gRPC, with its ordered client. Two settings differ from the defaults: more requests may be in flight, and the
+ * election timeout is one second, so that a busy machine causes no elections.
  */
 final class RatisTrio implements Trio {
   private static final int REQUESTS_MAX = 65_536;
@@ -44,8 +38,6 @@ final class RatisTrio implements Trio {
   private final RaftGroup group;
   private final List<RaftServer> servers = new ArrayList<>();
   private volatile RaftServer leader;
-  private final ClientId client = ClientId.randomId();
-  private final AtomicLong calls = new AtomicLong();
 
   RatisTrio(Path dir, List<Integer> ports) throws Exception {
     List<RaftPeer> peers =
@@ -57,15 +49,15 @@ final class RatisTrio implements Trio {
     group = RaftGroup.valueOf(RaftGroupId.valueOf(UUID.randomUUID()), peers);
     for (int i = 0; i < peers.size(); i++) {
       RaftProperties properties = properties();
-      NettyConfigKeys.Server.setHost(properties, "127.0.0.1");
-      NettyConfigKeys.Server.setPort(properties, ports.get(i));
+      GrpcConfigKeys.Server.setHost(properties, "127.0.0.1");
+      GrpcConfigKeys.Server.setPort(properties, ports.get(i));
       RaftServerConfigKeys.setStorageDir(properties, List.of(dir.resolve("n" + i).toFile()));
       RaftServer server =
           RaftServer.newBuilder()
               .setServerId(peers.get(i).getId())
               .setGroup(group)
               .setProperties(properties)
-              .setStateMachine(new Counter())
+              .setStateMachine(new MapMachine())
               .build();
       server.start();
       servers.add(server);
@@ -75,7 +67,7 @@ final class RatisTrio implements Trio {
 
   private static RaftProperties properties() {
     RaftProperties properties = new RaftProperties();
-    RaftConfigKeys.Rpc.setType(properties, SupportedRpcType.NETTY);
+
     RaftServerConfigKeys.Rpc.setTimeoutMin(properties, ELECTION_TIMEOUT);
     RaftServerConfigKeys.Rpc.setTimeoutMax(properties, ELECTION_TIMEOUT.multiply(2));
     RaftServerConfigKeys.Write.setElementLimit(properties, REQUESTS_MAX);
@@ -84,8 +76,14 @@ final class RatisTrio implements Trio {
   }
 
   @Override
-  public void findLeader() {
+  public Client connect() {
     Await.until("there is a leader", DEADLINE, this::updateLeader);
+    return new OrderedClient(
+        RaftClient.newBuilder()
+            .setProperties(properties())
+            .setRaftGroup(group)
+            .setLeaderId(leader.getId())
+            .build());
   }
 
   private boolean updateLeader() {
@@ -102,52 +100,31 @@ final class RatisTrio implements Trio {
     }
   }
 
-  @Override
-  public void propose(byte[] command, BiConsumer<@Nullable Object, @Nullable Throwable> done) {
-    Message message = Message.valueOf(UnsafeByteOperations.unsafeWrap(command));
-    try {
-      var ignored =
-          submit(message)
-              .whenComplete(
-                  (reply, failure) ->
-                      done.accept(
-                          reply,
-                          failure != null || reply.isSuccess() ? failure : reply.getException()));
-    } catch (IOException e) {
-      done.accept(null, e);
+  private record OrderedClient(RaftClient client) implements Client {
+    @Override
+    public CompletableFuture<?> put(int key, byte[] value) {
+      return client
+          .async()
+          .send(Message.valueOf(UnsafeByteOperations.unsafeWrap(Trio.encode(key, value))))
+          .thenAccept(
+              reply -> {
+                if (!reply.isSuccess()) {
+                  throw new IllegalStateException(reply.getException());
+                }
+              });
     }
   }
 
-  private CompletableFuture<RaftClientReply> submit(Message message) throws IOException {
-    return leader.submitClientRequestAsync(
-        RaftClientRequest.newBuilder()
-            .setClientId(client)
-            .setServerId(leader.getId())
-            .setGroupId(group.getGroupId())
-            .setCallId(calls.incrementAndGet())
-            .setMessage(message)
-            .setType(RaftClientRequest.writeRequestType())
-            .build());
-  }
-
-  @Override
-  public void close() throws IOException {
-    for (RaftServer server : servers) {
-      server.close();
-    }
-  }
-
-  /** Counts commands in memory. */
-  private static final class Counter extends BaseStateMachine {
-    private final AtomicLong count = new AtomicLong();
+  private static final class MapMachine extends BaseStateMachine {
+    final Map<Long, ByteString> values = new TreeMap<>();
 
     @Override
     public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
       LogEntryProto entry = transaction.getLogEntry();
       updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
-      byte[] result = ByteBuffer.allocate(Long.BYTES).putLong(count.incrementAndGet()).array();
-      return CompletableFuture.completedFuture(
-          Message.valueOf(UnsafeByteOperations.unsafeWrap(result)));
+      ByteString command = entry.getStateMachineLogEntry().getLogData();
+      values.put(command.asReadOnlyByteBuffer().getLong(), command.substring(Long.BYTES));
+      return CompletableFuture.completedFuture(Message.EMPTY);
     }
   }
 }

@@ -1,26 +1,32 @@
 package io.balsa.examples.bench.raft.trial;
 
+import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.function.BiConsumer;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.CompletableFuture;
 
-/** Three nodes of one library in this JVM. Thread-safe. */
-interface Trio extends AutoCloseable {
+/** Three servers of one system in this JVM, which replicate a map. Clients reach them over TCP. Thread-safe. */
+interface Trio {
   Duration DEADLINE = Duration.ofSeconds(60);
 
-  /** Waits for a leader and sends later proposals to it. Called before every round, because the leader may change. */
-  void findLeader();
+  /** The keys are the numbers below this one. */
+  int KEYS = 1_000;
 
-  /**
-   * Proposes a command. Calls {@code done} once: with null after the leader has applied the command, or with the error.
-   */
-  void propose(byte[] command, BiConsumer<@Nullable Object, @Nullable Throwable> done);
+  /** The system's own client, with its own session and connections. */
+  interface Client {
+    /** Stores a value. The future completes when the command has been flushed by a majority, and applied. */
+    CompletableFuture<?> put(int key, byte[] value);
 
-  /** Returns the number of flushes by native code since the start. {@link ForceEvents} counts only Java's flushes. */
-  default long nativeFlushes() {
-    return 0;
+    /** Calls the listener after each later put of the key. Blocks until the subscription is in effect. */
+    default void subscribe(int key, Runnable listener) throws Exception {
+      throw new UnsupportedOperationException("this system has no events");
+    }
   }
 
-  @Override
-  void close() throws Exception;
+  /** Connects a client in the way that is best for commands. */
+  Client connect() throws Exception;
+
+  /** Returns a command for a state machine of bytes: the key as a long, followed by the value. */
+  static byte[] encode(int key, byte[] value) {
+    return ByteBuffer.allocate(Long.BYTES + value.length).putLong(key).put(value).array();
+  }
 }
