@@ -156,6 +156,7 @@ public final class ActiveDatabase<D extends Database> implements AutoCloseable {
         throw e;
       }
       database = incoming;
+      replaced.onReplaced();
       replaced.whenFreed(() -> delete(replaced.path()));
       replaced.release();
     } finally {

@@ -63,6 +63,8 @@ public class Database {
   private final LiveFiles liveFiles;
   private final Map<ColumnFamilyHandle, FileTotals> fileTotals = new ConcurrentHashMap<>();
 
+  private volatile boolean isReplaced;
+
   // Guarded by this object.
   private final List<CompactRangeOptions> runningReclaims = new ArrayList<>();
   private boolean reclaimsCancelled;
@@ -155,7 +157,7 @@ public class Database {
   /**
    * Rewrites the files of a range to drop its deleted rows; call {@link #flush} first. Blocks, while reads and writes continue.
    *
-   * @throws NodeStoppedException if the database is being closed
+   * @throws NodeStoppedException if the database is being closed. If a snapshot replaces it, the call just returns early
    */
   public final void reclaim(ColumnFamilyHandle column, RowRange range) {
     try (CompactRangeOptions compaction =
@@ -171,13 +173,16 @@ public class Database {
       }
     } catch (RocksDBException e) {
       ensureNotCancelled();
-      throw RocksFailures.ofRepeatable("can't reclaim space in " + path, e);
+      if (!isReplaced) {
+        throw RocksFailures.ofRepeatable("can't reclaim space in " + path, e);
+      }
     }
   }
 
   private synchronized void register(CompactRangeOptions reclaim) {
     ensureNotCancelled();
     runningReclaims.add(reclaim);
+    reclaim.setCanceled(isReplaced);
   }
 
   /** Unregisters the options, so that they can be freed: {@link #cancelReclaims} no longer uses them. */
@@ -189,6 +194,12 @@ public class Database {
     if (reclaimsCancelled) {
       throw new NodeStoppedException("the store is closed");
     }
+  }
+
+  /** Ends all reclaims without an error, because the files are about to be deleted. */
+  synchronized void onReplaced() {
+    isReplaced = true;
+    runningReclaims.forEach(reclaim -> reclaim.setCanceled(true));
   }
 
   /** Cancels running reclaims and rejects further ones. */
@@ -266,17 +277,21 @@ public class Database {
    */
   private void ensureSpaceForFlush() {
     long neededBytes = property("rocksdb.cur-size-all-mem-tables");
-    long usableBytes;
-    try {
-      usableBytes = disk.getTotalSpace() > 0 ? disk.getUsableSpace() : Long.MAX_VALUE;
-    } catch (IOException e) {
-      return; // The flush itself reports the error if it persists.
-    }
+    long usableBytes = usableBytes();
     if (usableBytes < neededBytes) {
       throw new StorageException.Retryable(
           String.format(
               "can't flush %s: No space left on device (%d bytes are free, %d are needed)",
               path, usableBytes, neededBytes));
+    }
+  }
+
+  /** Returns the free space of the volume, or the largest number if it is unknown. */
+  protected final long usableBytes() {
+    try {
+      return disk.getTotalSpace() > 0 ? disk.getUsableSpace() : Long.MAX_VALUE;
+    } catch (IOException e) {
+      return Long.MAX_VALUE; // The next write reports the error if it persists.
     }
   }
 

@@ -1,13 +1,13 @@
 package io.balsa.raft.storage.rocksdb.database;
 
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 
 /**
  * Decides when the deleted rows of a column family are worth a rewrite. RocksDB drops them only when further writes cause a
- * compaction. Until then, each scan of their range steps over their tombstones. A key's first byte names its table. Thread-safe.
+ * compaction. Until then, each scan of their range steps over their tombstones.  Thread-safe.
  */
 public final class Tombstones {
   /** A scan that skips fewer tombstones spends most of its time on other work. */
@@ -23,8 +23,11 @@ public final class Tombstones {
   /** The precision with which the ranges of slow scans are kept. */
   private static final int KEY_BYTES_MAX = 256;
 
-  /** The slow scans of each table. */
-  private final Map<Byte, Skips> skips = new ConcurrentHashMap<>();
+  /** Beyond this number, neighbouring ranges are joined, although this includes the rows between them. */
+  private static final int RANGES_MAX = 64;
+
+  /** The slow scans, as disjoint ranges by their first keys. Guarded by this object. */
+  private final NavigableMap<byte[], Skips> skips = new TreeMap<>(Arrays::compareUnsigned);
 
   private record Skips(RowRange range, long tombstones) {
     Skips plus(Skips other) {
@@ -40,9 +43,25 @@ public final class Tombstones {
   /** Records a finished scan, which has returned so many rows and skipped so many tombstones. Never blocks. */
   public void onScanned(RowRange range, long rows, long tombstones) {
     if (tombstones >= Math.max(SKIPS_PER_SCAN_MIN, rows) && range.fromKey().length > 0) {
-      skips.merge(
-          range.fromKey()[0], new Skips(range.widened(KEY_BYTES_MAX), tombstones), Skips::plus);
+      add(new Skips(range.widened(KEY_BYTES_MAX), tombstones));
     }
+  }
+
+  private synchronized void add(Skips scan) {
+    Skips joined = scan;
+    var before = skips.floorEntry(scan.range().toKey());
+    while (before != null
+        && (skips.size() >= RANGES_MAX
+            || Arrays.compareUnsigned(before.getValue().range().toKey(), joined.range().fromKey())
+                >= 0)) {
+      joined = joined.plus(before.getValue());
+      skips.remove(before.getKey());
+      before = skips.lowerEntry(before.getKey());
+    }
+    if (skips.size() >= RANGES_MAX) {
+      joined = joined.plus(skips.pollFirstEntry().getValue());
+    }
+    skips.put(joined.range().fromKey(), joined);
   }
 
   /**
@@ -52,20 +71,18 @@ public final class Tombstones {
    * @param rows the rows of the column family, including its tombstones
    * @param tombstonesMin fewer tombstones don't justify a rewrite of everything
    */
-  public List<RowRange> takeRanges(long rows, long tombstones, long tombstonesMin) {
+  public synchronized List<RowRange> takeRanges(long rows, long tombstones, long tombstonesMin) {
     if (tombstones * ROWS_PER_TOMBSTONE >= rows && tombstones >= tombstonesMin) {
       skips.clear();
       return List.of(RowRange.ALL);
     }
     long cost = Math.min(REWRITE_ROWS_MAX, REWRITE_ROWS_MIN + rows);
-    List<RowRange> ranges = new ArrayList<>();
-    skips.forEach(
-        (table, wasted) -> {
-          if (wasted.tombstones() >= cost) {
-            skips.remove(table);
-            ranges.add(wasted.range());
-          }
-        });
+    List<RowRange> ranges =
+        skips.values().stream()
+            .filter(wasted -> wasted.tombstones() >= cost)
+            .map(Skips::range)
+            .toList();
+    ranges.forEach(range -> skips.remove(range.fromKey()));
     return ranges;
   }
 }

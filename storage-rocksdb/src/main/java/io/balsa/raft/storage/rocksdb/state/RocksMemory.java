@@ -72,6 +72,7 @@ public final class RocksMemory {
             .setWriteBufferSize(FILE_BYTES)
             .setArenaBlockSize(32 << 10)
             .setTargetFileSizeBase(FILE_BYTES)
+            .setMaxCompactionBytes(StateDatabase.STEP_BYTES_MAX)
             .setMaxBytesForLevelBase(4 * FILE_BYTES)
             .setCompressionType(CompressionType.LZ4_COMPRESSION)
             .setTableFormatConfig(

@@ -24,8 +24,13 @@ final class StateDatabase extends Database {
   /** A scan over fewer tombstones takes less time than the flush of its command to the log. */
   private static final long TOMBSTONES_MIN = 1_000;
 
+  /** The input of one compaction. */
+  static final long STEP_BYTES_MAX = 128 << 20;
+
+  private static final int THREADS = 4;
+
   /** Shared by all databases. It has several threads, so that one large rewrite doesn't delay the other groups. */
-  private static final Executor RECLAIMS = ThreadRuntime.daemon().pool("balsa-reclaim", 4);
+  private static final Executor RECLAIMS = ThreadRuntime.daemon().pool("balsa-reclaim", THREADS);
 
   private final Tombstones policy = new Tombstones();
   private final AtomicLong uncheckedSkips = new AtomicLong();
@@ -52,7 +57,7 @@ final class StateDatabase extends Database {
       return;
     }
     try {
-      if (hasOldReader()) {
+      if (hasOldReader() || !hasRoom()) {
         return;
       }
       for (RowRange range : takeRanges()) {
@@ -69,6 +74,12 @@ final class StateDatabase extends Database {
       isReclaiming.set(false);
       release();
     }
+  }
+
+  /** A rewrite must not fill the volume, which the logs of all groups share. It frees its input after each step. */
+  private boolean hasRoom() {
+    return usableBytes() / (2 * THREADS)
+        > Math.min(fileTotals(column(0)).fileBytes(), STEP_BYTES_MAX);
   }
 
   private List<RowRange> takeRanges() {
