@@ -18,8 +18,8 @@ final class OpenSession {
   /** Whether the session stays open without commands, because it may own a part of the state. */
   boolean isKept;
 
-  /** Whether the session may own something that its caller hasn't received. It must then be closed. */
-  boolean hasLostResult;
+  /** Whether the session may own something that its caller hasn't received. It must then be closed. Also read without the monitor. */
+  volatile boolean hasLostResult;
 
   /** Whether the group has reported the end of the session. */
   boolean hasEnded;
@@ -67,7 +67,7 @@ final class OpenSession {
 
   /** Returns the event if the session was suspended or resumed since the last call. */
   Optional<SessionEvent> takeEvent(long now) {
-    if (isSuspended == (isKept && isOlderThan(10, now))) {
+    if (isSuspended == (hasLostResult || (isKept && isOlderThan(10, now)))) {
       return Optional.empty();
     }
     isSuspended = !isSuspended;

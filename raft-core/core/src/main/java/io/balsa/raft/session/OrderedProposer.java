@@ -2,6 +2,7 @@ package io.balsa.raft.session;
 
 import io.balsa.raft.Outcome;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.session.SessionException.Reason;
 import java.time.Duration;
@@ -24,6 +25,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param <R> the result of a command
  */
+@Internal
 public final class OrderedProposer<R> {
   /*
    * Within a session, the session table enforces the order; see CommandWindow. The next session begins only when no command of
@@ -488,8 +490,7 @@ public final class OrderedProposer<R> {
     if (result instanceof SessionResult.Applied<R> applied) {
       open.isKept |= applied.usesSession();
       if (proposal.hasCaller) {
-        Runnable onLost = applied.usesSession() ? () -> onResultLost(open) : () -> {};
-        effects.add(() -> proposal.deliver(applied.result(), onLost));
+        effects.add(() -> deliver(open, proposal, applied));
       } else if (applied.usesSession()) {
         onResultLost(open);
       }
@@ -515,6 +516,18 @@ public final class OrderedProposer<R> {
     backoff.succeeded();
   }
 
+  /** Called without the monitor. A caller must not start to use what a closing session has just taken. */
+  private void deliver(
+      OpenSession open, Proposal<R, ?> proposal, SessionResult.Applied<R> applied) {
+    if (!applied.usesSession()) {
+      proposal.deliver(applied.result(), () -> {});
+    } else if (open.hasLostResult) {
+      proposal.fail(new SessionException(Reason.EXPIRED, true));
+    } else {
+      proposal.deliver(applied.result(), () -> onResultLost(open));
+    }
+  }
+
   private synchronized void onResultLost(OpenSession open) {
     if (!open.hasLostResult && !isClosing) {
       log.warn(
@@ -524,6 +537,9 @@ public final class OrderedProposer<R> {
     }
     open.isKept = true;
     open.hasLostResult = true;
+    if (!isClosing) {
+      open.takeEvent(timer.nanoTime()).ifPresent(this::announce);
+    }
   }
 
   private void fail(Proposal<R, ?> proposal, Reason reason, DeferredActions effects) {

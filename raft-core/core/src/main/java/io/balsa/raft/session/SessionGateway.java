@@ -3,6 +3,7 @@ package io.balsa.raft.session;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Internal;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <R> the result of a command
  */
+@Internal
 public final class SessionGateway<R> {
   private final RaftNode<SessionResult<R>> node;
   private final SessionLimits limits;

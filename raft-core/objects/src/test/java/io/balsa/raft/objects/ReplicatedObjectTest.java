@@ -151,6 +151,7 @@ final class ReplicatedObjectTest {
         .group("account", ReplicatedObject.hosting(Account.class, AccountState::new))
         .group("rates", ReplicatedMap.hosting(String.class, Long.class))
         .group("ids", ReplicatedObject.hosting(Tickets.class, TicketState::new))
+        .group("loans", ReplicatedObject.hosting(Loans.class, LoanState::new))
         .group("tickets", ReplicatedObject.hosting(Tickets.class, TicketState::new))
         .onOpen(
             (group, node) -> {
@@ -334,6 +335,44 @@ final class ReplicatedObjectTest {
           .hasMessageMatching("the function must call one method of account.* with thenApply");
     }
     assertThat(account.runAsync(each -> each.deposit(1))).succeedsWithin(TIMEOUT);
+  }
+
+  interface Loans {
+    String borrow(boolean fails);
+  }
+
+  /** Can't read the results of {@link Loans}. */
+  interface OtherLoans {
+    List<Long> borrow(boolean fails);
+  }
+
+  private static final class LoanState extends Stateless implements Loans {
+    private final ObjectContext context;
+
+    LoanState(ObjectContext context) {
+      this.context = context;
+    }
+
+    @Override
+    public String borrow(boolean fails) {
+      String owner = "session " + context.session();
+      if (fails) {
+        throw new IllegalStateException(owner);
+      }
+      return owner;
+    }
+  }
+
+  @Test
+  void unreadableResultEndsTheSessionButAnExceptionDoesNot() {
+    Loans loans = ReplicatedObject.of(client.group("loans"), Loans.class).sync();
+    String owner = loans.borrow(false);
+    assertThatThrownBy(() -> loans.borrow(true)).hasMessage(owner);
+    assertThat(loans.borrow(false)).isEqualTo(owner);
+
+    OtherLoans other = ReplicatedObject.of(client.group("loans"), OtherLoans.class).sync();
+    assertThatThrownBy(() -> other.borrow(false)).hasMessageContaining("has taken effect");
+    assertThat(loans.borrow(false)).isNotEqualTo(owner);
   }
 
   private abstract static class Stateless implements Savable<String> {

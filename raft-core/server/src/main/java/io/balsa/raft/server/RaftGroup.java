@@ -64,7 +64,7 @@ public final class RaftGroup {
 
   /**
    * Runs a task each time this client learns that the group has released what it owned, for example to register again. Later
-   * commands use a new session. The task may block, and is repeated every second while it throws exceptions.
+   * commands use a new session. The task must be idempotent. It may block, and is repeated every second while it throws exceptions.
    * It doesn't run when the client is closed, or for sessions in which no command
    * has asked for {@link io.balsa.raft.spi.CommandContext#session}.
    */

@@ -8,6 +8,9 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
@@ -107,7 +110,39 @@ public final class Calls {
     }
   }
 
-  private static final class Result<T> extends CompletableFuture<T> {
+  /** A future whose continuations can't wait for another one, because that would stop responses, timeouts and keep-alives. */
+  static final class Result<T> extends CompletableFuture<T> {
+    @Override
+    public <U> CompletableFuture<U> newIncompleteFuture() {
+      return new Result<>();
+    }
+
+    @Override
+    public T join() {
+      requireMayWait();
+      return super.join();
+    }
+
+    @Override
+    public T get() throws InterruptedException, ExecutionException {
+      requireMayWait();
+      return super.get();
+    }
+
+    @Override
+    public T get(long timeout, TimeUnit unit)
+        throws InterruptedException, ExecutionException, TimeoutException {
+      requireMayWait();
+      return super.get(timeout, unit);
+    }
+
+    private void requireMayWait() {
+      if (!isDone() && IS_COMPLETING.get()) {
+        throw new IllegalStateException(
+            "a continuation must not wait for a call, because its thread delivers the responses. Use thenCompose. The call continues");
+      }
+    }
+
     @Override
     public boolean complete(T value) {
       return completing(() -> super.complete(value));

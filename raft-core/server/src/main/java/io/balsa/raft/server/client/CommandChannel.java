@@ -73,6 +73,11 @@ final class CommandChannel implements OrderedProposer.Channel<Bytes> {
   }
 
   @Override
+  public <T> CompletableFuture<T> newFuture() {
+    return new Calls.Result<>();
+  }
+
+  @Override
   public Throwable explain(SessionException timeout) {
     return route.explain(timeout);
   }

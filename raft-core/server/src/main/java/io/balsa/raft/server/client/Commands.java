@@ -10,6 +10,7 @@ import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -50,20 +51,24 @@ public final class Commands {
   }
 
   public void onSessionEnded(Runnable task) {
-    onSessionEvent(
+    RaftRuntime.Lane lane = client.runtime().lane("balsa-session-listener");
+    AtomicBoolean isDue = new AtomicBoolean();
+    proposer.onEvent(
         event -> {
-          if (event == SessionEvent.ENDED) {
-            runUntilSuccess(task);
+          if (event == SessionEvent.ENDED && !isDue.getAndSet(true)) {
+            lane.execute(() -> runWhileDue(task, isDue));
           }
         });
   }
 
-  private void runUntilSuccess(Runnable task) {
-    while (!closed.isDone() && !Thread.currentThread().isInterrupted()) {
+  /** One successful run serves all sessions that have ended before it began. */
+  private void runWhileDue(Runnable task, AtomicBoolean isDue) {
+    while (!closed.isDone() && isDue.getAndSet(false)) {
       try {
         task.run();
-        return;
       } catch (RuntimeException e) {
+        isDue.set(true);
+        var unused = Thread.interrupted(); // The flag would skip the pause.
         if (!closed.isDone()) {
           log.warn("a task of onSessionEnded has failed; repeating it in a second", e);
         }

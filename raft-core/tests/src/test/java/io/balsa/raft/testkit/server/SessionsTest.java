@@ -191,7 +191,7 @@ final class SessionsTest {
     assertThatThrownBy(() -> runtime.join(take)).hasMessageContaining(failure);
     runtime.advance(ofSeconds(1));
     assertThat(replica.owners).isEmpty();
-    assertThat(events).containsExactly(ENDED);
+    assertThat(events).containsExactly(SUSPENDED, ENDED);
   }
 
   @Test
@@ -201,7 +201,7 @@ final class SessionsTest {
     runtime.join(take.exceptionallyCompose(failure -> group.propose(TAKE)));
     runtime.advance(ofSeconds(1));
     assertThat(replica.owners).hasSize(1);
-    assertThat(events).containsExactly(ENDED);
+    assertThat(events).containsExactly(SUSPENDED, ENDED);
   }
 
   @Test
@@ -224,14 +224,35 @@ final class SessionsTest {
     AtomicInteger runs = new AtomicInteger();
     group.onSessionEnded(
         () -> {
-          if (runs.incrementAndGet() == 1) {
+          if (runs.incrementAndGet() < 3) {
+            var unused = group.propose(TAKE, TIMEOUT, result -> result.slice(99));
             throw new IllegalStateException("by the test");
           }
         });
     runtime.runDueTasks();
     group.propose(TAKE).cancel(false);
     runtime.advance(ofSeconds(5));
-    assertThat(runs).hasValue(2);
+    assertThat(runs).hasValue(3);
+  }
+
+  @Test
+  void takeBehindALostOneIsNotDelivered() {
+    start("a");
+    var unused = group.propose(TAKE, TIMEOUT, result -> result.slice(99));
+    var behind = group.propose(TAKE);
+    assertThatThrownBy(() -> runtime.join(behind)).hasMessageContaining("expired");
+  }
+
+  @Test
+  void continuationCannotWaitForAnotherCall() {
+    start("a");
+    var inSession =
+        runtime.join(group.openSession()).propose(TAKE).thenRun(RaftClient::requireMayBlock);
+    assertThatThrownBy(() -> runtime.join(inSession)).hasMessageContaining("continuation");
+    isCutOff = true;
+    var retry =
+        group.propose(TAKE, ofSeconds(1)).exceptionally(timeout -> group.propose(TAKE).join());
+    assertThatThrownBy(() -> runtime.join(retry)).hasMessageContaining("continuation");
   }
 
   @Test
