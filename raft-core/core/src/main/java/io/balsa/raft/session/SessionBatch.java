@@ -8,42 +8,27 @@ import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.session.SessionStateMachine.ResultCodec;
 import io.balsa.raft.spi.StateMachine;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Applies a batch of entries. Passes only new commands to the user's state machine. */
 final class SessionBatch<R> {
   /*
-   * Replicas can split the log into different batches, but the session table must not depend on the split. Commands are
-   * collected and applied together, so the table receives their results late. Before an entry reads or discards the results of a
-   * session that has a collected command, all collected commands are applied.
+   * The state machine receives one command per call. With several, it could apply them all before it adds their results, and its
+   * context couldn't tell them apart. A durable state machine still writes the whole batch at once; see DurableSessions.
    */
   private final SessionTable table;
   private final StateMachine<R> stateMachine;
   private final ResultCodec<R> codec;
   private final CurrentCommand current;
 
-  private final List<Collected> collected = new ArrayList<>();
-  private final Set<Long> collectedSessions = new HashSet<>();
-
   private final Consumer<SessionResult<R>> receiver;
   private final Runnable onProgress;
 
-  /** The results that wait for those of earlier entries, by the position of the entry in the batch. */
-  private final Map<Integer, SessionResult<R>> results = new HashMap<>();
-
-  /** The number of results that the receiver has. */
-  private int delivered;
-
-  /** A command for the state machine. {@code session} is 0 for a command without a session. */
-  private record Collected(int position, Entry entry, long session, long number) {}
+  /** The last entry of this batch that the state machine has received. */
+  private EntryId lastPassed = EntryId.ZERO;
 
   /** @param receiver receives each result as soon as possible, in the order of the entries, so that the node sees progress */
   SessionBatch(
@@ -62,58 +47,43 @@ final class SessionBatch<R> {
   }
 
   void apply(List<Entry> entries, EntryId through) {
-    for (int position = 0; position < entries.size(); position++) {
-      apply(position, entries.get(position));
-    }
-    flush(through);
-  }
-
-  private void deliver(int position, SessionResult<R> result) {
-    if (position != delivered) {
-      results.put(position, result);
-      return;
-    }
-    SessionResult<R> next = result;
-    while (next != null) {
-      delivered++;
-      receiver.accept(next);
-      next = results.remove(delivered);
+    entries.forEach(this::apply);
+    if (!lastPassed.equals(through)) {
+      Collector noOutcome = new Collector(Entry.command(through, Bytes.EMPTY), 0, 0);
+      call(() -> stateMachine.applyAll(List.of(), through, noOutcome), () -> "entry " + through);
     }
   }
 
-  private void apply(int position, Entry entry) {
+  private void apply(Entry entry) {
     Optional<SessionCommand> decoded = SessionCommand.decode(entry.payload());
     if (decoded.isEmpty()) {
       if (ComparisonCommand.hasMagic(entry.payload())) {
-        flushAll();
         current.digest.state.apply(entry);
       }
-      deliver(position, new SessionResult.InvalidCommand<>());
+      receiver.accept(new SessionResult.InvalidCommand<>());
       return;
     }
     SessionCommand command = decoded.get();
     if (command instanceof SessionCommand.Numbered numbered) {
-      applyNumbered(position, entry, numbered);
+      applyNumbered(entry, numbered);
     } else if (command instanceof SessionCommand.WithoutSession withoutSession) {
-      collect(position, entry, withoutSession);
+      pass(entry.withPayload(withoutSession.command()), 0, 0);
     } else if (command instanceof SessionCommand.Open open) {
       boolean isOpen = table.open(entry.index(), open);
-      deliver(
-          position,
+      receiver.accept(
           isOpen
               ? new SessionResult.Opened<>(entry.index(), open.limits())
               : new SessionResult.TooManyPending<>());
     } else if (command instanceof SessionCommand.Withdraw withdraw) {
-      DuplicateCheck check = accept(entry, withdraw.header(), withdraw.number());
-      deliver(position, toResult(check == DuplicateCheck.APPLY ? DuplicateCheck.SKIP : check));
+      DuplicateCheck check = table.accept(entry.index(), withdraw.header(), withdraw.number());
+      receiver.accept(toResult(check == DuplicateCheck.APPLY ? DuplicateCheck.SKIP : check));
     } else if (command instanceof SessionCommand.KeepAlive keepAlive) {
-      flushIfCollected(keepAlive.header().session());
-      deliver(position, result(table.keepAlive(entry.index(), keepAlive.header())));
+      receiver.accept(result(table.keepAlive(entry.index(), keepAlive.header())));
     } else if (command instanceof SessionCommand.Close close) {
-      deliver(position, result(table.close(close.header())));
+      receiver.accept(result(table.close(close.header())));
     } else if (command instanceof SessionCommand.ReportSilence report) {
       report.sessions().forEach(silent -> table.onSilent(entry.id(), silent));
-      deliver(position, new SessionResult.SessionUpdated<>());
+      receiver.accept(new SessionResult.SessionUpdated<>());
     }
     notifyEnded(entry);
   }
@@ -122,27 +92,12 @@ final class SessionBatch<R> {
     return exists ? new SessionResult.SessionUpdated<>() : new SessionResult.Expired<>();
   }
 
-  private DuplicateCheck accept(Entry entry, SessionCommand.Header header, long number) {
-    if (table.dependsOnResults(header, number)) {
-      flushIfCollected(header.session());
-    }
-    return table.accept(entry.index(), header, number);
-  }
-
-  private void collect(int position, Entry entry, SessionCommand.WithoutSession withoutSession) {
-    Entry command = entry.withPayload(withoutSession.command());
-    collected.add(new Collected(position, command, 0, 0));
-  }
-
-  private void applyNumbered(int position, Entry entry, SessionCommand.Numbered numbered) {
-    long session = numbered.header().session();
-    DuplicateCheck check = accept(entry, numbered.header(), numbered.number());
+  private void applyNumbered(Entry entry, SessionCommand.Numbered numbered) {
+    DuplicateCheck check = table.accept(entry.index(), numbered.header(), numbered.number());
     if (check == DuplicateCheck.APPLY) {
-      Entry command = entry.withPayload(numbered.command());
-      collected.add(new Collected(position, command, session, numbered.number()));
-      collectedSessions.add(session);
+      pass(entry.withPayload(numbered.command()), numbered.header().session(), numbered.number());
     } else {
-      deliver(position, toResult(check));
+      receiver.accept(toResult(check));
     }
   }
 
@@ -165,46 +120,26 @@ final class SessionBatch<R> {
     };
   }
 
-  /** Applies all collected commands if one of them belongs to the session. */
-  private void flushIfCollected(long session) {
-    if (collectedSessions.contains(session)) {
-      flushAll();
-    }
-  }
-
-  /** Tells the state machine which sessions the current entry has ended, after all earlier commands. */
+  /** Tells the state machine which sessions the current entry has ended. */
   private void notifyEnded(Entry entry) {
-    List<Long> ended = table.takeEnded();
-    if (!ended.isEmpty() && stateMachine instanceof SessionListener listener) {
-      flushAll();
-      for (long session : ended) {
+    for (long session : table.takeEnded()) {
+      if (stateMachine instanceof SessionListener listener) {
         current.begin(entry, session);
         call(() -> listener.onSessionEnded(session), () -> "the end of a session");
-        current.digest.onSessionEnded(entry, session);
       }
-    } else {
-      ended.forEach(session -> current.digest.onSessionEnded(entry, session));
+      current.digest.onSessionEnded(entry, session);
     }
   }
 
-  private void flushAll() {
-    if (!collected.isEmpty()) {
-      flush(collected.get(collected.size() - 1).entry().id());
-    }
-  }
-
-  private void flush(EntryId through) {
-    List<Entry> entries = new ArrayList<>(collected.size());
-    for (Collected command : collected) {
-      entries.add(command.entry());
-    }
-    Collector outcomes = new Collector();
-    outcomes.beginNext();
+  /** @param session 0 for a command without a session */
+  private void pass(Entry command, long session, long number) {
+    lastPassed = command.id();
+    current.begin(command, session);
     call(
-        () -> stateMachine.applyAll(entries, through, outcomes),
-        () -> "entry " + outcomes.nextEntry(through));
-    collected.clear();
-    collectedSessions.clear();
+        () ->
+            stateMachine.applyAll(
+                List.of(command), command.id(), new Collector(command, session, number)),
+        () -> "entry " + command.id());
   }
 
   private void call(Runnable userCode, Supplier<String> place) {
@@ -224,34 +159,26 @@ final class SessionBatch<R> {
     }
   }
 
-  /** Stores the outcomes of the collected commands. */
+  /** Stores the outcome of a command. */
   private final class Collector implements StateMachine.Results<R> {
-    private int count;
+    private final Entry command;
+    private final long session;
+    private final long number;
 
-    /** Returns the first entry without an outcome, or {@code through} if there is none. */
-    EntryId nextEntry(EntryId through) {
-      return count < collected.size() ? collected.get(count).entry().id() : through;
-    }
-
-    /** Points the context at the first command without an outcome. */
-    void beginNext() {
-      if (count < collected.size()) {
-        current.begin(collected.get(count).entry(), collected.get(count).session());
-      } else {
-        current.end();
-      }
+    Collector(Entry command, long session, long number) {
+      this.command = command;
+      this.session = session;
+      this.number = number;
     }
 
     @Override
     public void add(R result) {
-      Collected command = collected.get(count++);
-      boolean usesSession = current.usesSession();
       Bytes encoded = codec.encode(result);
-      current.digest.onResult(command.entry(), encoded);
-      beginNext();
-      deliver(command.position(), new SessionResult.Applied<>(result, usesSession));
-      if (command.session() != 0) {
-        store(command, CommandOutcome.result(encoded, usesSession));
+      current.digest.onResult(command, encoded);
+      current.end();
+      receiver.accept(new SessionResult.Applied<>(result, current.usesSession()));
+      if (session != 0) {
+        table.applied(session, number, CommandOutcome.result(encoded, current.usesSession()));
       }
     }
 
@@ -262,18 +189,13 @@ final class SessionBatch<R> {
 
     @Override
     public void refuse(String reason) {
-      Collected command = collected.get(count++);
       current.events().clear();
-      current.digest.onRefusal(command.entry());
-      beginNext();
-      deliver(command.position(), new SessionResult.Refused<>(reason));
-      if (command.session() != 0) {
-        store(command, CommandOutcome.refusal(reason));
+      current.digest.onRefusal(command);
+      current.end();
+      receiver.accept(new SessionResult.Refused<>(reason));
+      if (session != 0) {
+        table.applied(session, number, CommandOutcome.refusal(reason));
       }
-    }
-
-    private void store(Collected command, CommandOutcome outcome) {
-      table.applied(command.session(), command.number(), outcome);
     }
   }
 }

@@ -85,14 +85,6 @@ final class SessionTable {
     return true;
   }
 
-  /** Returns whether {@link #accept} would read or discard results of the session. */
-  boolean dependsOnResults(Header header, long number) {
-    SessionState session = sessions.get(header.session());
-    return session != null
-        && (number <= session.progress().lastNumber()
-            || header.acknowledged() > session.progress().acknowledged());
-  }
-
   /** Renews the session, and decides on a command. {@link DuplicateCheck#APPLY} uses up the command's number. */
   DuplicateCheck accept(long index, Header header, long number) {
     SessionState session = find(header);

@@ -36,8 +36,8 @@ public interface StateMachine<R> {
    * machine that wraps another one must forward the call.
    *
    * <p>A {@code RaftServer} or a {@code SessionStateMachine} calls this method before the first command, on the thread that
-   * opens the replica. A {@code RaftNode} alone doesn't. Within {@link #applyAll}, the context describes the first command
-   * that has no result yet.
+   * opens the replica. A {@code RaftNode} alone doesn't. With a context, each call of {@link #applyAll} has at most one
+   * command. {@link DurableStateMachine.SessionRows#atomically} then combines the writes of a batch.
    */
   default void attach(CommandContext context) {}
 

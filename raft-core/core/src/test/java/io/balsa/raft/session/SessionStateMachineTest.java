@@ -10,6 +10,7 @@ import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.session.SessionStateMachine.ResultCodec;
+import io.balsa.raft.spi.CommandContext;
 import io.balsa.raft.spi.DurableStateMachine;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
@@ -19,6 +20,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 
 final class SessionStateMachineTest {
@@ -360,6 +362,47 @@ final class SessionStateMachineTest {
     assertThat(one.journal.lines())
         .containsExactly("s1c1", "s3c1", "s3c2", "end of 1", "s4c1", "end of 3")
         .isEqualTo(other.journal.lines());
+  }
+
+  @Test
+  void stateMachineThatAddsItsResultsLastSeesEachCaller() {
+    List<Entry> entries = new ArrayList<>();
+    add(entries, new SessionCommand.Open(Replica.LIMITS, 7));
+    add(entries, new SessionCommand.Open(Replica.LIMITS, 7));
+    add(entries, Replica.numbered(1, 0, 1));
+    add(entries, Replica.numbered(2, 0, 1));
+    var machine = new SessionStateMachine<>(new Callers(), ResultCodec.LONG);
+    assertThat(machine.applyAll(entries, entries.get(3).id()).subList(2, 4))
+        .containsExactly(
+            new SessionResult.Applied<>(1L, true), new SessionResult.Applied<>(2L, true));
+  }
+
+  private static final class Callers implements StateMachine<Long> {
+    private LongSupplier session = () -> 0;
+
+    @Override
+    public void attach(CommandContext context) {
+      session = context::session;
+    }
+
+    @Override
+    public Long apply(EntryId id, Bytes command) {
+      return session.getAsLong();
+    }
+
+    @Override
+    public void applyAll(List<Entry> commands, EntryId through, Results<Long> results) {
+      List<Long> all = commands.stream().map(each -> apply(each.id(), each.payload())).toList();
+      all.forEach(results::add);
+    }
+
+    @Override
+    public Snapshot capture() {
+      return sink -> {};
+    }
+
+    @Override
+    public void restore(SnapshotMeta meta, DataInputStream snapshot) {}
   }
 
   /** Otherwise, the node would regard a long batch as a single slow command. */
