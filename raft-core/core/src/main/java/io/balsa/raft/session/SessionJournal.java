@@ -17,7 +17,7 @@ import java.util.List;
 
 /**
  * Stores a session table in the rows of a durable state machine. The first rows are the whole table. Further rows list the
- * changes of each batch, about 65 bytes and the result per command. When the changes outgrow the table, it replaces all
+ * changes of each batch, about 60 bytes and the result per command. When the changes outgrow the table, it replaces all
  * rows, so the amortized cost of a command doesn't depend on the number of sessions. Not thread-safe.
  */
 final class SessionJournal {

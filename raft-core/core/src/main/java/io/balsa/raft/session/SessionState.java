@@ -39,11 +39,15 @@ final class SessionState {
       out.writeLong(acknowledged);
       out.writeLong(lastNumber);
       out.writeLong(changedAt);
-      out.writeLong(silentInTerm);
+      out.writeBoolean(silentInTerm != 0); // A durable table writes this record for each command.
+      if (silentInTerm != 0) {
+        out.writeLong(silentInTerm);
+      }
     }
 
     static Progress readFrom(DataInput in) throws IOException {
-      return new Progress(in.readLong(), in.readLong(), in.readLong(), in.readLong());
+      return new Progress(
+          in.readLong(), in.readLong(), in.readLong(), in.readBoolean() ? in.readLong() : 0);
     }
   }
 

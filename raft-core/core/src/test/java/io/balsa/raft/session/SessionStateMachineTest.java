@@ -253,7 +253,7 @@ final class SessionStateMachineTest {
     for (int i = 0; i < 2000; i++) {
       durable.run(List.of(Replica.numbered(1, i, i + 1).encode()), false);
       assertThat(durable.rows)
-          .hasSizeLessThan(270); // The changes count at most as much as the table.
+          .hasSizeLessThan(250); // The changes count at most as much as the table.
     }
     assertThat(durable.writtenBytes / 2000).isLessThan(400);
     assertThat(durable.rows.values()).allMatch(row -> row.size() <= 17 << 10);
