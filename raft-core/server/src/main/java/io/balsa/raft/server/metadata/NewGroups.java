@@ -116,6 +116,8 @@ public final class NewGroups {
   /**
    * Limits a new group to the version that its state machine has finalized. Otherwise, a group that is created on upgraded hosts
    * would keep them from going back. A declared name without an earlier group is unknown to the former release.
+   *
+   * <p>A group of the factory has this version at once. While it waited for a host that is down, its commands would behave as in version 0.
    */
   public Versions firstVersions(String name, boolean isDeclared) {
     OptionalInt finalized =
@@ -126,6 +128,9 @@ public final class NewGroups {
                 .mapToInt(GroupRecord::getVersion)
                 .max()
             : metadata.factoryVersion();
+    if (!isDeclared && finalized.orElse(0) > 0) {
+      return Versions.of(finalized.getAsInt());
+    }
     return finalized.isPresent() ? Versions.ofNewGroup(finalized.getAsInt()) : Versions.NONE;
   }
 

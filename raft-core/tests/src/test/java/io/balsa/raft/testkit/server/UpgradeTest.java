@@ -11,6 +11,7 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Membership.Versions;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.objects.Codec;
+import io.balsa.raft.objects.ObjectContext;
 import io.balsa.raft.objects.ReplicatedMap;
 import io.balsa.raft.objects.ReplicatedObject;
 import io.balsa.raft.objects.Savable;
@@ -21,7 +22,9 @@ import io.balsa.raft.server.RaftService;
 import io.balsa.raft.session.SessionException;
 import io.balsa.raft.session.SessionResult;
 import io.balsa.raft.session.SessionStateMachine;
+import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -33,12 +36,14 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Servers and clients with two versions of an application, in virtual time. */
@@ -396,6 +401,58 @@ final class UpgradeTest {
 
   private Outcome<?> propose(Bytes command) {
     return runtime.join(node("a").propose(SessionStateMachine.withoutSession(command)));
+  }
+
+  interface Versioned {
+    int version();
+  }
+
+  private record VersionReader(ObjectContext context, String save)
+      implements Versioned, Savable<String> {
+    @Override
+    public int version() {
+      return context.version();
+    }
+
+    @Override
+    public void load(String saved) {}
+  }
+
+  private static final Function<Path, StateMachine<Bytes>> READERS =
+      ReplicatedObject.hosting(
+          Versioned.class, context -> new VersionReader(context, ""), Codec.json(), 2);
+
+  private CompletableFuture<Integer> versionInCommand() {
+    return ReplicatedObject.of(cluster.server("a").group("orders"), Versioned.class)
+        .async(Versioned::version);
+  }
+
+  @Test
+  void groupOfAFactoryHasItsVersionWhileAHostIsDown() {
+    cluster.install(
+        builder -> builder.groups((name, directory) -> READERS.apply(directory), 2), "a", "b", "c");
+    cluster.stop("c");
+
+    cluster.server("a").admin().createGroup("orders");
+
+    assertThat(runtime.join(versionInCommand())).isEqualTo(2);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"500, 2", "10000, 0"})
+  void firstCommandOfADeclaredGroupWaitsBrieflyForItsVersion(long downMillis, int version) {
+    Consumer<RaftServer.Builder> release = builder -> builder.group("orders", READERS);
+    cluster.install(release, "a", "b", "c");
+    cluster.server("a").admin().deleteGroup("orders");
+    runtime.advance(SETTLE);
+    cluster.stop("c");
+    cluster.server("a").admin().createGroup("orders");
+
+    CompletableFuture<Integer> seen = versionInCommand();
+    runtime.advance(Duration.ofMillis(downMillis));
+    cluster.start("c", release);
+
+    assertThat(runtime.join(seen)).isEqualTo(version);
   }
 
   interface Named {
