@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +38,8 @@ record Replica(
     Runnable closer,
     AtomicLong leaderSeenAt,
     AtomicReference<@Nullable CompletableFuture<?>> barrier) {
+  private static final int CAUSES_MAX = 16;
+
   NodeStatus status() {
     return statuses.get();
   }
@@ -51,6 +54,17 @@ record Replica(
             .handle((done, failure) -> DataCorruptionException.findIn(failure))
             .getNow(Optional.empty())
         : Optional.empty();
+  }
+
+  boolean hasRunOutOfMemory() {
+    return stopped.isCompletedExceptionally()
+        && stopped.handle((done, failure) -> isOutOfMemory(failure)).join();
+  }
+
+  static boolean isOutOfMemory(@Nullable Throwable failure) {
+    return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+        .limit(CAUSES_MAX)
+        .anyMatch(OutOfMemoryError.class::isInstance);
   }
 
   /** Returns whether the replica runs, but has never had a term or members. */

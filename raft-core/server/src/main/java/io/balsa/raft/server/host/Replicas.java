@@ -64,6 +64,8 @@ final class Replicas {
   private static final int LEADERLESS_ELECTIONS = 3;
 
   private static final int CLOSING_AT_ONCE_MAX = 64;
+  private static final int MEMORY_PAUSE_SECONDS_MIN = 10;
+  private static final int MEMORY_PAUSE_SECONDS_MAX = 600;
   private static final Duration RESTORE_RETRY_PAUSE = Duration.ofSeconds(10);
 
   /** A copy that doesn't fit fills the disk for a moment, which delays all groups. */
@@ -83,6 +85,9 @@ final class Replicas {
   private final Listener listener;
   private final RaftRuntime.Pool closers;
   private final EventMemory eventMemory;
+
+  /** The last pause, in seconds, of each group that has run out of memory. */
+  private final Map<Long, Integer> memoryPauses = new TreeMap<>();
 
   /** The open replicas that are being closed. */
   private final Map<Long, Closing> closing = new TreeMap<>();
@@ -170,6 +175,11 @@ final class Replicas {
   /** Opens a replica, unless it is open or has failed. It begins the group if its directory is one of the first voters. */
   void ensureOpen(GroupRecord group) {
     Replica replica = open.get(group.getId());
+    if (replica != null && replica.hasRunOutOfMemory()) {
+      closeThen(
+          group.getId(), () -> pauseForMemory(group.getId(), replica.failure().orElseThrow()));
+      return;
+    }
     boolean isImported = !group.getImporter().isEmpty();
     // A crash between the mark and the first write leaves a replica that has never been used.
     boolean isUnused = replica == null || (replica.isUnused() && !isImported);
@@ -271,11 +281,26 @@ final class Replicas {
       failures.put(group, failure);
       if (e.getCause() instanceof ArchiveReads.UnavailableException) {
         timers.schedule(RESTORE_RETRY_PAUSE, () -> failures.remove(group, failure));
+      } else if (Replica.isOutOfMemory(e)) {
+        pauseForMemory(group, failure);
       } else if (DataCorruptionException.findIn(e).isPresent()
           && !files.deleted.containsKey(group)) {
         unreadable.add(group);
       }
     }
+  }
+
+  /** Lets a replica open again later, because another group may have filled the heap. The pauses grow, in case it was this one. */
+  private void pauseForMemory(long group, String reason) {
+    int seconds =
+        memoryPauses.merge(
+            group,
+            MEMORY_PAUSE_SECONDS_MIN,
+            (last, first) -> Math.min(2 * last, MEMORY_PAUSE_SECONDS_MAX));
+    String failure =
+        reason + ". The host was out of memory, and tries again after " + seconds + " s";
+    failures.put(group, failure);
+    timers.schedule(Duration.ofSeconds(seconds), () -> failures.remove(group, failure));
   }
 
   /** Returns the groups whose replicas don't run because of damage, unless they are being closed. */
@@ -310,7 +335,7 @@ final class Replicas {
       sessions = SessionStateMachine.of(machine, ResultCodec.BYTES);
       sessions.publishTo(events);
       node = host.createGroup(id, sessions, initial);
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) {
       closeMachine(machine);
       throw e;
     }

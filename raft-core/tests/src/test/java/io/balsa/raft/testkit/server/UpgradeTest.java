@@ -535,6 +535,80 @@ final class UpgradeTest {
     runtime.join(other.runAsync(named -> named.rename("small")));
   }
 
+  @Test
+  void replicaThatRanOutOfMemoryIsOpenedAgain() {
+    AtomicInteger shortages = new AtomicInteger();
+    Runnable allocation =
+        () -> {
+          if (shortages.getAndDecrement() > 0) {
+            throw new OutOfMemoryError("expected by the test");
+          }
+        };
+    var objects =
+        ReplicatedObject.hosting(Numbers.class, () -> new Sequence(0, allocation), Codec.json(), 2);
+    cluster.install(builder -> builder.group("orders", objects), "a");
+    shortages.set(2); // in the command, and then in the constructor
+
+    var unused = nextNumber();
+    runtime.advance(Duration.ofSeconds(25));
+    assertThat(cluster.server("a").unhealthyGroups().get("orders")).contains("again after 20 s");
+    runtime.advance(Duration.ofSeconds(15));
+
+    assertThat(runtime.join(nextNumber())).isEqualTo(2);
+  }
+
+  @Test
+  void importedObjectKeepsItsNewFields() {
+    IntFunction<Function<Path, StateMachine<Bytes>>> after =
+        last ->
+            ReplicatedObject.hosting(
+                Numbers.class, () -> new Sequence(last, () -> {}), Codec.json(), 2);
+    cluster.install(
+        builder -> builder.groups((name, directory) -> after.apply(0).apply(directory), 2), "a");
+
+    cluster.server("a").importGroup("orders", after.apply(41));
+
+    assertThat(runtime.join(nextNumber())).isEqualTo(42);
+  }
+
+  interface Numbers {
+    int next();
+  }
+
+  private static final class Sequence implements Numbers, Savable<Sequence.State> {
+    record State(@Since(2) int last) {}
+
+    private final Runnable allocation;
+    private int last;
+
+    Sequence(int last, Runnable allocation) {
+      allocation.run();
+      this.last = last;
+      this.allocation = allocation;
+    }
+
+    @Override
+    public int next() {
+      allocation.run();
+      return ++last;
+    }
+
+    @Override
+    public State save() {
+      return new State(last);
+    }
+
+    @Override
+    public void load(State saved) {
+      last = saved.last();
+    }
+  }
+
+  private CompletableFuture<Integer> nextNumber() {
+    return ReplicatedObject.of(cluster.server("a").group("orders"), Numbers.class)
+        .async(Numbers::next);
+  }
+
   private void rename(String name) {
     var object = ReplicatedObject.of(cluster.server("a").group("orders"), Named.class);
     runtime.join(object.runAsync(named -> named.rename(name)));
