@@ -21,7 +21,7 @@ final class Additions {
         @Override
         protected int[] computeValue(Class<?> type) {
           return Arrays.stream(type.getEnumConstants())
-              .mapToInt(each -> since((Enum<?>) each))
+              .mapToInt(each -> since(Values.fieldOf((Enum<?>) each)))
               .toArray();
         }
       };
@@ -121,13 +121,5 @@ final class Additions {
   static int since(AnnotatedElement element) {
     Since since = element.getAnnotation(Since.class);
     return since == null ? 0 : since.value();
-  }
-
-  private static int since(Enum<?> constant) {
-    try {
-      return since(constant.getDeclaringClass().getField(constant.name()));
-    } catch (NoSuchFieldException e) {
-      throw new AssertionError("each constant has a field", e);
-    }
   }
 }

@@ -5,15 +5,18 @@ import java.lang.reflect.RecordComponent;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Gives the new fields of a state the values that they have in a new object. Doesn't look into collections. */
 final class InitialValues {
+  private static final Logger log = LoggerFactory.getLogger(InitialValues.class);
+
   private InitialValues() {}
 
   /**
-   * Returns the state with the initial values of all fields above the version.
+   * Returns the state with the initial values of the absent fields above the version.
    *
    * @param saved a decoded state, which may be changed
    * @param initial a copy of the initial state, whose parts the result takes over
@@ -30,7 +33,7 @@ final class InitialValues {
         Object first = field.read(initial);
         Object filled = part;
         if (field.since() > version) {
-          filled = first;
+          filled = field.isDefault(part) ? first : part; // A constructor may have computed it.
         } else if (part != null && first != null) {
           filled = fill(part, first, version);
         }
@@ -42,11 +45,13 @@ final class InitialValues {
       }
       return isChanged && saved instanceof Record ? newRecord(saved.getClass(), parts) : saved;
     } catch (ReflectiveOperationException e) {
-      throw new IllegalArgumentException(
-          saved.getClass().getName()
-              + " refuses the initial values of its new fields: "
-              + Objects.requireNonNullElse(e.getCause(), e),
+      // Every replica does the same. An exception would stop them all, after the way back is
+      // closed.
+      log.warn(
+          "{} refuses the initial values of its new fields, which stay absent",
+          saved.getClass(),
           e);
+      return saved;
     }
   }
 

@@ -135,7 +135,7 @@ final class ObjectState {
 
   LongSupplier captureDigest(int version) {
     Object saved = object().save();
-    return () -> type.digest(saved, version);
+    return () -> new ValueDigest(type.type(), version, false).of(saved);
   }
 
   /** Returns the failure that only skips a snapshot. Any other would stop all replicas, also after a restart. */
@@ -153,8 +153,8 @@ final class ObjectState {
       load(streams.watch(snapshot), release.finalized());
     } catch (IllegalArgumentException e) {
       streams.rethrowFailure();
-      snapshot.transferTo(
-          OutputStream.nullOutputStream()); // A checksum at the end may show damage.
+      // A checksum at the end may show damage.
+      snapshot.transferTo(OutputStream.nullOutputStream());
       throw e;
     }
   }
@@ -163,16 +163,31 @@ final class ObjectState {
     boolean isFilled = !isNew;
     change(
         () -> {
-          if (isFilled) { // The heap needn't hold both states.
-            initialCopy().ifPresent(object()::load);
+          if (isFilled) {
+            empty();
           }
           Object saved = type.read(in);
           object().load(version < release.own() ? withInitialValues(saved, version) : saved);
         });
   }
 
+  /** Drops the present state, so that the heap needn't hold both. */
+  private void empty() {
+    try {
+      initialCopy().ifPresent(object()::load);
+    } catch (RuntimeException e) {
+      log.debug("{} stays in memory until it is replaced", type.use(), e);
+    }
+  }
+
+  /** A state that hasn't changed becomes the whole initial one, as on a replica that has never loaded anything. */
   private Object withInitialValues(Object saved, int version) {
-    return initialCopy().map(first -> InitialValues.fill(saved, first, version)).orElse(saved);
+    Object first = initialCopy().orElse(null);
+    if (first == null) {
+      return saved;
+    }
+    boolean isUnchanged = Values.CALL.asOf(version).difference(first, saved).isEmpty();
+    return isUnchanged ? first : InitialValues.fill(saved, first, version);
   }
 
   private Optional<Object> initialCopy() {
@@ -192,7 +207,7 @@ final class ObjectState {
     if (version > former
         && !isExempt
         && new TypeGraph(List.of(type.type()), version).mayContainFieldsAbove(former)) {
-      reload(former);
+      change(() -> reload(former));
     }
   }
 

@@ -66,10 +66,13 @@ record StoredField(Field field, String name, int since, @Nullable Object zero) {
   }
 
   private static StoredField describe(Field field) {
+    return new StoredField(
+        field, nameOf(field), Additions.since(field), Values.zero(field.getType()));
+  }
+
+  static String nameOf(Field field) {
     JsonProperty property = field.getAnnotation(JsonProperty.class);
-    String name =
-        property == null || property.value().isEmpty() ? field.getName() : property.value();
-    return new StoredField(field, name, Additions.since(field), Values.zero(field.getType()));
+    return property == null || property.value().isEmpty() ? field.getName() : property.value();
   }
 
   @Nullable Object read(Object owner) {

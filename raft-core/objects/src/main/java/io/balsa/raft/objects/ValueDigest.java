@@ -1,5 +1,6 @@
 package io.balsa.raft.objects;
 
+import com.fasterxml.jackson.annotation.JsonTypeName;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
@@ -13,6 +14,7 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.time.temporal.TemporalAccessor;
 import java.time.temporal.TemporalAmount;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.Currency;
@@ -54,10 +56,24 @@ final class ValueDigest {
           OptionalInt.class,
           OptionalLong.class);
 
+  /** The digests of an enum's constants, by their ordinals. */
+  private static final ClassValue<long[]> OF_CONSTANTS =
+      new ClassValue<>() {
+        @Override
+        protected long[] computeValue(Class<?> type) {
+          return Arrays.stream(type.getEnumConstants())
+              .mapToLong(each -> ofText(StoredField.nameOf(Values.fieldOf((Enum<?>) each))))
+              .toArray();
+        }
+      };
+
+  private final boolean areListsOrdered;
   private final int version;
   private final TypeGraph types;
 
-  ValueDigest(Type type, int version) {
+  /** @param areListsOrdered false for a state, because a correct {@code save} can list the contents of a hash table */
+  ValueDigest(Type type, int version, boolean areListsOrdered) {
+    this.areListsOrdered = areListsOrdered;
     this.version = version;
     this.types = new TypeGraph(List.of(type), version);
   }
@@ -85,7 +101,7 @@ final class ValueDigest {
     } else if (value instanceof Boolean flag) {
       return ofText(flag.toString());
     } else if (value instanceof Enum<?> constant) {
-      return ofText(constant.name());
+      return OF_CONSTANTS.get(constant.getDeclaringClass())[constant.ordinal()];
     } else if (depth > Values.DEPTH_MAX) {
       throw new IllegalArgumentException("a value has more than " + Values.DEPTH_MAX + " levels");
     } else if (value instanceof Optional<?> optional) {
@@ -99,7 +115,8 @@ final class ValueDigest {
       }
       return sum;
     } else if (value instanceof Collection<?> all) {
-      return ofElements(all, all instanceof List || all instanceof Deque, depth + 1);
+      return ofElements(
+          all, areListsOrdered && (all instanceof List || all instanceof Deque), depth + 1);
     }
     return StoredField.isOpaque(value.getClass())
         ? ofOpaque(value, depth + 1)
@@ -116,23 +133,29 @@ final class ValueDigest {
   }
 
   private long ofFields(Object value, int depth) {
-    long sum = types.isAlternative(value) ? ofText(value.getClass().getSimpleName()) : 0;
+    long sum = types.isAlternative(value) ? ofText(nameOf(value.getClass())) : 0;
     for (StoredField field : StoredField.of(value.getClass())) {
       sum += ofField(field, field.read(value), depth);
     }
     return sum;
   }
 
+  private static String nameOf(Class<?> alternative) {
+    JsonTypeName name = alternative.getAnnotation(JsonTypeName.class);
+    return name == null || name.value().isEmpty() ? alternative.getSimpleName() : name.value();
+  }
+
   private long ofField(StoredField field, @Nullable Object part, int depth) {
     if (field.since() > version || field.isDefault(part)) {
       return 0;
     }
-    // Loading turns a view such as HashMap.values() into a list, and any queue into a deque.
+    // Loading changes the class of a collection, so the declared type tells whether it has an
+    // order.
     Class<?> declared = field.field().getType();
+    boolean isQueue = declared == Queue.class || Deque.class.isAssignableFrom(declared);
     long digest =
-        (declared == Collection.class || declared == Queue.class)
-                && part instanceof Collection<?> all
-            ? ofElements(all, declared == Queue.class, depth + 1)
+        (declared == Collection.class || isQueue) && part instanceof Collection<?> all
+            ? ofElements(all, isQueue, depth + 1)
             : of(part, depth);
     return Digests.combine(ofText(field.name()), digest);
   }
@@ -170,7 +193,8 @@ final class ValueDigest {
       List<Object> plain = parts.stream().map(ValueDigest::withoutProtobufTypes).toList();
       sum +=
           Digests.combine(
-              field.getKey().getNumber(), ofElements(plain, !field.getKey().isMapField(), depth));
+              field.getKey().getNumber(),
+              ofElements(plain, areListsOrdered && !field.getKey().isMapField(), depth));
     }
     return sum;
   }

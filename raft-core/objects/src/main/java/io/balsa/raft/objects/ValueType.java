@@ -212,10 +212,10 @@ final class ValueType {
     return attempt("decoded", () -> codec.decodeReply(bytes, type, writable));
   }
 
-  /** See {@link ValueDigest}. */
+  /** Returns the {@link ValueDigest} of a result or an event. */
   long digest(@Nullable Object value, int version) {
     return digests
-        .computeIfAbsent(version, finalized -> new ValueDigest(type, finalized))
+        .computeIfAbsent(version, finalized -> new ValueDigest(type, finalized, true))
         .of(value);
   }
 

@@ -191,6 +191,14 @@ record Values(boolean isState, int version) {
         : Arrays.asList((Object[]) container);
   }
 
+  static Field fieldOf(Enum<?> constant) {
+    try {
+      return constant.getDeclaringClass().getField(constant.name());
+    } catch (NoSuchFieldException e) {
+      throw new AssertionError("each constant has a field", e);
+    }
+  }
+
   static @Nullable Object read(Field field, Object owner) {
     try {
       return field.get(owner);

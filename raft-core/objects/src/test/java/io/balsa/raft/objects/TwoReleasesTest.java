@@ -8,10 +8,13 @@ import io.balsa.raft.model.InvalidConfigException;
 import java.io.IOException;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Two releases of a shop. The new one is careless: its old command also changes the new fields. */
 final class TwoReleasesTest {
@@ -216,6 +219,56 @@ final class TwoReleasesTest {
     replica.finalizeVersion(2);
     order(replica);
     assertThat(newer(2, own).restoredFrom(replica).stateDigest()).isEqualTo(replica.stateDigest());
+  }
+
+  record Plan(String name, @Since(2) int limit) {}
+
+  /** Computes one new field, and accepts the other one only for few plans. */
+  record Plans(List<Plan> all, @Since(2) int count, @Since(2) boolean isShort) {
+    Plans {
+      count = count == 0 ? all.size() : count;
+      if (isShort && all.size() > 2) {
+        throw new IllegalArgumentException("expected by the test");
+      }
+    }
+  }
+
+  static final class Planner implements Runnable, Savable<Plans> {
+    private Plans plans = new Plans(List.of(new Plan("free", 7)), 0, true);
+
+    @Override
+    public void run() {
+      plans = new Plans(Collections.nCopies(plans.count() + 1, new Plan("paid", 0)), 0, false);
+    }
+
+    @Override
+    public Plans save() {
+      return plans;
+    }
+
+    @Override
+    public void load(Plans saved) {
+      if (saved.all().size() < plans.all().size()) {
+        throw new IllegalStateException("plans are never removed");
+      }
+      plans = saved;
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, limit=7", "1, 'count=2, isShort=true'", "2, 'count=3, isShort=false'"})
+  void finalizationRespectsConstructorsAndAnUnusedState(int commands, String expected)
+      throws IOException {
+    var planners = ReplicatedObject.hosting(Runnable.class, Planner::new, Codec.json(), 2);
+    LocalReplica steady = new LocalReplica(planners, 0);
+    for (int i = 0; i < commands; i++) {
+      steady.client(Runnable.class).run();
+    }
+    for (LocalReplica replica :
+        List.of(steady, new LocalReplica(planners, 0).restoredFrom(steady))) {
+      replica.finalizeVersion(2);
+      assertThat(replica.machine.describeState()).contains(expected);
+    }
   }
 
   interface OldEditor extends OldShop {

@@ -8,7 +8,9 @@ import com.google.protobuf.Value;
 import io.balsa.raft.model.Bytes;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.Collection;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -38,7 +40,7 @@ final class ValueDigestTest {
       @Since(2) long added) {}
 
   private static long digest(Object value) {
-    return new ValueDigest(value.getClass(), 1).of(value);
+    return new ValueDigest(value.getClass(), 1, true).of(value);
   }
 
   @Test
@@ -48,6 +50,29 @@ final class ValueDigestTest {
         .isEqualTo(digest(new After(List.of("b", "a"), 1, map.descendingMap(), 7)));
     assertThat(digest(map.keySet())).isEqualTo(digest(map.descendingKeySet()));
     assertThat(digest(struct("a", "b"))).isEqualTo(digest(struct("b", "a")));
+  }
+
+  enum Renamed {
+    @JsonProperty("DAYS")
+    WHOLE_DAYS
+  }
+
+  @Test
+  void constantCountsWithItsEncodedName() {
+    assertThat(digest(Renamed.WHOLE_DAYS)).isEqualTo(digest(TimeUnit.DAYS));
+  }
+
+  record State(List<Integer> list, Deque<Integer> queue) {}
+
+  private static long ofState(List<Integer> list, List<Integer> queue) {
+    return new ValueDigest(State.class, 1, false).of(new State(list, new ArrayDeque<>(queue)));
+  }
+
+  @Test
+  void stateMayListAHashTableButItsQueuesHaveAnOrder() {
+    assertThat(ofState(List.of(1, 2), List.of(1, 2)))
+        .isEqualTo(ofState(List.of(2, 1), List.of(1, 2)))
+        .isNotEqualTo(ofState(List.of(1, 2), List.of(2, 1)));
   }
 
   private static Struct struct(String... keys) {
