@@ -44,6 +44,7 @@ final class JsonCodec implements FullCodec {
   private final ObjectMapper settings;
   private final ObjectMapper mapper;
   private final Map<Integer, JsonCodec> versions = new ConcurrentHashMap<>();
+  private final Map<Type, JavaType> resolved = new ConcurrentHashMap<>();
 
   /** @param settings belongs to the codec afterwards */
   JsonCodec(ObjectMapper settings) {
@@ -108,14 +109,19 @@ final class JsonCodec implements FullCodec {
         .setVisibility(PropertyAccessor.FIELD, Visibility.ANY);
   }
 
+  /** Resolving a generic type takes about as long as decoding a small value. */
+  private JavaType resolve(Type type) {
+    return resolved.computeIfAbsent(type, mapper::constructType);
+  }
+
   @Override
   public Bytes encode(Object value, Type type) throws IOException {
-    return Bytes.wrap(mapper.writerFor(mapper.constructType(type)).writeValueAsBytes(value));
+    return Bytes.wrap(mapper.writerFor(resolve(type)).writeValueAsBytes(value));
   }
 
   @Override
   public Object decode(Bytes bytes, Type type) throws IOException {
-    return mapper.readValue(text(bytes), mapper.constructType(type));
+    return mapper.readValue(text(bytes), resolve(type));
   }
 
   /** Jackson's parser of bytes refuses some strings as the keys of a map. */
@@ -147,7 +153,7 @@ final class JsonCodec implements FullCodec {
           }
         };
     return mapper
-        .readerFor(mapper.constructType(type))
+        .readerFor(resolve(type))
         .withHandler(skipper)
         .withAttribute(TypeGraph.class, writable)
         .readValue(text(bytes));
@@ -155,18 +161,18 @@ final class JsonCodec implements FullCodec {
 
   @Override
   public Object roundTrip(Object value, Type type, Values comparison) throws IOException {
-    return new JsonRoundTrip(mapper, comparison).copy(value, mapper.constructType(type));
+    return new JsonRoundTrip(mapper, comparison).copy(value, resolve(type));
   }
 
   @Override
   public void write(Object value, Type type, OutputStream out) throws IOException {
-    mapper.writerFor(mapper.constructType(type)).writeValue(out, value);
+    mapper.writerFor(resolve(type)).writeValue(out, value);
   }
 
   @Override
   public Object read(InputStream in, Type type) throws IOException {
     return mapper.readValue(
-        new InputStreamReader(in, StandardCharsets.UTF_8.newDecoder()), mapper.constructType(type));
+        new InputStreamReader(in, StandardCharsets.UTF_8.newDecoder()), resolve(type));
   }
 
   @Override
@@ -174,7 +180,7 @@ final class JsonCodec implements FullCodec {
     DeserializationContext context =
         ((DefaultDeserializationContext) mapper.getDeserializationContext())
             .createDummyInstance(mapper.getDeserializationConfig());
-    check(mapper.constructType(type), "", context, new HashSet<>());
+    check(resolve(type), "", context, new HashSet<>());
   }
 
   /** Finds the types that Jackson writes, but can't read. In a state, they might otherwise be noticed only at a snapshot. */

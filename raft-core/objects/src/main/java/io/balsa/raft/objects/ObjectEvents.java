@@ -18,24 +18,26 @@ import org.jspecify.annotations.Nullable;
 public final class ObjectEvents<T, E> {
   private final GroupEvents selected;
   private final Proxies<T> proxies;
+  private final EventDecoder decoder;
   private final Topic<E> topic;
   private final ValueType values;
 
-  ObjectEvents(GroupEvents selected, Proxies<T> proxies, Topic<E> topic) {
+  ObjectEvents(GroupEvents selected, Proxies<T> proxies, EventDecoder decoder, Topic<E> topic) {
     this.selected = selected;
     this.proxies = proxies;
+    this.decoder = decoder;
     this.topic = topic;
     this.values = proxies.operations().eventsOf(topic);
   }
 
   /** Selects the events of one key instead. */
   public ObjectEvents<T, E> key(String key) {
-    return new ObjectEvents<>(selected.key(topic.encodeKey(key)), proxies, topic);
+    return new ObjectEvents<>(selected.key(topic.encodeKey(key)), proxies, decoder, topic);
   }
 
   /** Selects the events of all keys with a prefix instead. */
   public ObjectEvents<T, E> prefix(String prefix) {
-    return new ObjectEvents<>(selected.prefix(topic.encodeKey(prefix)), proxies, topic);
+    return new ObjectEvents<>(selected.prefix(topic.encodeKey(prefix)), proxies, decoder, topic);
   }
 
   /**
@@ -69,7 +71,7 @@ public final class ObjectEvents<T, E> {
 
   @SuppressWarnings("unchecked") // The topic determines both types.
   private Event<String, E> decode(Event<Bytes, Bytes> event) {
-    Object value = values.decodeReply(event.value(), proxies.operations().writable());
+    Object value = decoder.decode(values, event.value());
     return Event.of(event.index(), topic.decodeKey(event.key()), (E) value);
   }
 

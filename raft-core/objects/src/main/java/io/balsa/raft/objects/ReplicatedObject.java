@@ -55,6 +55,7 @@ public final class ReplicatedObject<T> {
 
   private final RaftGroup group;
   private final Proxies<T> proxies;
+  private final EventDecoder decoder;
   private final T sync;
 
   /** A call of one method of an object. */
@@ -84,6 +85,7 @@ public final class ReplicatedObject<T> {
   ReplicatedObject(RaftGroup group, Operations<T> operations) {
     this.group = group;
     this.proxies = new Proxies<>(operations);
+    this.decoder = new EventDecoder(operations.writable());
     this.sync = sync(ReadMode.LINEARIZABLE);
   }
 
@@ -203,7 +205,7 @@ public final class ReplicatedObject<T> {
    * @throws io.balsa.raft.model.InvalidConfigException if the codec doesn't support the topic's events
    */
   public <E> ObjectEvents<T, E> events(Topic<E> topic) {
-    return new ObjectEvents<>(group.events(), proxies, topic).prefix("");
+    return new ObjectEvents<>(group.events(), proxies, decoder, topic).prefix("");
   }
 
   /**

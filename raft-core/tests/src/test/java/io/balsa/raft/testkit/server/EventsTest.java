@@ -367,6 +367,28 @@ final class EventsTest {
     assertThat(seen).hasSize(2).last().asString().endsWith("=same");
   }
 
+  @Test
+  void subscribersShareOnlyImmutableValues() {
+    machines = ReplicatedMap.hosting(String.class, Reading.class);
+    var map = ReplicatedMap.of(start(), String.class, Reading.class);
+    List<Reading> values = new ArrayList<>();
+    for (int i = 0; i < 2; i++) {
+      runtime.join(
+          map.events()
+              .subscribe(event -> event.value().ifPresent(values::add), () -> {})
+              .started());
+    }
+    for (Reading reading :
+        List.of(new Reading(Optional.empty()), new Reading(Optional.of(List.of(1))))) {
+      runtime.join(map.put("a", reading));
+      runtime.advance(ofSeconds(1));
+    }
+    assertThat(values.get(1)).isSameAs(values.get(0));
+    assertThat(values.get(3)).isEqualTo(values.get(2)).isNotSameAs(values.get(2));
+  }
+
+  record Reading(Optional<List<Integer>> samples) {}
+
   interface Room {
     Topic<Long> VISITS = Topic.of("visits", Long.class);
     Topic<Long> FUTURE = Topic.of("visits2", Long.class).since(2);
