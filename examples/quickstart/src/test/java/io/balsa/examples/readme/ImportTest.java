@@ -1,12 +1,16 @@
 package io.balsa.examples.readme;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.memory.MemoryNetwork;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.objects.Codec;
 import io.balsa.raft.objects.Query;
 import io.balsa.raft.objects.ReplicatedObject;
 import io.balsa.raft.objects.Savable;
+import io.balsa.raft.objects.Since;
 import io.balsa.raft.server.RaftServer;
 import io.balsa.raft.storage.rocksdb.state.Batch;
 import io.balsa.raft.storage.rocksdb.state.RocksStateMachine;
@@ -28,7 +32,9 @@ class ImportTest {
     String text();
   }
 
-  static final class StoredGreeting implements Greeting, Savable<String> {
+  record Saved(@Since(1) String text) {}
+
+  static final class StoredGreeting implements Greeting, Savable<Saved> {
     private String text;
 
     StoredGreeting(String text) {
@@ -41,13 +47,13 @@ class ImportTest {
     }
 
     @Override
-    public String save() {
-      return text;
+    public Saved save() {
+      return new Saved(text);
     }
 
     @Override
-    public void load(String saved) {
-      text = saved;
+    public void load(Saved saved) {
+      text = saved.text();
     }
   }
 
@@ -67,7 +73,8 @@ class ImportTest {
         .network(network)
         .importedGroup("accounts", Accounts::new)
         .importedGroup(
-            "greeting", ReplicatedObject.hosting(Greeting.class, () -> new StoredGreeting("")))
+            "greeting",
+            ReplicatedObject.hosting(Greeting.class, () -> new StoredGreeting(""), Codec.json(), 1))
         .start();
   }
 
@@ -78,14 +85,24 @@ class ImportTest {
     return accounts;
   }
 
+  private static Accounts usedAccounts(Path scratch) {
+    Accounts accounts = oldAccounts(scratch);
+    var unused = accounts.apply(new EntryId(1, 1), Bytes.utf8("ann"));
+    return accounts;
+  }
+
   @Test
   void anotherHostServesTheImportedData(@TempDir Path directory) {
     try (RaftServer a = start("a", directory);
         RaftServer b = start("b", directory)) {
       a.admin().bootstrap();
+      assertThatThrownBy(() -> a.importGroup("accounts", ImportTest::usedAccounts))
+          .hasMessageContaining("has belonged to a group");
       a.importGroup("accounts", ImportTest::oldAccounts);
       a.importGroup(
-          "greeting", ReplicatedObject.hosting(Greeting.class, () -> new StoredGreeting("hello")));
+          "greeting",
+          ReplicatedObject.hosting(
+              Greeting.class, () -> new StoredGreeting("hello"), Codec.json(), 1));
       a.admin().drain("a");
       a.admin().awaitReady(Duration.ofMinutes(1));
 

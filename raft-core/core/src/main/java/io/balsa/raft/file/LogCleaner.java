@@ -74,6 +74,9 @@ final class LogCleaner {
 
   /** Copying can't free the heads of segments, so a third of the rest must be unused. Otherwise, each new segment could cause a copy of the whole log. */
   private boolean isTooLarge() {
+    if (segments.size() <= 2) {
+      return false; // The sums visit each group.
+    }
     long liveBytes = groups.stream().mapToLong(GroupIndex::liveBytes).sum();
     long room = Math.max(spare.segmentBytes() - appender.overheadBytes(), spare.segmentBytes() / 8);
     long full = segments.size() - 2L;

@@ -117,6 +117,8 @@ final class Successors {
   /** Returns whether a voter is clearly nearer to a quorum than the leader, and no priority or pin keeps it from leading. */
   boolean hasNearerVoter() {
     return !state.isPinned()
+        && leader.progress.keySet().stream()
+            .anyMatch(voter -> priority(voter) >= priority(state.self()))
         && times.isFar(state.self())
         && leader.progress.keySet().stream().anyMatch(this::isNearer);
   }

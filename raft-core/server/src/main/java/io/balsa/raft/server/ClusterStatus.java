@@ -284,7 +284,7 @@ public final class ClusterStatus {
 
   /**
    * Returns whether all hosts have joined, and all groups have caught up at their places. A {@linkplain Health#FAILED failed} group
-   * counts only if all its stopped replicas had just been started, as after a faulty upgrade.
+   * counts only if replicas that had just been started have cost its majority, as after a faulty upgrade.
    */
   public boolean isReady() {
     return pending.isEmpty();

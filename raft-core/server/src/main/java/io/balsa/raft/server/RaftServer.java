@@ -170,6 +170,7 @@ public final class RaftServer implements RaftService {
               + "; see RaftServer.Builder.importedGroup. Nothing was changed");
     }
     Imports imports = host.imports();
+    imports.requireFinalized(name);
     return imports.run(admin().reserve(name, name(), imports::knows), source);
   }
 

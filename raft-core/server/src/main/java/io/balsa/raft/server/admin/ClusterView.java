@@ -265,12 +265,14 @@ public record ClusterView(
         reports.values().stream()
             .filter(host -> !metadata.host(host.getName()).getLeaving())
             .toList();
+    Set<String> recorded =
+        metadata.groups().values().stream().map(GroupRecord::getName).collect(Collectors.toSet());
     common(
             staying.stream()
                 .filter(host -> !metadata.host(host.getName()).getWitness())
                 .map(HostReport::getConfiguredGroupsList))
         .stream()
-        .filter(name -> metadata.named(name).findAny().isEmpty())
+        .filter(name -> !recorded.contains(name))
         .forEach(
             name ->
                 pending.add(

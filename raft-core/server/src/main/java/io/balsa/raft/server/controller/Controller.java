@@ -74,7 +74,7 @@ public final class Controller {
     }
     if (metadata.version() == 0
         || liveness.isCurrent()
-        || change.getGroupsList().stream().noneMatch(group -> hasNewHolder(metadata, group))) {
+        || change.getGroupsList().stream().noneMatch(group -> choosesHosts(metadata, group))) {
       return change;
     }
     // The probe is a change that repeats a setting.
@@ -83,9 +83,10 @@ public final class Controller {
         : metadata.change();
   }
 
-  private static boolean hasNewHolder(Metadata metadata, GroupRecord changed) {
+  private static boolean choosesHosts(Metadata metadata, GroupRecord changed) {
     GroupRecord old = metadata.groups().get(changed.getId());
-    return old == null || changed.getHoldersCount() > old.getHoldersCount();
+    return old == null
+        || !Set.copyOf(changed.getPlacesList()).equals(Set.copyOf(old.getPlacesList()));
   }
 
   private void recordFirstHosts(

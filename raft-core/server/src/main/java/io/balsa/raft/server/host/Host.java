@@ -138,7 +138,7 @@ public final class Host implements AutoCloseable {
     context.host().onFailure(this::onHostFailure);
     // Only now: an administrator must not act on an incomplete list of replicas.
     context.transport().serveClients(service);
-    timers.repeat(context.electionTimeouts(1).dividedBy(2), agent::wake);
+    timers.repeat(context.electionTimeouts(1).dividedBy(2), agent::tick);
   }
 
   private void onJoined(Membership founders) {

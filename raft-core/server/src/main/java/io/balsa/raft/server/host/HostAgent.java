@@ -19,6 +19,7 @@ import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
 import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
 import io.balsa.raft.spi.RaftRuntime;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +28,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,12 +52,17 @@ final class HostAgent {
   /** The pending change of each group's membership, and of the metadata. */
   private final Map<Long, CompletableFuture<?>> moves = new HashMap<>();
 
+  /** The settled records on which this host has acted since the last {@link #tick}. Other rounds skip them, or each event would cost a look at every replica. */
+  private final Map<Long, GroupRecord> followed = new ConcurrentHashMap<>();
+
   /** The generation of each group in which this host has last tried to obey a pin or a drain. */
   private final Map<Long, Long> handOvers = new HashMap<>();
 
+  private Map<String, HostRecord> followedHosts = Map.of();
   private CompletableFuture<?> proposal = CompletableFuture.completedFuture(null);
 
   private String lastProblem = "";
+  private long restsUntil;
 
   HostAgent(
       ServerContext server,
@@ -69,19 +76,39 @@ final class HostAgent {
     this.controller = controller;
     this.repairs = repairs;
     this.health = health;
-    this.snapshots = new RequestedSnapshots(server.name(), replicas, this::wake);
+    this.snapshots = new RequestedSnapshots(server.name(), replicas, this::tick);
     this.lane = lane;
+    this.restsUntil = server.runtime().nanoTime();
+  }
+
+  /** Runs a round soon that looks at all groups. Thread-safe. */
+  void tick() {
+    followed.clear();
+    wake();
   }
 
   /** Runs a round soon. Thread-safe. */
   void wake() {
     if (!isScheduled.getAndSet(true)) {
-      lane.execute(this::run);
+      lane.execute(this::runWhenRested);
     }
   }
 
-  private void run() {
+  /** Rests for up to three times as long as the last round took, so that the events of many moves share a round. */
+  private void runWhenRested() {
+    long start = server.runtime().nanoTime();
+    if (restsUntil - start > 0) {
+      lane.schedule(Duration.ofNanos(restsUntil - start), this::runWhenRested);
+      return;
+    }
     isScheduled.set(false);
+    run();
+    long end = server.runtime().nanoTime();
+    restsUntil =
+        end + Math.min(3 * (end - start), server.settings().config().heartbeatIntervalNanos());
+  }
+
+  private void run() {
     try {
       replicas.reopenMetadata();
       replicas.finishClosing();
@@ -128,9 +155,16 @@ final class HostAgent {
     Metadata metadata = server.metadata().state();
     requireRecordedKind(metadata.host(server.name()));
     server.addresses().follow(metadata, node);
+    if (!metadata.hosts().equals(followedHosts)) {
+      followedHosts = metadata.hosts();
+      followed.clear();
+    }
     MetadataChange.Builder change = metadata.change();
     moves.values().removeIf(CompletableFuture::isDone);
     for (GroupRecord group : metadata.groups().values()) {
+      if (group.equals(followed.get(group.getId()))) {
+        continue;
+      }
       if (group.getId() != Metadata.GROUP) {
         follow(group);
       }
@@ -138,6 +172,8 @@ final class HostAgent {
         GroupRecord report = snapshots.answer(health.withOwnStop(lead(metadata, group)));
         if (!report.equals(group)) {
           change.addGroups(report);
+        } else if (Metadata.isSettled(group)) {
+          followed.put(group.getId(), group);
         }
       }
     }
@@ -149,6 +185,7 @@ final class HostAgent {
         isReplaced(metadata) ? HolderRelease.UNCONFIRMED : HolderRelease.CONFIRMED;
     List<GroupRecord> stopped =
         metadata.groups().values().stream()
+            .filter(group -> group.getState() != State.LIVE)
             .filter(group -> !replicas.open.containsKey(group.getId()))
             .toList();
     change.addAllGroups(release.apply(stopped, server.name()::equals));

@@ -8,9 +8,11 @@ import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
+import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.session.SessionStateMachine;
 import io.balsa.raft.session.SessionStateMachine.ResultCodec;
+import io.balsa.raft.spi.DurableStateMachine;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.SnapshotStore;
@@ -64,6 +66,21 @@ public final class Imports {
     return server.metadata().state().version() >= version;
   }
 
+  /** A group of a factory that begins with a newer version than the finalized one would keep the hosts from going back. */
+  public void requireFinalized(String name) {
+    int own = server.settings().factoryVersion().orElse(0);
+    Metadata metadata = server.metadata().state();
+    if (!server.settings().machines().containsKey(name)
+        && metadata.factoryVersion().orElse(own) < own
+        && metadata
+            .named(name)
+            .noneMatch(
+                group -> group.getState() == GroupRecord.State.LIVE && group.getSettled() > 0)) {
+      throw new IllegalStateException(
+          "finalize the upgrade before you import " + name + ". Nothing was changed");
+    }
+  }
+
   /** Returns false if an earlier import has begun the group. Blocks, and reads the data on the calling thread. */
   public boolean run(GroupRecord group, Function<Path, StateMachine<Bytes>> source) {
     if (!group.getImporter().equals(server.name())) {
@@ -77,6 +94,7 @@ public final class Imports {
     } else if (!onLane(() -> isWaiting(group))) {
       return false;
     }
+    requireFinalized(group.getName());
     Path scratch = root.resolve(Long.toString(attempts.incrementAndGet()));
     try {
       server.settings().disk().createDirectories(scratch);
@@ -94,6 +112,11 @@ public final class Imports {
   }
 
   private static Snapshot capture(StateMachine<Bytes> machine) {
+    if (machine instanceof DurableStateMachine<?> durable
+        && !durable.lastApplied().equals(EntryId.ZERO)) {
+      throw new IllegalArgumentException(
+          "the state has belonged to a group, whose sessions must not be imported. Copy its data into a new state, and repeat the call");
+    }
     StateMachine<?> hosted = SessionStateMachine.of(machine, ResultCodec.BYTES);
     hosted.onVersionFinalized(machine.version());
     return hosted.capture();

@@ -134,8 +134,9 @@ final class ReplicaHealth {
     Stops stops = new Stops(group);
     Optional<GroupRecord.Stop> own = stops.on(server.name());
     if (own.isPresent()) {
-      // A rolling upgrade halts at its first host, so a failure on several has another cause.
-      return own.get().getAtStart() && !(stops.hasFailed() && group.getStopsCount() > 1);
+      return own.get().getAtStart()
+          && !own.get().getOnArrival()
+          && !stops.hasFailedAtSeveralStarts();
     }
     Replica replica = replicas.open.get(group.getId());
     boolean isArriving = !Metadata.isSettled(group) && !restarted.contains(group.getId());
@@ -157,15 +158,29 @@ final class ReplicaHealth {
         || !group.getHoldersList().contains(server.name())
         || replicas.isDamaged(id)) {
       return stops.retain(host -> !host.equals(server.name()));
-    } else if (replicas.failureOf(id).isEmpty() || stops.on(server.name()).isPresent()) {
+    } else if (replicas.failureOf(id).isEmpty()) {
       return group;
     }
+    GroupRecord.Stop own = stops.on(server.name()).orElseGet(() -> newStop(group, hasCaughtUp));
+    // A start isn't the cause of a failure that replicas without one share.
+    boolean isShared =
+        stops.hasFailedInService()
+            || (hasCaughtUp
+                && !group.getStopsList().stream().allMatch(GroupRecord.Stop::getAtStart));
+    GroupRecord.Stop stop = isShared ? own.toBuilder().setAtStart(false).build() : own;
+    return group.getStopsList().contains(stop)
+        ? group
+        : stops.retain(host -> !host.equals(server.name())).toBuilder().addStops(stop).build();
+  }
+
+  private GroupRecord.Stop newStop(GroupRecord group, boolean hasCaughtUp) {
+    boolean isRestarted = restarted.contains(group.getId());
     boolean isOnProbation =
-        restarted.contains(id) && server.runtime().nanoTime() - startedAt < PROBATION.toNanos();
-    // The last replicas of a failed group meet its fatal command only after a restart.
-    boolean isAtStart = (!hasCaughtUp || isOnProbation) && !stops.hasFailedInService();
-    return group.toBuilder()
-        .addStops(GroupRecord.Stop.newBuilder().setHost(server.name()).setAtStart(isAtStart))
+        isRestarted && server.runtime().nanoTime() - startedAt < PROBATION.toNanos();
+    return GroupRecord.Stop.newBuilder()
+        .setHost(server.name())
+        .setAtStart(!hasCaughtUp || isOnProbation)
+        .setOnArrival(!hasCaughtUp && !isRestarted && group.getSettled() > 0)
         .build();
   }
 }

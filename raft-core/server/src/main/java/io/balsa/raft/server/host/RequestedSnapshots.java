@@ -1,11 +1,13 @@
 package io.balsa.raft.server.host;
 
+import io.balsa.raft.model.ReadFailedException;
 import io.balsa.raft.server.rpc.Failures;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** Takes the snapshots that the metadata asks of this host. Runs on the lane of the {@link HostAgent}. */
 final class RequestedSnapshots {
@@ -16,7 +18,7 @@ final class RequestedSnapshots {
   private final Runnable onDone;
   private final Map<Long, Attempt> attempts = new HashMap<>();
 
-  /** @param failure completes with "" when the snapshot is durable */
+  /** @param failure completes with "" when the snapshot is durable. Fails if the replica has reached no leader */
   private record Attempt(long request, CompletableFuture<String> failure) {}
 
   RequestedSnapshots(String self, Replicas replicas, Runnable onDone) {
@@ -33,12 +35,14 @@ final class RequestedSnapshots {
       return group;
     }
     Attempt attempt = attempts.get(group.getId());
-    if (attempt == null || attempt.request() != request.getVersion()) {
+    if (attempt == null
+        || attempt.request() != request.getVersion()
+        || attempt.failure().isCompletedExceptionally()) {
       attempt = new Attempt(request.getVersion(), take(group.getId()));
       attempts.put(group.getId(), attempt);
       var unused = attempt.failure().thenRun(onDone);
     }
-    if (!attempt.failure().isDone()) {
+    if (!attempt.failure().isDone() || attempt.failure().isCompletedExceptionally()) {
       return group;
     }
     var answered =
@@ -54,6 +58,13 @@ final class RequestedSnapshots {
     return group.toBuilder().setSnapshot(answered).build();
   }
 
+  private static String describe(@Nullable Throwable failure) {
+    if (failure != null && Failures.unwrap(failure) instanceof ReadFailedException leaderless) {
+      throw leaderless;
+    }
+    return failure == null ? "" : Failures.unwrap(failure).toString();
+  }
+
   private CompletableFuture<String> take(long group) {
     return Optional.ofNullable(replicas.open.get(group))
         .flatMap(Replica::node)
@@ -61,9 +72,7 @@ final class RequestedSnapshots {
             node ->
                 node.readBarrier()
                     .thenCompose(index -> node.takeSnapshot())
-                    .handle(
-                        (index, failure) ->
-                            failure == null ? "" : Failures.unwrap(failure).toString()))
+                    .handle((index, failure) -> describe(failure)))
         .orElseGet(() -> CompletableFuture.completedFuture("it has no running replica"));
   }
 }

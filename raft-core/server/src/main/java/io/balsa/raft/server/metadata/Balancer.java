@@ -21,6 +21,9 @@ public final class Balancer {
   private final Placement placement;
   private final List<String> targets;
 
+  /** While a host names no zone, no move is made only for the zones. That host would otherwise attract a replica of every group. */
+  private final boolean knowsAllZones;
+
   /** The move of one place, with the differences between its hosts: in replicas of this group in their zones, and in load. */
   private record Move(String from, String to, long zoneGain, int loadGain) {
     static final Comparator<Move> BY_GAIN =
@@ -30,6 +33,11 @@ public final class Balancer {
   public Balancer(Metadata metadata, Placement placement) {
     this.metadata = metadata;
     this.placement = placement;
+    knowsAllZones =
+        placement
+            .candidates()
+            .map(metadata::host)
+            .allMatch(host -> host.getWitness() || !host.getZone().isEmpty());
     // A host that can't start a replica which runs elsewhere may break all that it receives.
     Set<String> suspects =
         metadata.live().stream()
@@ -102,7 +110,8 @@ public final class Balancer {
         long zoneGain = placement.inZoneOf(from, staying) - placement.inZoneOf(to, staying);
         int loadGain =
             group.getId() == Metadata.GROUP ? 0 : placement.loadOf(from) - placement.loadOf(to);
-        if ((zoneGain > 0 || (zoneGain == 0 && loadGain >= 2)) && !staying.contains(to)) {
+        if (((zoneGain > 0 && knowsAllZones) || (zoneGain >= 0 && loadGain >= 2))
+            && !staying.contains(to)) {
           moves.add(new Move(from, to, zoneGain, loadGain));
         }
       }

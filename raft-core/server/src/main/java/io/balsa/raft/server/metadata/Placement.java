@@ -51,7 +51,7 @@ public final class Placement {
    */
   Optional<List<String>> forNewGroup(List<String> required) {
     long hosts = metadata.hosts().values().stream().filter(host -> !host.getLeaving()).count();
-    List<String> places = fill(required, metadata.replicas());
+    List<String> places = fill(GroupRecord.getDefaultInstance(), required, metadata.replicas());
     boolean isComplete = places.size() == metadata.replicas() || candidates().count() == hosts;
     if (places.isEmpty() || !isComplete) {
       return Optional.empty();
@@ -72,8 +72,7 @@ public final class Placement {
     List<String> places = new ArrayList<>(old);
     places.removeIf(host -> metadata.host(host).getLeaving());
     if (places.size() != wanted || places.stream().anyMatch(this::isWitness)) {
-      places.sort(Comparator.comparing(host -> !host.equals(group.getPinnedLeader())));
-      places = fill(places, wanted);
+      places = fill(group, places, wanted);
     }
     for (String leaving : old) {
       if (!places.contains(leaving) && places.size() < Math.min(old.size(), wanted)) {
@@ -100,8 +99,8 @@ public final class Placement {
         .thenComparing(host -> !host.equals(group.getPinnedLeader()));
   }
 
-  /** Prefers data hosts, then the present places, then responsive hosts, then other zones, then hosts with few replicas. */
-  private List<String> fill(List<String> present, int wanted) {
+  /** Prefers data hosts, then the present places, then the pinned one, then working ones, then other zones, then hosts with few replicas. */
+  private List<String> fill(GroupRecord group, List<String> present, int wanted) {
     Set<String> hosts = new LinkedHashSet<>(present);
     candidates().sorted(Comparator.comparing(this::loadOf)).forEach(hosts::add);
     long dataHosts = hosts.stream().filter(host -> !isWitness(host)).count();
@@ -109,7 +108,8 @@ public final class Placement {
     Comparator<String> preference =
         Comparator.comparing(this::isWitness)
             .thenComparing(host -> !present.contains(host))
-            .thenComparing(host -> !present.contains(host) && isSilent(host))
+            .thenComparing(host -> !host.equals(group.getPinnedLeader()))
+            .thenComparing(host -> isSilent(host) || new Stops(group).on(host).isPresent())
             .thenComparing(host -> inZoneOf(host, places));
     // At most half of the voters can be witnesses.
     while (places.size() < Math.min(Math.min(wanted, hosts.size()), 2 * dataHosts)) {

@@ -17,12 +17,29 @@ public record Stops(GroupRecord group) {
 
   /** Returns whether the other replicas are no majority. */
   public boolean hasFailed() {
-    return group.getStopsCount() > 0 && 2 * group.getStopsCount() >= group.getPlacesCount();
+    return leaveNoMajority(stop -> true);
   }
 
   /** Returns whether the group has failed, and the starts of its replicas don't explain that. */
   public boolean hasFailedInService() {
-    return hasFailed() && !group.getStopsList().stream().allMatch(GroupRecord.Stop::getAtStart);
+    return leaveNoMajority(stop -> !stop.getAtStart());
+  }
+
+  /** Returns whether the group has failed at the starts of several hosts. A rolling upgrade would have halted at the first. */
+  public boolean hasFailedAtSeveralStarts() {
+    return hasFailed()
+        && group.getStopsList().stream().filter(GroupRecord.Stop::getAtStart).count() > 1;
+  }
+
+  /** During a move, the former voters don't need a replica that arrives. */
+  private boolean leaveNoMajority(Predicate<GroupRecord.Stop> counts) {
+    return group.getStopsCount() > 0
+        && 2
+                * group.getStopsList().stream()
+                    .filter(counts)
+                    .filter(stop -> !stop.getOnArrival() || Metadata.isSettled(group))
+                    .count()
+            >= group.getPlacesCount();
   }
 
   /** Returns the record with only the stops of these hosts. */

@@ -112,6 +112,34 @@ final class GroupHealthTest {
   }
 
   @Test
+  void earlierStopDoesNotExcuseAFaultyRelease() {
+    release(0, host -> host.equals("n2") ? Counter.failingAtNegatives() : new Counter());
+    installTenants();
+    sendNegative();
+
+    release(0, host -> Counter.failingAtNegatives());
+    servers.restart("n1");
+    world.sleep(10 * World.SECOND);
+
+    assertThat(unready()).containsExactly("n1");
+    assertThat(servers.admin().status().isReady()).isFalse();
+  }
+
+  @Test
+  void replicaThatFailsOnArrivalLeavesItsHostReady() {
+    release(0, host -> host.equals("n4") ? Counter.failingAtNegatives() : new Counter());
+    installTenants();
+    servers.add("bad", -1);
+    servers.admin().setReplicas("bad", 4);
+    servers.start("n4");
+    servers.admin().addHost("n4", "n4");
+    world.sleep(10 * World.SECOND);
+
+    assertThat(servers.server("n4").unhealthyGroups()).containsOnlyKeys("bad");
+    assertThat(servers.server("n4").whyNotReady()).isEmpty();
+  }
+
+  @Test
   void failedGroupHaltsTheReplacementOfDisks() {
     release(0, host -> Counter.failingAtNegatives());
     installTenants();

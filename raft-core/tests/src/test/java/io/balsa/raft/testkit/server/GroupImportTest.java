@@ -53,6 +53,17 @@ final class GroupImportTest {
   }
 
   @Test
+  void importDoesNotFinalizeAnUpgrade() {
+    servers.settings =
+        (host, builder) -> builder.groups((name, directory) -> new Counter().withVersion(1), 1);
+    servers.restart("n2");
+    servers.awaitReady();
+
+    assertThatThrownBy(() -> world.join(load("n2", "t", 1)))
+        .hasMessageContaining("finalize the upgrade");
+  }
+
+  @Test
   void groupNeverBeginsEmptyAfterAFailedImport() {
     var failed =
         servers.on(

@@ -74,6 +74,26 @@ final class PlacementTest {
   }
 
   @Test
+  void hostWithoutAZoneGetsOnlyItsShare() {
+    servers.settings = (host, builder) -> builder.zone(host.equals("n4") ? "" : "one");
+    servers.install();
+    servers.grow("n4");
+
+    assertThat(servers.stored("n4")).isEqualTo(3);
+  }
+
+  @Test
+  void fewerReplicasLeaveOutTheDeadHost() {
+    servers.install();
+    servers.crash("n2");
+    world.sleep(5 * World.SECOND);
+    servers.admin().setReplicas(2);
+    world.sleep(10 * World.SECOND);
+
+    assertThat(groups()).noneMatch(group -> group.places().contains("n2"));
+  }
+
+  @Test
   void newHostReceivesItsReplicasTogether() {
     servers.install();
     IntStream.range(0, 35).forEach(i -> servers.admin().createGroup("t" + i));

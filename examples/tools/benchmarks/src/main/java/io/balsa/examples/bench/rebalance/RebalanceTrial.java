@@ -15,9 +15,12 @@ import java.io.DataInputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
@@ -30,6 +33,7 @@ public final class RebalanceTrial {
   private final Path directory;
   private final List<String> endpoints;
   private final List<RaftServer> servers = new ArrayList<>();
+  private final Queue<RaftNode<?>> first = new ConcurrentLinkedQueue<>();
   private final Map<String, RaftNode<?>> received = new ConcurrentHashMap<>();
 
   /** The seconds until the new host has replaced a voter in its share of the groups, and until the cluster is ready. */
@@ -48,19 +52,25 @@ public final class RebalanceTrial {
 
   Result run(int groups) {
     try {
-      IntStream.range(0, 3).forEach(host -> servers.add(builder(host).start()));
+      IntStream.range(0, 3)
+          .forEach(
+              host ->
+                  servers.add(
+                      builder(host, groups).onOpen((name, node) -> first.add(node)).start()));
       RaftAdmin admin = servers.get(0).admin();
       admin.bootstrap();
-      IntStream.range(0, groups).forEach(group -> admin.createGroup("g" + group));
-      admin.awaitReady(PATIENCE);
+
+      // A status would wake all groups, so the replicas tell the progress. The locks are a group
+      // too.
+      await(() -> first.stream().filter(RebalanceTrial::isPreferredLeader).count() > groups);
       long readyAt = System.nanoTime();
-      // The preferred leaders take over, and the groups become quiescent.
-      await(() -> System.nanoTime() - readyAt > 2 * RaftConfig.DEFAULT.quiesceAfterNanos());
-      servers.add(builder(3).onOpen(received::put).start());
+
+      await(() -> System.nanoTime() - readyAt > RaftConfig.DEFAULT.quiesceAfterNanos() * 3 / 2);
+      servers.add(builder(3, groups).onOpen(received::put).start());
 
       long start = System.nanoTime();
       admin.addHost("n3", endpoints.get(3));
-      // A status would wake all groups, so the new host's own replicas tell the progress.
+
       await(
           () ->
               received.values().stream().filter(RebalanceTrial::hasArrived).count()
@@ -73,14 +83,23 @@ public final class RebalanceTrial {
     }
   }
 
-  private RaftServer.Builder builder(int host) {
+  private RaftServer.Builder builder(int host, int groups) {
     String seeds =
         IntStream.rangeClosed(0, Math.max(2, host))
             .mapToObj(seed -> "n" + seed + "=" + endpoints.get(seed))
             .collect(Collectors.joining(","));
-    return RaftServer.builder("n" + host, directory.resolve("n" + host), seeds)
-        .timeout(PATIENCE)
-        .groups((name, state) -> new Idle());
+    RaftServer.Builder builder =
+        RaftServer.builder("n" + host, directory.resolve("n" + host), seeds);
+    IntStream.range(0, groups).forEach(group -> builder.group("g" + group, state -> new Idle()));
+    return builder;
+  }
+
+  private static boolean isPreferredLeader(RaftNode<?> replica) {
+    NodeStatus status = replica.status();
+    int own = status.membership().priority(status.self());
+    return status.isLeader()
+        && own > 0
+        && own == Collections.max(status.membership().priorities().values());
   }
 
   private static boolean hasArrived(RaftNode<?> replica) {
