@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -71,6 +72,28 @@ class JobQueueTest {
   }
 
   @Test
+  void changedCommandFailsTheRun() {
+    assertThat(
+            failureOf(
+                cluster -> {
+                  start(cluster, JobService::host);
+                  cluster.upgradeWithFaults(rewritingTasks(String::strip));
+                }))
+        .contains("DivergenceException");
+  }
+
+  @Test
+  void commandThatReadsTheClockFailsTheRun() {
+    assertThat(
+            failureOf(
+                cluster -> {
+                  start(cluster, rewritingTasks(task -> task + System.nanoTime()));
+                  cluster.runWithFaults();
+                }))
+        .contains("DivergenceException");
+  }
+
+  @Test
   void assertionOfAWorkerFailsTheRun() {
     assertThat(
             failureOf(
@@ -85,6 +108,18 @@ class JobQueueTest {
                   cluster.runWithFaults();
                 }))
         .contains("the task");
+  }
+
+  private static Consumer<RaftServer.Builder> rewritingTasks(UnaryOperator<String> rewrite) {
+    Function<ObjectContext, JobQueue> jobs =
+        context ->
+            new Jobs(context) {
+              @Override
+              public long add(String task) {
+                return super.add(rewrite.apply(task));
+              }
+            };
+    return host -> host.group("jobs", ReplicatedObject.hosting(JobQueue.class, jobs));
   }
 
   private static void start(SimCluster cluster, Consumer<RaftServer.Builder> application) {

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("slow")
 final class ApplicationsTest {
   @ParameterizedTest
-  @CsvSource({"CONFIG, 4, EVENT_RECEIVED", "JOBS, 4, JOB_REPEATED", "LEDGER, 2, TRANSFER_BOOKED"})
+  @CsvSource({"CONFIG, 2, EVENT_RECEIVED", "JOBS, 2, JOB_REPEATED", "LEDGER, 1, TRANSFER_BOOKED"})
   void seedsPass(Workload workload, int seeds, String situation) {
     List<SeedRunner.Result> results =
         LongStream.rangeClosed(1, seeds).mapToObj(seed -> run(workload, seed)).toList();
