@@ -64,6 +64,9 @@ final class HostAgent {
   private String lastProblem = "";
   private long restsUntil;
 
+  /** The version that {@link #proposal} expects. Once it has passed, a proposal that was lost needn't time out first. */
+  private long proposedVersion;
+
   HostAgent(
       ServerContext server,
       Replicas replicas,
@@ -177,7 +180,7 @@ final class HostAgent {
         }
       }
     }
-    if (!proposal.isDone()) {
+    if (!proposal.isDone() && metadata.version() == proposedVersion) {
       return;
     }
     // A new directory can't confirm that the earlier one has stopped a group.
@@ -198,6 +201,7 @@ final class HostAgent {
     }
     if (!Metadata.isEmpty(change) && status.leader().isPresent()) {
       Metadata.truncate(change, server.settings().config().commandBytesMax());
+      proposedVersion = metadata.version();
       proposal = node.propose(Protobuf.encode(change)).thenAccept(this::wakeIfCommitted);
     }
   }
