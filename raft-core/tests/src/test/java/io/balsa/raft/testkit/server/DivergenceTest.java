@@ -9,6 +9,8 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.objects.ReplicatedObject;
+import io.balsa.raft.objects.Savable;
 import io.balsa.raft.server.ClusterStatus;
 import io.balsa.raft.server.RaftServer;
 import io.balsa.raft.spi.CommandContext;
@@ -24,6 +26,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -167,6 +170,45 @@ final class DivergenceTest {
     @Override
     public void restore(SnapshotMeta meta, DataInputStream in) throws IOException {
       total = in.readLong();
+    }
+  }
+
+  public interface Tags {
+    Set<Integer> add(int tag);
+
+    void dropAny();
+  }
+
+  /** Iterates in another order on each host, which only {@link #dropAny} lets into the state. */
+  public static final class HashedTags implements Tags, Savable<Set<Integer>> {
+    private final Set<Integer> tags;
+
+    HashedTags(String host) {
+      tags = new HashSet<>(16 << Servers.FIRST.indexOf(host));
+    }
+
+    @Override
+    public Set<Integer> add(int tag) {
+      if (!tags.add(tag)) {
+        throw new IllegalArgumentException("already in " + tags);
+      }
+      return save();
+    }
+
+    @Override
+    public void dropAny() {
+      tags.remove(tags.iterator().next());
+    }
+
+    @Override
+    public Set<Integer> save() {
+      return new LinkedHashSet<>(tags);
+    }
+
+    @Override
+    public void load(Set<Integer> saved) {
+      tags.clear();
+      tags.addAll(saved);
     }
   }
 
@@ -502,6 +544,25 @@ final class DivergenceTest {
 
     assertAllHostsServe(70);
     assertThat(alarms).isEmpty();
+  }
+
+  @Test
+  void hashOrderOfAnObjectCountsOnlyIfItChangesTheState() {
+    settings =
+        (host, builder) ->
+            builder.group("tags", ReplicatedObject.hosting(Tags.class, () -> new HashedTags(host)));
+    install();
+    Tags tags = ReplicatedObject.of(servers.client().group("tags"), Tags.class).sync();
+    List.of(3, 17, 34).forEach(tags::add);
+    assertThatThrownBy(() -> tags.add(3)).hasMessageContaining("already in");
+    idle();
+    assertThat(alarms).isEmpty();
+
+    tags.dropAny();
+    idle();
+    assertThat(alarms)
+        .hasSize(2)
+        .allMatch(alarm -> alarm.contains("HashedTags has computed another state"));
   }
 
   @Test
