@@ -250,12 +250,12 @@ final class SessionStateMachineTest {
       durable.run(List.of(new SessionCommand.Open(Replica.LIMITS, 7).encode()), false);
     }
     durable.writtenBytes = 0;
-    for (int i = 0; i < 2000; i++) {
+    for (int i = 0; i < 10_000; i++) {
       durable.run(List.of(Replica.numbered(1, i, i + 1).encode()), false);
       assertThat(durable.rows)
           .hasSizeLessThan(250); // The changes count at most as much as the table.
     }
-    assertThat(durable.writtenBytes / 2000).isLessThan(400);
+    assertThat(durable.writtenBytes / 10_000).isLessThan(400);
     assertThat(durable.rows.values()).allMatch(row -> row.size() <= 17 << 10);
     Bytes table = durable.table();
     durable.restart();
