@@ -138,7 +138,8 @@ final class RecoveryMishapsTest {
     servers.crash("n1");
     servers.start("n3");
 
-    assertThat(servers.admin().recover(List.of("n1"))).contains("a");
+    // Other groups may not have admitted n2 yet, so it shows no data of those.
+    assertThat(servers.admin().recover(List.of("n1", "n2"))).contains("a");
     assertThat(servers.sums()).isEqualTo(UNCHANGED);
   }
 
