@@ -79,7 +79,7 @@ class JobQueueTest {
                   start(cluster, JobService::host);
                   cluster.upgradeWithFaults(rewritingTasks(String::strip));
                 }))
-        .contains("DivergenceException");
+        .contains("has computed");
   }
 
   @Test
@@ -90,7 +90,7 @@ class JobQueueTest {
                   start(cluster, rewritingTasks(task -> task + System.nanoTime()));
                   cluster.runWithFaults();
                 }))
-        .contains("DivergenceException");
+        .contains("has computed");
   }
 
   @Test

@@ -37,12 +37,18 @@ final class ApplicationHost extends Machine {
   }
 
   void supervise() {
+    server().ifPresent(running -> running.unhealthyGroups().values().forEach(this::checkHealth));
     if (isDueToStart()) {
       states.closeMachines();
       SimProcess process = newProcess();
       process.onCrash(states::onCrash);
       process.spawn(() -> start(process));
     }
+  }
+
+  /** Without Logback, the run doesn't see the logs, and a restart with other code could hide a divergence. */
+  private void checkHealth(String problem) {
+    center.check(!problem.contains("has diverged"), "ReplicasRun", () -> this + ": " + problem);
   }
 
   private void start(SimProcess process) {
