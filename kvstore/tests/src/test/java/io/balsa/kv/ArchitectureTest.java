@@ -223,9 +223,13 @@ final class ArchitectureTest {
   private static boolean isShared(String name) {
     try {
       Class<?> type = Class.forName(name, false, ArchitectureTest.class.getClassLoader());
-      return type.isAnnotationPresent(Internal.class)
+      String descriptor =
+          Files.readString(Path.of("../../raft-core/core/src/main/java/module-info.java"));
+      Pattern export = Pattern.compile("exports " + type.getPackageName() + " to[^;]*io.balsa.kv");
+      return export.matcher(descriptor).find()
+          || type.isAnnotationPresent(Internal.class)
           || type.getPackage().isAnnotationPresent(Internal.class);
-    } catch (ClassNotFoundException e) {
+    } catch (ClassNotFoundException | IOException e) {
       throw new AssertionError(e);
     }
   }

@@ -25,6 +25,7 @@ import java.util.function.Consumer;
  * nothing. The log stays locked until the view is closed. Not thread-safe.
  */
 @Internal
+@SuppressWarnings("exports")
 public final class FileLogAudit implements AutoCloseable {
   /**
    * A problem in the log.

@@ -124,6 +124,7 @@ public final class FileLogStore implements LogStore {
 
   /** Like {@link #at(Path, long)}, but on the given disk. */
   @Internal
+  @SuppressWarnings("exports")
   public static FileLogStore on(Disk disk, Path directory, long segmentBytes) {
     try (ResourceStack opening = new ResourceStack()) {
       LogDirectory store = opening.with(LogDirectory.open(disk, directory));

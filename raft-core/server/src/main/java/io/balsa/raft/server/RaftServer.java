@@ -459,6 +459,7 @@ public final class RaftServer implements RaftService {
 
     /** Sets the source of time and threads, which the server doesn't close, and the file system. For simulations. */
     @Internal
+    @SuppressWarnings("exports")
     public Builder environment(RaftRuntime time, Disk files) {
       runtime = time;
       disk = files;
@@ -471,6 +472,7 @@ public final class RaftServer implements RaftService {
      * @param states opens each state machine, given its directory in {@code files} and its factory
      */
     @Internal
+    @SuppressWarnings("exports")
     public Builder environment(
         RaftRuntime time,
         Disk files,

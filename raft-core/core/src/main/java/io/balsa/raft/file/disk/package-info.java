@@ -5,9 +5,7 @@
  * <p>Calls block. Never interrupt a thread during a call, because an interrupt closes the
  * file channel.
  */
-@Internal
 @NullMarked
 package io.balsa.raft.file.disk;
 
-import io.balsa.raft.model.Internal;
 import org.jspecify.annotations.NullMarked;

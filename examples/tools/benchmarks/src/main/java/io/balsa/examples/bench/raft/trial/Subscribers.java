@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 
@@ -53,7 +54,7 @@ final class Subscribers {
         throw new IllegalStateException(
             latency.getTotalCount() + " events arrived instead of " + puts * count);
       }
-      TimeUnit.NANOSECONDS.sleep(sentAt + period.toNanos() - System.nanoTime());
+      LockSupport.parkNanos(sentAt + period.toNanos() - System.nanoTime());
     } while (System.nanoTime() - start < duration.toNanos());
     return latency;
   }
