@@ -43,7 +43,7 @@ final class ObjectState {
 
   private Release release;
 
-  /** Whether the object is as its constructor has left it. */
+  /** Whether the object has the state with which its group begins. */
   private boolean isNew = true;
 
   /** @throws InvalidConfigException if the state of the object can't be replicated */
@@ -83,6 +83,11 @@ final class ObjectState {
       throw new IllegalStateException("this replica has stopped, because the heap was exhausted");
     }
     return object;
+  }
+
+  /** Makes the present state the group's first one. The source of an import may have been filled with commands. */
+  void onAttached() {
+    isNew = true;
   }
 
   Release release() {

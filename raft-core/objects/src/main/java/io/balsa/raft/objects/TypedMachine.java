@@ -119,6 +119,7 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
   @Override
   public void attach(CommandContext command) {
     context.attach(command);
+    state.onAttached();
   }
 
   @Override

@@ -168,6 +168,17 @@ final class TwoReleasesTest {
   }
 
   @Test
+  void importKeepsTheNewFieldsThatCommandsHaveFilled() {
+    LocalReplica source =
+        new LocalReplica(ReplicatedObject.hosting(NewShop.class, New::new, Codec.json(), 2), 0);
+    order(source);
+
+    LocalReplica imported = new LocalReplica(directory -> source.machine, 2);
+
+    assertThat(imported.client(NewShop.class).useCoupon()).isEqualTo(2);
+  }
+
+  @Test
   void finalizedFieldKeepsAZeroAndOutlastsTheNextUpgrade() throws IOException {
     LocalReplica replica = newer();
     replica.finalizeVersion(2);
