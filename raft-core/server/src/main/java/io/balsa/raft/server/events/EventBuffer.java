@@ -18,10 +18,11 @@ import java.util.concurrent.ConcurrentSkipListMap;
 public final class EventBuffer implements EventSink {
   private static final int EVENT_OVERHEAD_BYTES = 200;
 
-  /** The events of one entry, which are kept, evicted and sent together. */
+  /** The events of consecutive entries of a batch, which are kept, evicted and sent together. */
   record Stored(List<Published> events, long bytes, long stamp) {
+    /** Returns the last of these entries. */
     long index() {
-      return events.get(0).index();
+      return events.get(events.size() - 1).index();
     }
   }
 
@@ -54,25 +55,36 @@ public final class EventBuffer implements EventSink {
   @Override
   public void onApplied(EntryId through, List<Published> events) {
     int from = 0;
-    for (int to = 1; to <= events.size(); to++) {
-      if (to == events.size() || events.get(to).index() != events.get(from).index()) {
-        List<Published> ofEntry = events.subList(from, to);
-        memory.change(this, () -> add(ofEntry));
-        from = to;
+    int to = 0;
+    long bytes = 0;
+    while (to < events.size()) {
+      int entryStart = to;
+      long ofEntry = 0;
+      while (to < events.size() && events.get(to).index() == events.get(entryStart).index()) {
+        ofEntry += bytesOf(events.get(to++));
       }
+      if (bytes + ofEntry > memory.blockBytesMax()) {
+        store(events.subList(from, entryStart), bytes);
+        from = entryStart;
+        bytes = 0;
+      }
+      bytes += ofEntry;
     }
+    store(events.subList(from, to), bytes);
     applied = through;
     if (!events.isEmpty()) {
       listener.run();
     }
   }
 
-  private void add(List<Published> events) {
-    long bytes = 0;
-    for (Published event : events) {
-      bytes += bytesOf(event);
+  private void store(List<Published> events, long bytes) {
+    if (!events.isEmpty()) {
+      memory.change(this, () -> add(events, bytes));
     }
-    long index = events.get(0).index();
+  }
+
+  private void add(List<Published> events, long bytes) {
+    long index = events.get(events.size() - 1).index();
     if (isClosed) {
       evicted.addAllKeys(index);
     } else if (bytes > memory.entryBytesMax()) {
@@ -130,6 +142,7 @@ public final class EventBuffer implements EventSink {
     return applied;
   }
 
+  /** The first block may also contain earlier events. {@code throughIndex} must be a former value of {@link #applied}. */
   Collection<Stored> between(long afterIndex, long throughIndex) {
     return entries.subMap(afterIndex, false, throughIndex, true).values();
   }

@@ -244,7 +244,7 @@ public final class EventFeed {
     long bytes = 0;
     for (EventBuffer.Stored entry : buffer.between(poll.afterIndex, throughIndex)) {
       for (Published event : entry.events()) {
-        if (concerns(event, poll)) {
+        if (event.index() > poll.afterIndex && concerns(event, poll)) {
           news.addEvents(
               WireEvents.Event.newBuilder()
                   .setIndex(event.index())

@@ -81,6 +81,11 @@ public final class EventMemory {
     return new Victim(buffer, (double) buffer.bytes() * (clock - buffer.oldestStamp()));
   }
 
+  /** Returns the size up to which several entries are stored as one block, which spares the apply thread most of its work here. */
+  long blockBytesMax() {
+    return entryBytesMax() / 256;
+  }
+
   /** Returns the size above which an entry's events aren't kept, because they would evict most others. */
   long entryBytesMax() {
     return Math.min(bytesMax, Request.BODY_BYTES_MAX) / 2;

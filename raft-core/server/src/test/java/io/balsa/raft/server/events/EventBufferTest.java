@@ -41,6 +41,23 @@ final class EventBufferTest {
   }
 
   @Test
+  void smallEntriesShareABlockAndALargeOneIsDroppedAlone() {
+    EventBuffer buffer = new EventBuffer(memory);
+    Bytes key = Bytes.utf8("small");
+    buffer.onApplied(
+        new EntryId(1, 5),
+        List.of(
+            new Published(1, key, key),
+            new Published(2, key, key),
+            new Published(3, Bytes.utf8("large"), Bytes.wrap(new byte[BYTES_MAX])),
+            new Published(4, key, key)));
+
+    assertThat(buffer.between(0, 5)).map(EventBuffer.Stored::index).containsExactly(2L, 4L);
+    assertThat(buffer.evictedThrough()).isEqualTo(3);
+    assertThat(buffer.evictedThrough(Filter.key(key))).isZero();
+  }
+
+  @Test
   void busyGroupEvictsItsOwnEvents() {
     EventBuffer quiet = new EventBuffer(memory);
     EventBuffer busy = new EventBuffer(memory);
