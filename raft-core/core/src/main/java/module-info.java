@@ -25,7 +25,6 @@ module io.balsa.raft {
       io.balsa.raft.server;
   exports io.balsa.raft.expiry to
       io.balsa.raft.server;
-
   exports io.balsa.raft.failpoint to
       io.balsa.kv,
       io.balsa.kv.cli,

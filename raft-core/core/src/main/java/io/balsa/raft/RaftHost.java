@@ -1,6 +1,5 @@
 package io.balsa.raft;
 
-import io.balsa.raft.model.Internal;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.balsa.raft.driver.GroupDriver;
 import io.balsa.raft.driver.HostDriver;
@@ -8,6 +7,7 @@ import io.balsa.raft.driver.ProtocolLog;
 import io.balsa.raft.driver.WitnessState;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HostIdentity;
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
@@ -245,7 +245,7 @@ public final class RaftHost implements AutoCloseable {
 
     /** Replaces the protocol's trace log. Only for Balsa's test kit, because {@code CoreObserver} isn't exported. */
     @Internal
-public Builder observer(CoreObserver observer) {
+    public Builder observer(CoreObserver observer) {
       this.observer = observer;
       return this;
     }

@@ -57,8 +57,7 @@ public class RaftAutoConfiguration {
   @Bean
   @Order(Ordered.HIGHEST_PRECEDENCE)
   RaftServerCustomizer raftServerDefaults(RaftProperties properties) {
-    return server ->
-        server.timeout(properties.timeout()).group(JOBS, JobLeases.hosting());
+    return server -> server.timeout(properties.timeout()).group(JOBS, JobLeases.hosting());
   }
 
   @Bean

@@ -1,8 +1,5 @@
 package io.balsa.spring;
 
-import io.balsa.raft.RaftNode;
-import io.balsa.raft.model.DataCorruptionException;
-import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.server.RaftServer;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -12,8 +9,6 @@ import java.util.function.Consumer;
 final class RaftHealth {
   /** The failure of the server, which only a restart ends. */
   private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
-
-  
 
   /** @param status {@code UP}, {@code OUT_OF_SERVICE} while the server isn't ready, or {@code DOWN} after a failure */
   record Report(String status, Map<String, Object> details) {}
@@ -26,9 +21,15 @@ final class RaftHealth {
   }
 
   Report check(RaftServer server) {
-    if (failure.isDone()) { return new Report("DOWN", Map.of("error", String.valueOf(failure.join().getMessage()))); }
-Map<String, String> groups = server.unhealthyGroups();
-return server.whyNotReady().map(reason -> new Report("OUT_OF_SERVICE", Map.of("reason", reason, "unhealthyGroups", groups)))
-  .orElse(new Report("UP", Map.of("unhealthyGroups", groups)));
+    if (failure.isDone()) {
+      return new Report("DOWN", Map.of("error", String.valueOf(failure.join().getMessage())));
+    }
+    Map<String, String> groups = server.unhealthyGroups();
+    return server
+        .whyNotReady()
+        .map(
+            reason ->
+                new Report("OUT_OF_SERVICE", Map.of("reason", reason, "unhealthyGroups", groups)))
+        .orElse(new Report("UP", Map.of("unhealthyGroups", groups)));
   }
 }

@@ -1,13 +1,13 @@
 package io.balsa.spring;
 
-import io.balsa.raft.server.RaftService;
-import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.boot.ApplicationRunner;
 import io.balsa.raft.server.RaftMeters;
 import io.balsa.raft.server.RaftServer;
+import io.balsa.raft.server.RaftService;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.context.annotation.Bean;
@@ -23,11 +23,15 @@ public class RaftMetricsAutoConfiguration {
   }
 
   @Bean
-ApplicationRunner raftServerMetrics(ObjectProvider<RaftService> service, ReplicaMeters replicas) {
-  return arguments -> { if (service.getIfUnique() instanceof RaftServer server) { RaftMeters.of(server).bindTo(replicas.meters); } };
-}
+  ApplicationRunner raftServerMetrics(ObjectProvider<RaftService> service, ReplicaMeters replicas) {
+    return arguments -> {
+      if (service.getIfUnique() instanceof RaftServer server) {
+        RaftMeters.of(server).bindTo(replicas.meters);
+      }
+    };
+  }
 
-/** Has a registry of its own, because replicas can open before the application's registry exists. */
+  /** Has a registry of its own, because replicas can open before the application's registry exists. */
   static final class ReplicaMeters implements MeterBinder, RaftServerCustomizer {
     private final CompositeMeterRegistry meters = new CompositeMeterRegistry();
 

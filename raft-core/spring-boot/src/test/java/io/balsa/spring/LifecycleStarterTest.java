@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
-import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.server.RaftAdmin;
 import io.balsa.raft.server.RaftServer;
@@ -38,7 +37,6 @@ import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.event.ContextClosedEvent;
-import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.integration.leader.event.OnGrantedEvent;
 import org.springframework.integration.leader.event.OnRevokedEvent;
 import org.springframework.integration.support.leader.LockRegistryLeaderInitiator;
@@ -48,7 +46,6 @@ import org.springframework.integration.support.locks.LockRegistry;
 @Timeout(120)
 @Tag("slow")
 final class LifecycleStarterTest {
-  
 
   private final Map<String, Object> properties = new HashMap<>();
   private final CompletableFuture<Void> entered = new CompletableFuture<>();
@@ -79,21 +76,23 @@ final class LifecycleStarterTest {
 
   @Test
   void failedGroupIsReportedWhileTheServerStaysUp() throws Exception {
-RaftServerCustomizer failing = server -> server.group("own", path -> new FailingMachine());
-try (var context = start(event -> {}, failing)) {
-  RaftServer server = context.getBean(RaftServer.class);
-  await(() -> server.unhealthyGroups().isEmpty());
-  var unused = server.group("own").propose(Bytes.ofLong(1));
-  await(() -> server.unhealthyGroups().containsKey("own"));
+    RaftServerCustomizer failing = server -> server.group("own", path -> new FailingMachine());
+    try (var context = start(event -> {}, failing)) {
+      RaftServer server = context.getBean(RaftServer.class);
+      await(() -> server.unhealthyGroups().isEmpty());
+      var unused = server.group("own").propose(Bytes.ofLong(1));
+      await(() -> server.unhealthyGroups().containsKey("own"));
 
-  RaftHealth.Report health = context.getBean(RaftHealth.class).check(server);
-  assertThat(health.status()).isEqualTo("UP");
-  assertThat(health.details().toString()).contains("its replica of own has stopped");
-  assertThat(context.getBean(ApplicationAvailability.class).getLivenessState()).isEqualTo(LivenessState.CORRECT);
-}
-}
+      RaftHealth.Report health = context.getBean(RaftHealth.class).check(server);
+      assertThat(health.status()).isEqualTo("UP");
+      assertThat(health.details().toString()).contains("its replica of own has stopped");
+      assertThat(context.getBean(ApplicationAvailability.class).getLivenessState())
+          .isEqualTo(LivenessState.CORRECT);
+    }
+  }
 
-@Test void temporaryServerLeavesNothingBehind() {
+  @Test
+  void temporaryServerLeavesNothingBehind() {
     CompletableFuture<Path> state = new CompletableFuture<>();
     RaftServerCustomizer own =
         server ->

@@ -83,7 +83,7 @@ public final class ArchiveVerifier<S> {
 
   /** Like {@link #verify(Archive, Instant)}, for some timelines, the oldest first. */
   @Internal
-public Report<S> verify(List<TimelineReader> timelines, Instant since) throws IOException {
+  public Report<S> verify(List<TimelineReader> timelines, Instant since) throws IOException {
     long sinceMillis = since.isBefore(Instant.EPOCH) ? 0 : since.toEpochMilli();
     Report<S> report = new Report<>(new ArrayList<>(), new ArrayList<>());
     for (int i = 0; i < timelines.size(); i++) {

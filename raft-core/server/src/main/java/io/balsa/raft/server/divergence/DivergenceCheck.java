@@ -237,12 +237,11 @@ public final class DivergenceCheck implements ComparisonState.Observer {
       successors.removeAll(now.diverged());
       handover.maybeStart(() -> node.transferLeadership(successors).thenApply(done -> true));
     }
-    
   }
 
   private void beginIfDue(Comparison now, NodeStatus status, @Nullable OwnDigest last) {
     long nanos = node.runtime().nanoTime();
-    
+
     long costNanos = saveNanos + (last == null ? 0 : last.costNanos());
     if (newResultsAt != NEVER
         && nanos - newResultsAt >= host.pauseNanos(costNanos)

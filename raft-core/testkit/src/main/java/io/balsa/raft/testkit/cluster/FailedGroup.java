@@ -16,10 +16,7 @@ record FailedGroup(Datacenter center, Client operator, List<Host> hosts) {
     operator.attempt("create " + NAME, admin -> admin.createGroup(NAME));
     requireReady();
     var unused =
-        operator
-            .raft
-            .group(NAME)
-            .propose(new Command(operator.site.cluster, NAME, 0, 1).encode());
+        operator.raft.group(NAME).propose(new Command(operator.site.cluster, NAME, 0, 1).encode());
     center.world.sleep(5 * World.SECOND);
     requireReady();
     center.pick(hosts).stop(0);

@@ -1,6 +1,5 @@
 package io.balsa.raft.testkit.contract;
 
-import io.balsa.raft.model.Internal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,6 +10,7 @@ import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HostIdentity;
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.spi.Transport;
@@ -270,7 +270,7 @@ public abstract class TransportContract {
    * Sends probe messages until one arrives. The first ones may be lost, because a transport doesn't guarantee delivery.
    */
   @Internal
-protected final void connect(Transport from, NodeId to, RecordingInbound received)
+  protected final void connect(Transport from, NodeId to, RecordingInbound received)
       throws InterruptedException {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_SECONDS);
     long first = nextProbe;
@@ -290,7 +290,7 @@ protected final void connect(Transport from, NodeId to, RecordingInbound receive
   }
 
   @Internal
-protected final Transport start(NodeId self, RecordingInbound inbound) throws Exception {
+  protected final Transport start(NodeId self, RecordingInbound inbound) throws Exception {
     Transport transport = open(self);
     transport.start(inbound);
     return transport;
@@ -307,7 +307,7 @@ protected final Transport start(NodeId self, RecordingInbound inbound) throws Ex
   }
 
   @Internal
-protected static List<GroupMessage> messages(RecordingInbound received) {
+  protected static List<GroupMessage> messages(RecordingInbound received) {
     return received.received().stream().filter(notProbe()).map(Received::message).toList();
   }
 
