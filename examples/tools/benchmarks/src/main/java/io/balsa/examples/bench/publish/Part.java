@@ -16,7 +16,7 @@ enum Part {
   SITES("sites --warm-up 30 --seconds 3", 1, ""),
   SIZE("size", 1, ""),
   GROWTH("size --bytes 4000 --keys 250000,1250000,4500000 --only memory,put,restart", 1, ""),
-  LIBRARY("raft", 3, "--seconds 3");
+  LIBRARY("raft --warm-up 40", 3, "--seconds 3");
 
   private static final int ROUNDS = 5;
 
