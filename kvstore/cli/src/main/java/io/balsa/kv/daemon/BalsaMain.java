@@ -14,12 +14,10 @@ import io.balsa.kv.server.MemberEnvironment;
 import io.balsa.kv.server.config.FlagHelp;
 import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.config.ServerConfig;
-import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.RemovedException;
 import io.balsa.kv.server.pod.PodReconciler;
 import io.balsa.raft.failpoint.Failpoints;
 import io.balsa.raft.model.DataCorruptionException;
-import io.balsa.raft.storage.rocksdb.database.TablePreload;
 import java.security.Security;
 import java.util.List;
 import java.util.Locale;
@@ -173,8 +171,7 @@ public final class BalsaMain {
     Thread hook =
         new Thread(() -> stop(close.getNow(abort), millisMax, exitCode.get()), "balsa-stop");
     Runtime.getRuntime().addShutdownHook(hook);
-    // The volume would be idle while the classes load. The open store continues the preload.
-    try (var unused = TablePreload.ofAll(DataDirectory.stateIn(config.dataDir()))) {
+    try {
       KvServer server = KvServer.open(config, MemberEnvironment.SYSTEM);
       close.complete(server::close);
       return server;

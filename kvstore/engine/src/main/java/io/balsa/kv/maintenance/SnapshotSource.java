@@ -13,8 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Splits a snapshot into etcd's messages: chunks with the number of bytes left, and a final message with the hash. */
 final class SnapshotSource implements StreamPump.Source<SnapshotResponse> {
-  /** etcd sends 32 KiB. Fewer messages cost less, especially in a new JVM. */
-  private static final int CHUNK_BYTES = 256 * 1024;
+  private static final int CHUNK_BYTES = 32 * 1024;
 
   private final InputStream in;
   private final String version;

@@ -474,11 +474,6 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   public Path state() {
-    return stateIn(dir);
-  }
-
-  /** Returns the directory of the state machine within a data directory. */
-  public static Path stateIn(Path dir) {
     return filesIn(dir).resolve("state");
   }
 

@@ -1,18 +1,24 @@
 package io.balsa.raft.storage.rocksdb.database;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
@@ -27,8 +33,11 @@ public final class PageCacheLoader implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PageCacheLoader.class);
 
   // The log's flushes wait behind the requests in flight, so these are few.
-
+  private static final int FILE_READERS = 2;
   private static final int ROW_READERS = 8;
+
+  /** The largest request that common cloud volumes count as one operation. */
+  private static final int READ_BYTES = 256 << 10;
 
   private final Database database;
   private final ThreadPoolExecutor threads =
@@ -38,13 +47,19 @@ public final class PageCacheLoader implements AutoCloseable {
           1,
           TimeUnit.SECONDS,
           new LinkedBlockingQueue<>(),
-          TablePreload::newThread);
-  private volatile @Nullable TablePreload preload;
+          PageCacheLoader::newThread);
+  private volatile CompletableFuture<Void> preload = CompletableFuture.completedFuture(null);
 
   /** The callers of all methods but {@link #close} must hold a reference to the database. */
   public PageCacheLoader(Database database) {
     this.database = database;
     threads.allowCoreThreadTimeOut(true);
+  }
+
+  private static Thread newThread(Runnable task) {
+    Thread thread = new Thread(task, "balsa-prefetch");
+    thread.setDaemon(true);
+    return thread;
   }
 
   /**
@@ -53,7 +68,11 @@ public final class PageCacheLoader implements AutoCloseable {
    * @param first the column family to begin with. The others follow only if all files fit, because they would evict it
    */
   public void preload(ColumnFamilyHandle first) {
-    preload = new TablePreload(() -> trySelect(first));
+    preload =
+        CompletableFuture.supplyAsync(() -> new ConcurrentLinkedQueue<>(trySelect(first)), threads)
+            .thenCompose(
+                files ->
+                    inParallel(Math.min(files.size(), FILE_READERS), reader -> readFiles(files)));
   }
 
   private List<Path> trySelect(ColumnFamilyHandle first) {
@@ -61,7 +80,7 @@ public final class PageCacheLoader implements AutoCloseable {
       return List.of();
     }
     try {
-      return select(first, TablePreload.bytesMax());
+      return select(first, AvailableMemory.bytes(Path.of("/")) / 2);
     } catch (IOException | RocksDBException | NumberFormatException e) {
       LOG.warn(
           "can't preload {}, so the first reads may be slow: {}", database.path(), e.toString());
@@ -82,13 +101,33 @@ public final class PageCacheLoader implements AutoCloseable {
         selected.add(file);
       }
     }
-    selected.addAll(TablePreload.allIfTheyFit(database.path(), bytesMax));
+    if (database.property("rocksdb.total-sst-files-size") <= bytesMax) {
+      try (Stream<Path> files = Files.list(database.path())) {
+        files
+            .filter(file -> file.toString().endsWith(".sst"))
+            .sorted(Comparator.reverseOrder())
+            .forEach(selected::add);
+      }
+    }
     return List.copyOf(selected);
+  }
+
+  private void readFiles(Queue<Path> files) {
+    ByteBuffer buffer = ByteBuffer.allocate(READ_BYTES);
+    for (Path file = files.poll(); file != null && !threads.isShutdown(); file = files.poll()) {
+      try (FileChannel channel = FileChannel.open(file)) {
+        while (!threads.isShutdown() && channel.read(buffer) >= 0) {
+          buffer.clear();
+        }
+      } catch (IOException e) {
+        LOG.debug("can't preload {}; a compaction may have deleted it", file, e);
+      }
+    }
   }
 
   /** Reads rows in key order and in parallel, and blocks until all have arrived. Does nothing during a preload, which it would slow down. */
   public void load(ColumnFamilyHandle column, List<byte[]> keys) {
-    if (preload == null || preload.isDone()) {
+    if (preload.isDone()) {
       List<byte[]> sorted = keys.stream().sorted(Arrays::compareUnsigned).toList();
       int rows = sorted.size();
       int readers = Math.min(rows, ROW_READERS);
@@ -103,7 +142,7 @@ public final class PageCacheLoader implements AutoCloseable {
     try (ReadOptions uncached = new ReadOptions().setFillCache(false)) {
       long bytes = 0;
       // Stops early if the rows are much larger than the caller has expected.
-      for (int i = 0; i < keys.size() && bytes < TablePreload.READ_BYTES; i++) {
+      for (int i = 0; i < keys.size() && bytes < READ_BYTES; i++) {
         bytes += database.db().get(column, uncached, keys.get(i), new byte[0]);
       }
     } catch (RocksDBException e) {
@@ -127,8 +166,5 @@ public final class PageCacheLoader implements AutoCloseable {
   @Override
   public void close() {
     threads.shutdown();
-    if (preload != null) {
-      preload.close();
-    }
   }
 }

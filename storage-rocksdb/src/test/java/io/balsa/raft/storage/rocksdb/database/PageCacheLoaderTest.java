@@ -57,8 +57,6 @@ final class PageCacheLoaderTest {
       assertThat(all).hasSize(2).isSorted();
       assertThat(loader.select(first, Files.size(all.get(0)))).containsExactly(all.get(0));
       assertThat(loader.select(first, 1)).isEmpty();
-      assertThat(TablePreload.allIfTheyFit(root, Long.MAX_VALUE))
-          .containsExactly(all.get(1), all.get(0));
     } finally {
       database.release();
     }
