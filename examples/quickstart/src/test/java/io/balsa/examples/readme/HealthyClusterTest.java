@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.read.ListAppender;
 import io.balsa.examples.jobs.JobService;
 import io.balsa.kv.testkit.process.FreePorts;
@@ -85,7 +86,10 @@ class HealthyClusterTest {
     while (!done.take().equals("task")) {
       assertThat(server("n4").stopped()).isNotDone();
     }
-    assertThat(log.list).noneMatch(line -> line.getLevel().isGreaterOrEqual(Level.WARN));
+    assertThat(log.list)
+        .filteredOn(line -> line.getLevel().isGreaterOrEqual(Level.WARN))
+        .map(line -> line + " " + ThrowableProxyUtil.asString(line.getThrowableProxy()))
+        .isEmpty();
   }
 
   private RaftServer server(String name) {

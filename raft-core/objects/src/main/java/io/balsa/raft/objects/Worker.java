@@ -131,7 +131,7 @@ final class Worker<T, J> implements Subscription {
   }
 
   private synchronized void report(WorkerSession own, Exception failure) {
-    if (own.equals(session)) {
+    if (!own.isEnding()) {
       log.warn(
           "a worker of {} has failed. It gives its job back, and continues in {} s",
           group.name(),

@@ -16,6 +16,7 @@ final class WorkerSession {
   private final CompletableFuture<RaftSession<Bytes>> opening;
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private final AtomicLong commands = new AtomicLong();
+  private volatile boolean isEnding;
 
   WorkerSession(RaftGroup group) {
     this.group = group;
@@ -72,8 +73,14 @@ final class WorkerSession {
     return answer;
   }
 
+  /** Returns whether {@link #end} has been called, which explains the failure of a call. */
+  boolean isEnding() {
+    return isEnding;
+  }
+
   /** Doesn't block; idempotent. */
   void end() {
+    isEnding = true;
     opening.cancel(false);
     var unused = opening.thenCompose(RaftSession::close);
     ended.complete(null);
