@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Computes canonical digests of one declared type's values, as of a finalized version. Immutable.
  *
- * <p>A difference stops a replica, so the digest omits all that may differ between correct ones: the order of sets, maps and
+ * <p>A difference quarantines a replica, so the digest omits all that may differ between correct ones: the order of sets, maps and
  * fields, the classes of collections, the names of classes outside of sealed types, fields that have their default or aren't
  * finalized, and opaque values without a stable text. Releases of Balsa compare these digests, so they must never change.
  */

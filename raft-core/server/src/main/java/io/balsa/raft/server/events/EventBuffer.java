@@ -174,7 +174,7 @@ public final class EventBuffer implements EventSink {
     return oldest == null ? evictedStamp : oldest.getValue().stamp();
   }
 
-  /** Evicts the oldest entry or, if there is none, the record of the evicted keys. */
+  /** Evicts the oldest block or, if there is none, the record of the evicted keys. */
   void evictOldest() {
     Map.Entry<Long, Stored> oldest = entries.pollFirstEntry();
     if (oldest == null) {

@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /** The memory that the events of all replicas of a host share. Its monitor guards the changes of their buffers. Thread-safe. */
 public final class EventMemory {
   /*
-   * The next victim is the oldest entry of the buffer with the highest product of size and age. By age alone, a busy group would
+   * The next victim is the oldest block of the buffer with the highest product of size and age. By age alone, a busy group would
    * evict the few events of all quiet ones. By size alone, the old events of thousands of groups would evict a new, large one
    * before its subscribers have it.
    */

@@ -41,7 +41,7 @@ public final class PublishCommand implements Callable<Integer> {
 
   @Option(
       names = "--short",
-      description = "Fewer and shorter rounds: about 45 minutes instead of four hours.")
+      description = "Fewer and shorter rounds: about an hour instead of four hours.")
   private boolean isShort;
 
   @Option(
