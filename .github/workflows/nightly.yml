@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        options: # the same batches as in examples/libexec/release-checks.txt
+        options: # the same batches as in examples/tools/release-checks.txt
           - --seeds 2000
           - --seeds 500 --workload session
           - --seeds 500 --workload groups
@@ -34,4 +34,4 @@ jobs:
           distribution: temurin
           java-version: 25
           cache: maven
-      - run: examples/bin/simulate --jobs 2 ${{ matrix.options }}
+      - run: examples/tools/run simulate --jobs 2 ${{ matrix.options }}

@@ -26,7 +26,7 @@ jobs:
           java-version: | # the packages contain the runtime of the first; Maven runs on the last
             25
             17
-      - run: RUNTIME_JDK="$JAVA_HOME_25_X64" examples/bin/release --twice
+      - run: RUNTIME_JDK="$JAVA_HOME_25_X64" examples/tools/run release --twice
       - run: docs/site/build --javadoc target/release/balsa-*-javadoc.zip
       - uses: actions/upload-artifact@v6
         with:

@@ -1,4 +1,4 @@
-# Sourced by the scripts in examples/bin. Finds Java, builds missing or outdated modules, and starts the JVM.
+# Sourced by examples/bin/* and examples/tools/run. Finds Java, builds missing or outdated modules, and starts the JVM.
 # Requires $root, the repository's root. POSIX sh.
 #
 #   JAVA_HOME          the JDK, version 17 or newer, if java isn't on the PATH

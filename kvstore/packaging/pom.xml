@@ -184,7 +184,7 @@
       <id>release</id>
       <build>
         <plugins>
-          <!-- The bill of materials of the packages, which examples/bin/release completes. -->
+          <!-- The bill of materials of the packages, which examples/tools/run release completes. -->
           <plugin>
             <groupId>org.cyclonedx</groupId>
             <artifactId>cyclonedx-maven-plugin</artifactId>

@@ -1,6 +1,6 @@
 /*
  * Witnesses and blank disks, as docs/internals/divergence.md describes them.
- * examples/bin/check-model sets the constants and runs SPIN. docs/internals/model.md lists the abstractions.
+ * examples/tools/run check-model sets the constants and runs SPIN. docs/internals/model.md lists the abstractions.
  *
  *   NODES, TERMS                the initial voters; the highest term
  *   LOSSES, CHANGES, COMMANDS   how many disks are lost, voters are demoted or promoted, and commands are proposed

@@ -136,7 +136,7 @@ func printSummary(results []result) {
 	fmt.Printf("\n%s: %d ok, %d within the noise, %d lost, %d undecided.\n", passedOrFailed(len(lostSeeds)+len(open) == 0),
 		len(seedsWith(held, results)), len(seedsWith(noise, results)), len(lostSeeds), len(open))
 	if len(lostSeeds) > 0 {
-		fmt.Println("To repeat the lost worlds: examples/bin/worlds --fresh --seed", strings.Join(lostSeeds, ","))
+		fmt.Println("To repeat the lost worlds: examples/tools/run worlds --fresh --seed", strings.Join(lostSeeds, ","))
 	}
 }
 

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Fixed seeds. {@code examples/bin/simulate --store --seed N --trace} shows the events of one. */
+/** Fixed seeds. {@code examples/tools/run simulate --store --seed N --trace} shows the events of one. */
 @Tag("slow")
 final class StoreSimulatorTest {
   static LongStream seeds() {

@@ -14,7 +14,7 @@ import io.balsa.kv.testkit.command.Commands;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.HelpCommand;
 
-/** The command line of {@code examples/bin/bench}. Exit codes: 0 for success, 1 for an error, 2 for wrong usage. */
+/** The command line of {@code examples/tools/run bench}. Exit codes: 0 for success, 1 for an error, 2 for wrong usage. */
 @Command(
     name = "bench",
     description = {

@@ -1,4 +1,4 @@
-/** The benchmarks: {@code examples/bin/bench}, which measures Balsa and other systems in the same run. */
+/** The benchmarks: {@code examples/tools/run bench}, which measures Balsa and other systems in the same run. */
 @NullMarked
 package io.balsa.examples.bench;
 

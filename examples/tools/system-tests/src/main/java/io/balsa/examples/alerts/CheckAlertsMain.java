@@ -25,7 +25,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
 
-/** The command {@code examples/bin/check-alerts}. */
+/** The command {@code examples/tools/run check-alerts}. */
 @Command(
     name = "check-alerts",
     description =

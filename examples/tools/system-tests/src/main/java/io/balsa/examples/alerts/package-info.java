@@ -1,4 +1,4 @@
-/** {@code examples/bin/check-alerts}: a real Prometheus evaluates the alerts and the dashboard against a cluster with faults. */
+/** {@code examples/tools/run check-alerts}: a real Prometheus evaluates the alerts and the dashboard against a cluster with faults. */
 @NullMarked
 package io.balsa.examples.alerts;
 

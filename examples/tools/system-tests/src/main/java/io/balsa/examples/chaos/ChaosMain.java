@@ -30,7 +30,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** The command line of {@code examples/bin/chaos}. */
+/** The command line of {@code examples/tools/run chaos}. */
 @Command(
     name = "chaos",
     description =

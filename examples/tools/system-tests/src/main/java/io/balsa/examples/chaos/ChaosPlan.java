@@ -38,7 +38,7 @@ record ChaosPlan(
   String replay() {
     return String.format(
             Locale.ROOT,
-            "examples/bin/chaos --minutes %s --nodes %d --seed %d --workload %s --faults %s"
+            "examples/tools/run chaos --minutes %s --nodes %d --seed %d --workload %s --faults %s"
                 + " --clients %d --rate %d",
             minutes(),
             nodes,

@@ -1,5 +1,5 @@
 /**
- * {@code examples/bin/chaos}: injects faults into a cluster of real processes under load, and checks what the clients
+ * {@code examples/tools/run chaos}: injects faults into a cluster of real processes under load, and checks what the clients
  * observed.
  */
 @NullMarked

@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** The command line of {@code examples/bin/etcd-tests}. */
+/** The command line of {@code examples/tools/run etcd-tests}. */
 @Command(
     name = "etcd-tests",
     description = {

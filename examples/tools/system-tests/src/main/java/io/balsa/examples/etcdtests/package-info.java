@@ -1,4 +1,4 @@
-/** {@code examples/bin/etcd-tests}: runs etcd's own tests with Balsa in place of etcd. */
+/** {@code examples/tools/run etcd-tests}: runs etcd's own tests with Balsa in place of etcd. */
 @NullMarked
 package io.balsa.examples.etcdtests;
 

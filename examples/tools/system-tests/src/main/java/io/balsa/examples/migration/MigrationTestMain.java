@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The command line of {@code examples/bin/migration-test}. */
+/** The command line of {@code examples/tools/run migration-test}. */
 @Command(
     name = "migration-test",
     description =

@@ -1,5 +1,5 @@
 /**
- * {@code examples/bin/migration-test}: moves a running etcd cluster to Balsa under load, and checks what the clients
+ * {@code examples/tools/run migration-test}: moves a running etcd cluster to Balsa under load, and checks what the clients
  * observe.
  */
 @NullMarked

@@ -8,7 +8,7 @@ record Replay(String options) {
 
   String command(long seed, RunScope scope) {
     StringBuilder command =
-        new StringBuilder("examples/bin/simulate " + options + "--seed " + seed);
+        new StringBuilder("examples/tools/run simulate " + options + "--seed " + seed);
     scope.settings().forEach((name, value) -> command.append(" --" + name + " " + value));
     return command.toString();
   }

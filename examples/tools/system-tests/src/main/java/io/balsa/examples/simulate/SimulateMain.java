@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** The command line of {@code examples/bin/simulate}. */
+/** The command line of {@code examples/tools/run simulate}. */
 @Command(
     name = "simulate",
     description = {

@@ -21,7 +21,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The command {@code examples/bin/soak}. */
+/** The command {@code examples/tools/run soak}. */
 @Command(
     name = "soak",
     description =

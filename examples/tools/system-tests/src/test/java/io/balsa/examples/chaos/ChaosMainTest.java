@@ -61,7 +61,7 @@ final class ChaosMainTest {
             dir);
     assertThat(plan.replay())
         .isEqualTo(
-            "examples/bin/chaos --minutes 0.50 --nodes 5 --seed 4711 --workload lease"
+            "examples/tools/run chaos --minutes 0.50 --nodes 5 --seed 4711 --workload lease"
                 + " --faults kill,pause --clients 3 --rate 40 --failpoints --tls"
                 + " --bug REPLY_BEFORE_FSYNC");
   }

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** docs/internals/chaos.md documents all options of {@code examples/bin/chaos}. */
+/** docs/internals/chaos.md documents all options of {@code examples/tools/run chaos}. */
 final class ChaosPageTest {
 
   private static String page() throws IOException {

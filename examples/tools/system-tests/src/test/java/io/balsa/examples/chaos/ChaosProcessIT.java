@@ -11,7 +11,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Short runs of {@code examples/bin/chaos}, which must pass unless a bug is planted. See docs/internals/chaos.md. */
+/** Short runs of {@code examples/tools/run chaos}, which must pass unless a bug is planted. See docs/internals/chaos.md. */
 @EnabledOnOs(
     value = OS.LINUX,
     disabledReason = "links need all addresses of 127/8, which only Linux provides")

@@ -20,12 +20,12 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs {@code examples/bin/release-check} in a repository of its own, with checks that end at once. */
+/** Runs {@code examples/tools/run release-check} in a repository of its own, with checks that end at once. */
 @EnabledOnOs(OS.LINUX)
 @Timeout(120)
 @Tag("slow")
 final class ReleaseCheckTest {
-  private static final String SCRIPT = "examples/bin/release-check";
+  private static final String SCRIPT = "examples/tools/run release-check";
 
   /** Reports a skipped test, which passes in a second execution if the last argument is "twice". */
   private static final String MAVEN =
@@ -107,7 +107,7 @@ final class ReleaseCheckTest {
         c | alone | | three | echo c >>../ran; test -e ../../mended
         d | alone | | four  | echo d >>../ran
         """;
-    Trees.replace(dir.resolve("repository/examples/libexec/release-checks.txt"), table);
+    Trees.replace(dir.resolve("repository/examples/tools/release-checks.txt"), table);
     commit("Main.java");
     assertThat(run(table.replace("echo b", "true"))).isOne();
     assertThat(run(table, "--import", dir.resolve("work/results.md").toString())).isEqualTo(2);
@@ -130,8 +130,8 @@ final class ReleaseCheckTest {
 
   @Test
   void repeatedCheckHasTheSameSeeds() throws Exception {
-    Trees.replace(dir.resolve("repository/examples/bin/simulate"), "echo $* >>../ran; false\n");
-    shell("chmod +x repository/examples/bin/simulate");
+    Trees.replace(dir.resolve("repository/examples/tools/run simulate"), "echo $* >>../ran; false\n");
+    shell("chmod +x repository/examples/tools/run simulate");
     commit("Main.java");
 
     assertThat(run("a | alone | | | seeds 9")).isOne();

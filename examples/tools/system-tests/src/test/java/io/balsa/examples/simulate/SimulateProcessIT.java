@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Runs the script {@code examples/bin/simulate}. */
+/** Runs the script {@code examples/tools/run simulate}. */
 @Tag("slow")
 class SimulateProcessIT {
   private static final Duration DEADLINE = Duration.ofMinutes(2);
@@ -47,7 +47,7 @@ class SimulateProcessIT {
 
   private static Finished simulate(Map<String, String> environment, String... args)
       throws IOException, InterruptedException {
-    Path script = Trees.repository().resolve("examples/bin/simulate");
+    Path script = Trees.repository().resolve("examples/tools/run simulate");
     List<String> command = Stream.concat(Stream.of(script.toString()), Stream.of(args)).toList();
     return Finished.run(command, "", environment, DEADLINE);
   }

@@ -25,7 +25,7 @@ final class SimulateTest {
 
     /** Returns the arguments of the command printed after this label. */
     String[] command(String label) {
-      String begin = label + ": examples/bin/simulate ";
+      String begin = label + ": examples/tools/run simulate ";
       return out.stream()
           .filter(line -> line.startsWith(begin))
           .map(line -> line.substring(begin.length()).split(" "))

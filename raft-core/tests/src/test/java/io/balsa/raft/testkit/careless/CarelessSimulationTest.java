@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A few seeds of {@code examples/bin/simulate --workload careless}. */
+/** A few seeds of {@code examples/tools/run simulate --workload careless}. */
 @Tag("slow")
 final class CarelessSimulationTest {
   private final SeedRunner runner = new CarelessSeeds();

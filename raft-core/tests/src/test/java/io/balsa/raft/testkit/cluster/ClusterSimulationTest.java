@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A few seeds of {@code examples/bin/simulate --cluster}. */
+/** A few seeds of {@code examples/tools/run simulate --cluster}. */
 @Tag("slow")
 final class ClusterSimulationTest {
   private final SeedRunner runner = new ClusterSeeds();

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Keeps the planted bugs in step with the sources. {@code examples/bin/simulate --bug all} searches for them. */
+/** Keeps the planted bugs in step with the sources. {@code examples/tools/run simulate --bug all} searches for them. */
 @Tag("slow")
 final class PlantedBugTest {
   private enum Simulations implements Supplier<SeedRunner> {

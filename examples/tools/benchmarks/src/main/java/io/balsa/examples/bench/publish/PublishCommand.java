@@ -119,7 +119,7 @@ public final class PublishCommand implements Callable<Integer> {
   /** Runs a benchmark in its own JVM, with the package's default settings. Returns whether it succeeded. */
   private static boolean bench(Path root, Path server, String arguments, Path json)
       throws IOException {
-    ProcessBuilder bench = new ProcessBuilder(root.resolve("examples/bin/bench").toString());
+    ProcessBuilder bench = new ProcessBuilder(root.resolve("examples/tools/run").toString(), "bench");
     bench.command().addAll(List.of(arguments.split(" ")));
     bench.command().add("--json=" + json);
     bench.environment().keySet().removeIf(name -> name.matches("BALSA_.*|ETCD_.*|JAVA_OPTS"));

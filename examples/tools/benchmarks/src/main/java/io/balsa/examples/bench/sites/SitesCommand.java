@@ -19,11 +19,11 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code bench sites}: clusters across zones and regions, on the links of {@code examples/bin/worlds}. */
+/** {@code bench sites}: clusters across zones and regions, on the links of {@code examples/tools/run worlds}. */
 @Command(
     name = "sites",
     description =
-        "Measures three members in three zones, and then in three regions, with the scenario three-sites of examples/bin/worlds. Needs Linux and root. The data is in memory, and the values are random.",
+        "Measures three members in three zones, and then in three regions, with the scenario three-sites of examples/tools/run worlds. Needs Linux and root. The data is in memory, and the values are random.",
     footerHeading = "%nFigures:%n",
     footer = {
       "  RESULT  in the unit at the end of the case",
@@ -75,7 +75,7 @@ public final class SitesCommand extends BenchCommand {
   private String runScenario(String system) {
     ProcessBuilder worlds =
         new ProcessBuilder(
-            Trees.repository().resolve("examples/bin/worlds").toString(),
+            Trees.repository().resolve("examples/tools/run").toString(), "worlds",
             "three-sites",
             "--json",
             "--limit=1h",
@@ -93,7 +93,7 @@ public final class SitesCommand extends BenchCommand {
       }
       return json;
     } catch (IOException e) {
-      throw new HarnessException("can't run examples/bin/worlds: " + e.getMessage(), e);
+      throw new HarnessException("can't run examples/tools/run worlds: " + e.getMessage(), e);
     }
   }
 }

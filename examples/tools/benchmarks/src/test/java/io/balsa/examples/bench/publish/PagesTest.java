@@ -24,7 +24,7 @@ class PagesTest {
         (file, text) ->
             assertThat(file)
                 .content(UTF_8)
-                .as("%s; rewrite it with examples/bin/bench publish --render-only", file)
+                .as("%s; rewrite it with examples/tools/run bench publish --render-only", file)
                 .isEqualTo(text));
   }
 

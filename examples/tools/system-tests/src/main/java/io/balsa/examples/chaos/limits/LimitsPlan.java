@@ -52,7 +52,7 @@ public record LimitsPlan(
   public String replay() {
     return String.format(
         Locale.ROOT,
-        "examples/bin/chaos --workload limits --minutes %s --nodes %d --seed %d --loads %s --faults %s --first-round %d",
+        "examples/tools/run chaos --workload limits --minutes %s --nodes %d --seed %d --loads %s --faults %s --first-round %d",
         minutes,
         nodes,
         seed,

@@ -23,7 +23,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The command {@code examples/bin/mass-delete}. */
+/** The command {@code examples/tools/run mass-delete}. */
 @Command(
     name = "mass-delete",
     description =
