@@ -43,7 +43,7 @@ final class MemberRequest extends PendingProposal<Membership> {
     this.deadline = group.runtime().nanoTime() + WAIT_MAX.toNanos();
   }
 
-  /** @param change returns the change of the membership that this node knows */
+  /** @param change computes the change from this node's current membership; called for each attempt */
   static MemberRequest send(GroupDriver<?> group, Supplier<MembershipChange> change) {
     MemberRequest request = new MemberRequest(group, change);
     request.send();
@@ -59,7 +59,7 @@ final class MemberRequest extends PendingProposal<Membership> {
     if (TEMPORARY.contains(reason) && group.runtime().nanoTime() < deadline) {
       CompletableFuture<Void> pause = new CompletableFuture<>();
       group.runtime().lane("balsa-member").schedule(PAUSE, () -> pause.complete(null));
-      // The timer may end with the node.
+      // Also waits for the node to stop, because the timer of a stopped node may never fire.
       var unused =
           CompletableFuture.anyOf(pause, group.stopped()).whenComplete((done, e) -> sendAgain(e));
     } else {

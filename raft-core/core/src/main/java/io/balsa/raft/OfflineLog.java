@@ -93,7 +93,8 @@ public final class OfflineLog {
   }
 
   /**
-   * Like the other method, for a node that may have missed an earlier recovery.
+   * Makes this node the only voter of its group, like the overload without {@code knownEpoch}. Use it if the node may have missed
+   * an earlier recovery.
    *
    * @param knownEpoch the highest {@linkplain EntryId#epoch epoch} that the group is known to have had. The new one is higher
    */

@@ -11,7 +11,7 @@ import java.util.Optional;
 
 /** The future that {@link RaftNode#propose} returns. It is also the proposal's listener, which saves an allocation. */
 class PendingProposal<R> extends NodeFuture<Outcome<R>> implements ProposalListener<R> {
-  /** Set before the driver receives the proposal. */
+  /** Whether the proposal comes from {@link RaftNode#proposeUrgent}. Set before the driver receives the proposal. */
   boolean isUrgent;
 
   PendingProposal(GroupDriver<?> group) {

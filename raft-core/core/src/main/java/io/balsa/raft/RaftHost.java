@@ -137,7 +137,7 @@ public final class RaftHost implements AutoCloseable {
     return new RaftWitness(openGroup(group, new WitnessState(), initial));
   }
 
-  /** Returns the groups whose replicas were {@linkplain #deleteGroup deleted}, and haven't returned. Doesn't block. */
+  /** Returns the groups whose replicas were {@linkplain #deleteGroup deleted}, and haven't been opened again. Doesn't block. */
   public SortedSet<GroupId> deletedGroups() {
     return driver.storedGroups().deleted();
   }

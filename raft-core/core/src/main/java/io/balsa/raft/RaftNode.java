@@ -78,7 +78,7 @@ public final class RaftNode<R> implements AutoCloseable {
 
   /**
    * A state machine that proposes commands of its own, as {@link io.balsa.raft.session.SessionStateMachine} does to end silent
-   * sessions. A state machine that wraps such a one must forward the call.
+   * sessions. A state machine that wraps an {@code Aware} state machine must forward {@link #onNodeCreated}.
    */
   public interface Aware {
     /** Receives the node, which may already be applying entries on another thread. Must not block. */
@@ -372,7 +372,7 @@ public final class RaftNode<R> implements AutoCloseable {
    *
    * <p>Waits up to ten seconds for an election and for other changes of the membership. The outcomes are those of
    * {@link #changeMembership}. The change is rejected with {@link io.balsa.raft.model.RejectReason#MEMBER_TOO_OLD} unless all
-   * members have last reported this version or a higher one; {@link Membership#olderThan} names the others.
+   * members have last reported this version or a higher one; {@link Membership#olderThan} lists the members that haven't.
    */
   public CompletableFuture<Outcome<Membership>> finalizeUpgrade() {
     return MemberRequest.send(

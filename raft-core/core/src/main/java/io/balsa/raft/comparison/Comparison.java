@@ -16,9 +16,12 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** The latest round, and the findings so far. Part of the replicated state, and equal on all replicas that agree. Immutable. */
+/**
+ * The state of the divergence check: its latest round, and the findings so far. In each round, the replicas report their digests,
+ * and a verdict declares one digest to be correct. Part of the replicated state, and equal on all replicas that agree. Immutable.
+ */
 public final class Comparison {
-  // The fields change only before an instance is returned.
+  // The fields are assigned only while a new instance is built, so callers never see a change.
   private final boolean isOn;
   private final SortedMap<NodeId, Report> reports = new TreeMap<>();
   private final SortedSet<NodeId> diverged = new TreeSet<>();
@@ -53,12 +56,18 @@ public final class Comparison {
     return decidedRound;
   }
 
-  /** Returns the index of the last entry that has rejected a state which clients may have seen; 0 if there is none. */
+  /**
+   * Returns the index of the last entry that may have invalidated a state that clients have seen, for example by marking a
+   * replica as diverged; 0 if there is none.
+   */
   public long disputedAt() {
     return disputedAt;
   }
 
-  /** Returns whether a replica's digest shows that it agrees. A failed digest matches all states, and so shows nothing. */
+  /**
+   * Returns whether a replica's digest proves that the replica agrees with the verdict. A failed digest matches every state, so
+   * it counts only for the replica that an administrator has chosen.
+   */
   public boolean clears(NodeId replica, ReplicaDigest digest) {
     return verdict()
         .filter(digest::matches)
@@ -73,17 +82,20 @@ public final class Comparison {
     return round > 0 && verdict().isEmpty();
   }
 
-  /** Returns whether the round has a verdict that a further report reopens. */
+  /** Returns whether the round's verdict was given while reports were missing. A late report reopens such a verdict. */
   public boolean isProvisional() {
     return verdict.isPresent() && decidedRound != round;
   }
 
-  /** Returns whether the verdict is final, or a replica that kept running has computed it. */
+  /** Returns whether the verdict is final, or matches the report of a replica whose standing is {@link Standing#CONFIRMED}. */
   public boolean isConfirmed() {
     return verdict.isPresent() && standingOfVerdict().equals(Standing.CONFIRMED);
   }
 
-  /** Returns the standing that a replica earns by agreeing: the best among those that have computed the verdict, which must exist. */
+  /**
+   * Returns the {@link Standing} of a replica that agrees with the verdict, which must exist. For a provisional verdict, it is
+   * the best standing among the matching reports, and at least that of an agreement in this round.
+   */
   public Standing standingOfVerdict() {
     return reports.values().stream()
         .filter(report -> report.digest().matches(verdict.orElseThrow()))
@@ -92,7 +104,7 @@ public final class Comparison {
             isProvisional() ? Standing.agreedSince(round) : Standing.CONFIRMED, Standing::orBetter);
   }
 
-  /** Returns whether two replicas differ only in their writes. */
+  /** Returns whether two reports have equal results, and differ only in a digest of writes, which proves no divergence. */
   public boolean isInconclusive() {
     for (Report one : reports.values()) {
       for (Report other : reports.values()) {
@@ -109,7 +121,7 @@ public final class Comparison {
     return ownResults;
   }
 
-  /** See {@link Begin}. */
+  /** Returns the host whose state an administrator has chosen to keep in this round; usually empty. */
   public String chosen() {
     return chosen;
   }
@@ -127,17 +139,23 @@ public final class Comparison {
     return isReopened ? verdict : Optional.empty();
   }
 
-  /** Returns the replicas whose last judged report differed from its verdict. */
+  /** Returns the diverged replicas: those whose digest differed the last time that it was compared with a verdict. */
   public SortedSet<NodeId> diverged() {
     return Collections.unmodifiableSortedSet(diverged);
   }
 
-  /** If this replica's results contradict the last verdict, returns where they began to differ. A replay finds this by itself. */
+  /**
+   * Returns the range of entries in which this replica's results began to differ from the verdicts; empty if they match the last
+   * verdict. A replay of the log computes the range again.
+   */
   public Optional<Entries> contradiction() {
     return contradiction;
   }
 
-  /** See {@link Verdict}. The text stays until an administrator chooses a replica. */
+  /**
+   * Returns the text that tells operators that no replica has continued the history of a verdict; usually empty. The text stays
+   * until an administrator chooses a replica.
+   */
   public String loss() {
     return loss;
   }
@@ -164,7 +182,7 @@ public final class Comparison {
     return next;
   }
 
-  /** A report may overtake a verdict that was given without it. */
+  /** Returns whether a verdict takes effect. It doesn't if a report that it lists as missing has been applied meanwhile. */
   private boolean accepts(Verdict given) {
     return given.round() == round
         && awaitsVerdict()

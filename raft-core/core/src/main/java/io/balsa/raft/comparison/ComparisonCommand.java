@@ -7,7 +7,10 @@ import java.io.DataOutput;
 import java.io.IOException;
 import java.util.SortedSet;
 
-/** A log entry by which the replicas compare themselves: a magic number, a kind, and the fields. Only members propose it. */
+/**
+ * A log entry of the divergence check between replicas. It is encoded as a magic number, a kind, and the fields. Only members
+ * propose it.
+ */
 public sealed interface ComparisonCommand {
   int MAGIC = 0xBA15D1FF;
   byte BEGIN = 1;
@@ -32,7 +35,7 @@ public sealed interface ComparisonCommand {
     }
   }
 
-  /** A replica's digest. It may follow the verdict. */
+  /** Reports a replica's digest for a round. The report may be appended after the round's verdict. */
   record Report(long round, NodeId replica, ReplicaDigest digest, Standing standing)
       implements ComparisonCommand {
     @Override
@@ -46,7 +49,7 @@ public sealed interface ComparisonCommand {
   }
 
   /**
-   * The digest that counts as the group's. It has an effect only while the round awaits a verdict.
+   * Declares which digest is the correct one for the group. The command has an effect only while the round awaits a verdict.
    *
    * @param unheard the voters whose missing reports could change it. If there are any, it is provisional, and otherwise final
    * @param members the present members; the divergence of all others is forgotten

@@ -24,20 +24,21 @@ public final class ComparisonState {
   private volatile Comparison comparison = new Comparison(true);
   private volatile @Nullable Observer observer;
 
-  /** The number of effects that were computed while the group had diverged replicas. */
+  /** The number of effects, such as results and events, that were added to the digest while the group had diverged replicas. */
   private long resultCount;
 
   private volatile Summary loaded = Summary.EMPTY;
 
-  // What the rows of a durable state machine contain.
+  // The values that are stored in a durable state machine's rows, so that save() writes only
+  // changes.
   private long storedResults;
   private Summary stored = Summary.EMPTY;
   private boolean isComparisonStored = true;
 
   /**
-   * How far a saved state can be trusted.
+   * Metadata that is saved with a state, and tells how far the state can be trusted.
    *
-   * @param standing that of the replica that has saved it, at that time
+   * @param standing the replica's standing at the time when it saved the state
    */
   public record Summary(long resultCount, Standing standing) {
     private static final Summary EMPTY = new Summary(0, Standing.LOADED);
@@ -52,7 +53,7 @@ public final class ComparisonState {
     }
   }
 
-  /** Called on the apply thread, also during a replay. */
+  /** Receives the changes of the comparison. Called on the apply thread, also during a replay of the log. */
   public interface Observer {
     /** A round has begun. The state machine has applied all earlier commands, and no later one. */
     void onRound(Comparison begun, ComparisonCommand.Begin begin);
@@ -61,16 +62,17 @@ public final class ComparisonState {
     void onLoaded(Comparison loaded, Summary summary);
 
     /**
-     * A snapshot replaces a state with a better standing, which may be the last copy of the group's history. May block.
+     * Called before a snapshot replaces a local state that is more trustworthy than the snapshot (see {@link Standing}). The
+     * local state may be the last copy of the group's history. May block.
      *
-     * @param state may throw an exception. The observer closes its result
+     * @param state captures the local state, and may throw an exception. The observer closes its result
      */
     void onSuperseded(SnapshotMeta meta, Supplier<Snapshot> state);
 
-    /** Returns what the present state has earned by agreeing. */
+    /** Returns how far this replica's current state can be trusted, based on the rounds in which it has agreed. */
     Standing standing();
 
-    /** The comparison has changed in another way. */
+    /** Called after a command of the comparison that hasn't begun a round, such as a report or a verdict. */
     void onChange();
 
     /** Returns whether the replica refuses its clients. Any thread may ask. */
@@ -82,7 +84,7 @@ public final class ComparisonState {
     return observer != null && observer.isQuarantined();
   }
 
-  /** Call it before the node starts. */
+  /** Sets the observer. Call this method before the node starts. */
   public void observe(Observer value) {
     observer = value;
   }
@@ -101,7 +103,7 @@ public final class ComparisonState {
     return loaded;
   }
 
-  /** Returns whether the state has results, and has agreed. */
+  /** Returns whether this replica's state includes any results, and has agreed with the verdict of a round. */
   public boolean hasHistory() {
     return results() != 0 && standing().hasAgreed();
   }
@@ -114,7 +116,10 @@ public final class ComparisonState {
     return new Summary(resultCount, standing());
   }
 
-  /** Adds the digest of an effect of an entry. The order of the calls doesn't count, because it depends on the batches. */
+  /**
+   * Adds the digest of one effect of an entry, such as its result, to the running digest. The sum is independent of the order of
+   * the calls, because that order depends on how the entries are batched.
+   */
   public void add(long index, long effect) {
     if (comparison.isOn()) {
       results.setOpaque(results() + Digests.combine(index, effect));
@@ -152,7 +157,7 @@ public final class ComparisonState {
     };
   }
 
-  /** @param supersede runs before any change, if {@link Observer#onSuperseded} is due */
+  /** @param supersede called before the state is replaced, if the caller must invoke {@link Observer#onSuperseded} */
   public void restore(DataInput snapshot, Consumer<Observer> supersede) throws IOException {
     replace(
         snapshot.readLong(), Summary.readFrom(snapshot), Comparison.readFrom(snapshot), supersede);
@@ -175,7 +180,7 @@ public final class ComparisonState {
     }
   }
 
-  /** See {@link #restore}. */
+  /** Like {@link #restore}, but reads the rows of a durable state machine. */
   public void load(SessionRows rows, Consumer<Observer> supersede) {
     stored =
         rows.get(SUMMARY_ROW)

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.util.OptionalLong;
 
 /**
- * What a replica has computed up to the beginning of a round.
+ * The checksums of a replica's results and state at the beginning of a comparison round.
  *
  * @param results the digest of all results, refusals and events
  * @param state empty if the state machine has provided no digest
@@ -15,9 +15,9 @@ public record ReplicaDigest(long results, OptionalLong state, Kind kind) {
   /** What the digest of the state covers. The ordinals are stored. */
   public enum Kind {
     CONTENT,
-    /** The writes, which can differ between equal states. */
+    /** The digest covers the writes that led to the state, so it can differ between equal states. */
     WRITES,
-    /** Nothing, because the state machine has thrown an exception. */
+    /** There is no digest, because the state machine has thrown an exception. */
     FAILED
   }
 
@@ -26,7 +26,10 @@ public record ReplicaDigest(long results, OptionalLong state, Kind kind) {
         && (state.isEmpty() || other.state.isEmpty() || state.equals(other.state));
   }
 
-  /** Returns whether only the contents of the states can tell if the replicas agree. */
+  /**
+   * Returns whether the results are equal, and the state digests differ although at least one covers only writes. Only digests of
+   * the full content can then tell whether the replicas agree.
+   */
   public boolean isInconclusive(ReplicaDigest other) {
     return results == other.results
         && !matches(other)

@@ -1,28 +1,28 @@
 package io.balsa.raft.comparison;
 
 /**
- * How far a replica's state can be trusted to be the one that clients have seen. Computing commands again, perhaps with other code,
- * breaks a history, so the oldest unbroken history has the best standing.
+ * A ranking of how likely a replica's state is the one that clients have seen. A replica that applies commands again, perhaps
+ * with other code, may compute another state. The state that has gone longest without such a replay therefore ranks best.
  *
  * @param rank lower is better. It is stored
  */
 public record Standing(long rank) implements Comparable<Standing> {
-  /** It continues the history of a final verdict, so no history is older. */
+  /** The best standing: the replica's state descends, without a replay, from a state that a final verdict has confirmed. */
   public static final Standing CONFIRMED = agreedSince(0);
 
-  /** It has just loaded its state, and may have replayed the log with other code. */
+  /** The replica has just loaded its state, and may have replayed the log with other code. */
   public static final Standing LOADED = new Standing(Long.MAX_VALUE - 3);
 
-  /** The same, and it has replayed commands on which the replicas differ. */
+  /** Like {@link #LOADED}, but the replica has also replayed commands on which the replicas differ. */
   public static final Standing REPLAYED = new Standing(Long.MAX_VALUE - 2);
 
-  /** It has diverged before, but its results match the last verdict. */
+  /** The replica has diverged before, but its results match the last verdict. */
   public static final Standing SUSPECT = new Standing(Long.MAX_VALUE - 1);
 
-  /** Its results contradict the last verdict. */
+  /** The worst standing: the replica's results contradict the last verdict. */
   public static final Standing CONTRADICTED = new Standing(Long.MAX_VALUE);
 
-  /** Returns the standing of a history that running replicas have continued since they agreed on it in this round. */
+  /** Returns the standing of a state that replicas have agreed on in this round, and have continued since without a replay. */
   public static Standing agreedSince(long round) {
     return new Standing(round);
   }
@@ -32,14 +32,15 @@ public record Standing(long rank) implements Comparable<Standing> {
     return new Standing(LOADED.rank - savedResults);
   }
 
-  /** Returns whether this is a standing of {@link #agreedSince}. */
+  /** Returns whether the state has agreed with a verdict, that is, whether this standing comes from {@link #agreedSince}. */
   public boolean hasAgreed() {
     return rank < Long.MAX_VALUE / 2;
   }
 
   /**
-   * Returns the standing of a running replica that has restored a snapshot. Both must have agreed. A copy ranks just below its
-   * original, because the application's {@code restore} may be faulty.
+   * Returns the standing of a running replica that has restored a snapshot. {@link #hasAgreed} must be true for this standing and
+   * for the snapshot's. The restored state ranks below the snapshot's source, because the application's {@code restore} may be
+   * faulty.
    */
   public Standing afterRestoring(Standing snapshot) {
     return new Standing(Math.max(rank, snapshot.rank + 1));

@@ -61,7 +61,10 @@ final class AppendSender {
     }
   }
 
-  /** If an empty append overtook the entries that are being read, the follower would reject it, and get the whole window again. */
+  /**
+   * Sends an append without entries, after any appends whose entries are still being read from disk. If it overtook them, the
+   * follower would reject it, and the leader would resend all entries in flight.
+   */
   private void sendEmpty(Append append, boolean isReading, OutboundBatch outbox) {
     var request = append.request(append.prev(), List.of());
     if (!isReading) {

@@ -115,7 +115,8 @@ final class ApplicationLogReader {
     long toIndex = Math.min(limit.getAsLong() + 1, fromIndex + BATCH_ENTRIES_MAX);
     try {
       List<Entry> entries = log.read(fromIndex, toIndex, BATCH_BYTES_MAX);
-      // The cache may still contain compacted entries, but all reads must have the same limit.
+      // Refuses compacted entries even if they are still cached, so that the outcome doesn't depend
+      // on the cache.
       if (entries.isEmpty() || fromIndex < firstIndex.getAsLong()) {
         throw new LogCompactedException(fromIndex, firstIndex.getAsLong());
       }

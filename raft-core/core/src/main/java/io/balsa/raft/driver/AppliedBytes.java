@@ -5,14 +5,14 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * The size of a log's applied entries, which is exact at a few marks. The core's estimates aren't enough for a limit, because they are
- * coarse for old entries. Thread-safe.
+ * Tracks the size of a log's applied entries, for the limit on the log's size. The running total is recorded only at a few
+ * indexes, called marks. The core's own estimates are too coarse for old entries. Thread-safe.
  */
 final class AppliedBytes {
   /** The size of all entries through an index. */
   private record Mark(long index, long totalBytes) {}
 
-  /** Ascending, and never empty. */
+  /** The recorded running totals, in ascending order of their indexes. Never empty. */
   private final Deque<Mark> marks = new ArrayDeque<>(2);
 
   private long lastIndex;
@@ -25,7 +25,10 @@ final class AppliedBytes {
     totalBytes = bytes;
   }
 
-  /** Counts the next entry, and sets a mark if the previous one is at least {@code spacingBytes} away. */
+  /**
+   * Adds the next entry's size. First records the running total if it has grown by {@code spacingBytes} since it was last
+   * recorded.
+   */
   synchronized void add(Entry entry, long spacingBytes) {
     if (totalBytes - marks.getLast().totalBytes() >= spacingBytes) {
       marks.add(new Mark(lastIndex, totalBytes));
@@ -34,12 +37,12 @@ final class AppliedBytes {
     totalBytes += entry.sizeBytes();
   }
 
-  /** Returns the size of the entries that weren't forgotten. */
+  /** Returns the size of the applied entries, without those that {@link #trimTo} has dropped. */
   synchronized long bytes() {
     return totalBytes - marks.getFirst().totalBytes();
   }
 
-  /** Returns the lowest known index after which the entries have at most this size. */
+  /** Returns the lowest recorded index such that the entries after it take at most {@code bytesMax}. */
   synchronized long indexKeeping(long bytesMax) {
     return markKeeping(bytesMax).index();
   }

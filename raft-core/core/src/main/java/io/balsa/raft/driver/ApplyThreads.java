@@ -30,7 +30,7 @@ final class ApplyThreads {
    */
   private static final Duration PATIENCE = Duration.ofMillis(20);
 
-  /** If this many queues are blocked, all others wait as well. */
+  /** The maximum number of apply threads. If this many queues are blocked, all other queues wait as well. */
   private static final int WORKERS_MAX = 32;
 
   private final RaftRuntime runtime;
@@ -132,7 +132,10 @@ final class ApplyThreads {
     }
   }
 
-  /** Ends the worker's turn, and returns its next task. Returns null if the worker must sleep or end. */
+  /**
+   * Requeues the queue whose task the worker has just run, if it has more tasks, and returns the next waiting queue's task.
+   * Returns null if the worker must sleep or end.
+   */
   private synchronized @Nullable Task nextTask(Worker worker) {
     ApplyQueue last = worker.queue;
     if (last != null) {

@@ -5,7 +5,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/** A flush of an incoming snapshot, which lets the disk work while the network does. Thread-safe. */
+/** Flushes an incoming snapshot in the background, while further chunks are received. Thread-safe. */
 final class BackgroundFlush implements Runnable {
   private final Runnable flush;
   private final AtomicBoolean isClaimed = new AtomicBoolean();

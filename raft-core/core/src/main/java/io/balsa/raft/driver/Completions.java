@@ -30,7 +30,7 @@ final class Completions {
     }
   }
 
-  /** Runs all completions in one turn. With a turn for each, they would all wait for tasks of the other groups. */
+  /** Runs all waiting completions in one task. With a task for each, every completion would queue behind the other groups. */
   private void runAll() {
     do {
       waiting.remove().run();

@@ -22,12 +22,15 @@ import org.jspecify.annotations.Nullable;
  * append as if it were lost, and the leader's next attempt is complete.
  */
 final class EchoFilter {
-  /** The size of a reference on the wire. */
+  /** The size on the wire of the reference that replaces a command in an abridged append. */
   private static final int REFERENCE_BYTES = 18;
 
   private record Origin(NodeId sender, long proposalId) {}
 
-  /** By identity, because an entry shares its payload with the request. Null instead of empty, since most groups are idle. */
+  /**
+   * The sender and proposal id of each forwarded command. Keyed by identity, because an entry shares its payload with the
+   * request. Null instead of empty, since most groups are idle.
+   */
   private @Nullable IdentityHashMap<Bytes, Origin> origins;
 
   /** Remembers the commands of a request until {@link #clear}. */
@@ -48,7 +51,7 @@ final class EchoFilter {
     origins = null;
   }
 
-  /** Returns the append itself if it has no command of the receiver. */
+  /** Replaces the commands that the receiver has forwarded with references. Returns the append itself if there are none. */
   synchronized Message abridge(NodeId to, AppendRequest append) {
     if (origins == null) {
       return append;
@@ -66,7 +69,10 @@ final class EchoFilter {
     return references.isEmpty() ? append : new AbridgedAppend(with(append, entries), references);
   }
 
-  /** Returns the complete append; empty if a proposal has ended meanwhile, or its id is from an earlier run of this node. */
+  /**
+   * Puts this follower's commands back into an abridged append. Returns empty if a command is unavailable, because its proposal
+   * has ended meanwhile or is from an earlier run of this node.
+   */
   static Optional<AppendRequest> complete(AbridgedAppend abridged, ProposalTable<?> proposals) {
     List<Entry> entries = new ArrayList<>(abridged.append().entries());
     for (Reference reference : abridged.references()) {

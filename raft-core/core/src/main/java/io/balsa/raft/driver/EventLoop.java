@@ -141,7 +141,10 @@ final class EventLoop {
     }
   }
 
-  /** Leaves a timer that is too early unchanged, because most iterations postpone the deadline. */
+  /**
+   * Sets the timer to the next deadline, unless it already fires earlier. Most iterations postpone the deadline, and so needn't
+   * reschedule the timer.
+   */
   private void setTimer() {
     if (hasTimerExpired) {
       hasTimerExpired = false;

@@ -129,7 +129,7 @@ final class GroupApplier<R> {
 
   /** A state that was captured for a transfer. */
   record Captured(SnapshotMeta meta, Snapshot snapshot) {
-    /** Only logs a failure, which affects no state. */
+    /** Releases the captured state. A failure is only logged, because it doesn't affect the state machine. */
     void close() {
       try {
         snapshot.close();
@@ -209,7 +209,7 @@ final class GroupApplier<R> {
     }
   }
 
-  /** Thread-safe. */
+  /** Removes the expired reads from the queue of the apply thread. Thread-safe. */
   void releaseExpiredReads() {
     queuedReads.releaseExpired();
   }
@@ -274,8 +274,8 @@ final class GroupApplier<R> {
   }
 
   /**
-   * Runs the work, unless an earlier task has merged it into its own. Leaves later work to later tasks: under overload, the queue
-   * is never empty, and reads and snapshots would never get their turn.
+   * Applies a range or installs a snapshot, unless an earlier task has already handled it in a merged range. Doesn't drain the
+   * queue: under overload, the queue is never empty, and reads and snapshots would starve.
    */
   private void run(Work work) {
     if (!isWaitingForSpace && work.equals(queue.peek())) {
@@ -396,7 +396,10 @@ final class GroupApplier<R> {
         new CommandResults<>(commands.size(), applyQueue::nextStep, () -> onStep(batch)));
   }
 
-  /** Reports a step of a long command. Attempts that a full disk ends don't prolong its proposal. */
+  /**
+   * Reports that a long command has made progress, which extends the timeout of its proposal. Retries on a full disk don't extend
+   * it.
+   */
   private void onStep(List<Entry> batch) {
     applyQueue.nextStep();
     if (!retry.isFailing()) {
@@ -567,7 +570,10 @@ final class GroupApplier<R> {
     }
   }
 
-  /** Also releases the reads that have timed out, because a node can wait for a leader indefinitely. */
+  /**
+   * Queues a local read until the state is recent enough. Also releases the queued reads that have timed out, because a node can
+   * wait for a leader indefinitely.
+   */
   private void deferLocalRead(PendingRead<?> read) {
     while (!deferredLocalReads.isEmpty() && deferredLocalReads.element().isFinished()) {
       deferredLocalReads.remove().release();

@@ -181,7 +181,10 @@ public final class GroupDriver<R> {
     return read.future();
   }
 
-  /** The event loop expires reads and forgets finished ones. Local reads bypass it, and an idle group has no other events. */
+  /**
+   * Schedules a wake-up of the event loop, which expires reads and removes finished ones. Local reads bypass the event loop, so
+   * it wouldn't run otherwise in an idle group.
+   */
   private void scheduleExpiry() {
     if (!isExpiryScheduled.get() && isExpiryScheduled.compareAndSet(false, true)) {
       Runnable expire =
@@ -374,7 +377,7 @@ public final class GroupDriver<R> {
     closingTasks.addFirst(task);
   }
 
-  /** Announces that the application has requested the removal of this node, or handles it. */
+  /** Records that the application expects this node's removal: it has requested the removal, or has a handler for it. */
   public void expectRemoval() {
     publishedStatus.expectRemoval();
   }

@@ -292,7 +292,10 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     }
   }
 
-  /** Ordinary proposals get half of the backlog, so that all nodes still have room for urgent ones. */
+  /**
+   * Returns whether ordinary proposals must be rejected because of a backlog. They may use only half of the limits for unapplied
+   * entries, so that all nodes still have room for urgent proposals.
+   */
   private boolean refusesProposals() {
     return context.host().memory().isLogBacklogFull()
         || core.unappliedBytes() > applier.compaction().bytesMax() / 2
@@ -341,7 +344,10 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     }
   }
 
-  /** A message can reveal that this replica was rolled back, or has another history. The host's other groups may still be intact. */
+  /**
+   * Passes a message to the core. If the message reveals that this replica's disk was rolled back or has another history, stops
+   * only this group, because the host's other groups may be intact.
+   */
   private void stepUnlessDamaged(Input.Received message, long now) {
     try {
       if (!isDamaged) {
@@ -353,7 +359,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     }
   }
 
-  /** Thread-safe. */
+  /** Returns the text for {@link io.balsa.raft.RaftNode#problem}. Thread-safe. */
   Optional<String> problem() {
     return problem;
   }
@@ -431,7 +437,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     }
   }
 
-  /** Thread-safe. */
+  /** Returns the progress of this group's incoming and outgoing snapshots. Thread-safe. */
   List<Snapshot.Transfer> snapshotTransfers() {
     List<Snapshot.Transfer> all = new ArrayList<>();
     snapshotReceiver.addStatus(all);
@@ -439,7 +445,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     return List.copyOf(all);
   }
 
-  /** Thread-safe. */
+  /** Returns the work that makes no progress on this node, if any. Thread-safe. */
   Optional<Stall> stall() {
     return progress.stall();
   }
@@ -487,8 +493,8 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     CoreStatus before = publishedStatus.current();
     CoreStatus status = core.status();
     context.host().observer().onReady(group(), status, ready);
-    // Both come first: messages may go to a new member, and a caller whose request completes must
-    // see a status that includes the request.
+    // Updates the peers and the status before the effects are carried out: messages may go to a new
+    // member, and a caller whose request completes must see a status that includes the request.
     updatePeers(status);
     publishedStatus.publish(status, now);
     context.host().peers().pingVoters(status, now, outbox);
@@ -534,13 +540,15 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     if (membership != knownToTransport) {
       peers.add(group(), knownToTransport, membership);
       kindCheck.onMembership(membership);
-      // This stops the applier before it receives the entries or the snapshot of this iteration.
+      // Stops the group if its version is too new for the state machine. This happens before the
+      // applier receives the entries or the snapshot of this iteration.
       VersionGate.tooOld(group(), context.stateMachine(), membership)
           .ifPresent(e -> context.failStop().fail(String.valueOf(e.getMessage()), e));
       knownToTransport = membership;
       mayHaveFormerPeers = true;
     }
-    // Until the removal of a member is committed, the group may still need its vote.
+    // Releases removed peers only once their removal is committed. Until then, the group may still
+    // need their votes.
     if (mayHaveFormerPeers && status.membership().id().index() <= status.commitIndex()) {
       peers.releaseFormer(group(), membership);
       mayHaveFormerPeers = false;

@@ -80,7 +80,7 @@ final class GroupExecutors {
     return true;
   }
 
-  /** Runs a step of a counted task on the current thread, for which {@link #isBusyOnCurrentThread} holds meanwhile. */
+  /** Runs one step of a task on the current thread. During the step, {@link #isBusyOnCurrentThread} returns true. */
   void runAsBusy(Runnable step) {
     busyThreads.add(Thread.currentThread());
     try {

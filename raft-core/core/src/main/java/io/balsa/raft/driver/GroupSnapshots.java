@@ -55,7 +55,10 @@ final class GroupSnapshots {
 
   record Opened(SnapshotMeta meta, InputStream content) {}
 
-  /** Opens the latest snapshot if it covers the index. In two steps, a newer snapshot could delete it in between. */
+  /**
+   * Opens the latest snapshot if it covers the index. The check and the opening share one lock, so that a newer snapshot can't
+   * replace the snapshot in between.
+   */
   synchronized Optional<Opened> openCovering(long index) {
     return latest().filter(meta -> meta.index() >= index).map(meta -> new Opened(meta, open(meta)));
   }

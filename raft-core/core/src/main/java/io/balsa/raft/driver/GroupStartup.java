@@ -65,8 +65,8 @@ final class GroupStartup<R> {
   }
 
   /**
-   * Lets a new group begin with this node's version at most. The initial voters may disagree about this limit: only that of the
-   * leader counts, and no version is finalized before all members have reported it.
+   * Sets this node's version as the upper limit for a new group's first version. The initial voters may set different limits,
+   * which is safe: only the leader's limit counts, and no version is finalized before all members have reported it.
    */
   private Membership asNewGroup(Membership initial) {
     return stateMachine.version() > 0 && initial.versions().equals(Versions.NONE)
@@ -181,7 +181,9 @@ final class GroupStartup<R> {
             new LogCompaction(context, lastSnapshotIndex(recovery), measureLog(core, recovery)),
             () -> publishedStatus.current().firstIndex(),
             recovery.appliedMeta(host.logStore(), group, lineage));
-    // A node applies only entries that are durable in its own log.
+    // Makes local reads wait for all entries that an earlier run may have applied. A node applies
+    // only entries that are durable in its own log, so the end of the log, or of a lost log, is an
+    // upper bound.
     applier.raiseLocalReadFloor(recovery.lastEntry());
     applier.raiseLocalReadFloor(log.hardState().lostThrough());
     SnapshotSender sender = new SnapshotSender(context, applier, firstTransferId);

@@ -61,7 +61,7 @@ public final class HostAdmission {
   private Optional<Input.Identified> reported = Optional.empty();
   private RaftRuntime.Timer ticks = () -> {};
 
-  /** The hosts of a requested bootstrap whose ballot isn't durable yet. */
+  /** The first hosts of a bootstrap that the application has requested, until the request is stored durably. */
   private Optional<SortedSet<NodeId>> requested = Optional.empty();
 
   HostAdmission(HostContext host, Consumer<Input.Identified> listener) {
@@ -99,7 +99,10 @@ public final class HostAdmission {
     publish();
   }
 
-  /** A log that has data before its first start was restored. It bootstraps a new cluster with the other restored voters. */
+  /**
+   * Creates the identity of a directory at its first start. If the log already has data, it was restored, and this host begins to
+   * bootstrap a new cluster with the other restored voters.
+   */
   private DirectoryState firstState() {
     CRC32C origin = new CRC32C();
     SortedSet<NodeId> voters = new TreeSet<>();
@@ -119,8 +122,8 @@ public final class HostAdmission {
   }
 
   /**
-   * Describes what all logs of one restore share. The logs of another Raft implementation have no such entry: they can begin and
-   * end anywhere in their common history.
+   * Returns a text that is equal for all logs of one restore: the id and the voters of the base's membership entry. Empty for
+   * logs from another Raft implementation, which have no such entry, and can begin and end anywhere in their common history.
    */
   private static String describe(MembershipEntry first) {
     return first.id().equals(EntryId.ZERO) ? "" : first.id() + " " + first.membership().voters();
@@ -210,7 +213,7 @@ public final class HostAdmission {
     }
   }
 
-  /** Takes the next step of the bootstrap, and tells the other hosts. Returns whether there was one. */
+  /** Takes the next step of the bootstrap, and tells the other hosts. Returns whether this host's state has changed. */
   private boolean advance() {
     if (state.isDecided()) {
       return false;
@@ -243,7 +246,7 @@ public final class HostAdmission {
     }
   }
 
-  /** Sends this host's state to the other first hosts, now and repeatedly until it is decided. */
+  /** Sends this host's state to the other first hosts, now and repeatedly until this host belongs to a cluster. */
   private void introduce() {
     state.hosts().stream().filter(peer -> !peer.equals(host.self())).forEach(this::introduceTo);
     ticks.cancel();
@@ -256,7 +259,10 @@ public final class HostAdmission {
     host.peerSender().send(peer, GroupId.HOST, new Introduction(DirectoryStateCodec.encode(state)));
   }
 
-  /** The groups must know the founders before they receive the first message. */
+  /**
+   * Passes this host's identity to the sender of messages and to the groups. Sets {@code cluster}, which admits messages, only
+   * afterwards, because the groups must know the cluster's founders before their first message.
+   */
   private void publish() {
     secret = state.cluster().map(Cluster::secret).orElse(Bytes.EMPTY);
     host.peerSender().setIdentity(state.identity());
@@ -286,7 +292,7 @@ public final class HostAdmission {
     }
   }
 
-  /** The future completes when the last write has ended. */
+  /** Stops the bootstrap. The future completes when the last write of the identity has ended. */
   CompletableFuture<Void> stop(NodeStoppedException reason) {
     joined.completeExceptionally(reason);
     return lane.shutdown();

@@ -93,7 +93,7 @@ public final class HostDriver implements AutoCloseable {
   /** Whether the host exists only for one group, and therefore stops if this group fails. */
   private volatile boolean isForOneGroup;
 
-  /** Completes the futures of a stopping host. Callbacks of these futures may call {@link #close} again. */
+  /** The thread that completes the pending futures while the host stops. Their callbacks may call {@link #close} again. */
   private volatile @Nullable Thread stopping;
 
   private HostDriver(
@@ -108,7 +108,8 @@ public final class HostDriver implements AutoCloseable {
     this.log = transport.names().log(HostDriver.class);
     this.stopLane = runtime.lane("balsa-stop");
     this.failureHandlers = runtime.pool("balsa-failure-" + self, Integer.MAX_VALUE);
-    // The runtime keeps the JVM alive until the handlers have chosen the exit status.
+    // Releases the runtime only after the failure handlers have run. It keeps the JVM alive until
+    // they have chosen the exit status.
     var unused = terminated.thenCompose(done -> failureHandlers.shutdown()).thenRun(onEnd);
     Lane timers = runtime.lane("balsa-watchdog");
     this.transport = transport;
@@ -263,7 +264,10 @@ public final class HostDriver implements AutoCloseable {
             });
   }
 
-  /** Uses the stores for a group that isn't open, after other calls for this group. A stopping host waits for the call before it closes them. */
+  /**
+   * Runs a call that uses the stores for a group that isn't open. Calls for the same group run one at a time. A stopping host
+   * waits for the call before it closes the stores.
+   */
   private <T> T whileClosed(GroupId group, Supplier<T> call) {
     if (group.equals(GroupId.HOST)) {
       throw new IllegalArgumentException(group + " is reserved for messages between hosts");
@@ -577,7 +581,7 @@ public final class HostDriver implements AutoCloseable {
     public List<GroupMessage> messagesToStranger(NodeId node) {
       List<GroupMessage> messages = new ArrayList<>();
       groups.values().forEach(group -> group.exclusionOf(node).ifPresent(messages::add));
-      // The transport may send only the first of them each time.
+      // Starts at a random group, because the transport may send only the beginning of the list.
       Collections.rotate(messages, context.runtime().random().nextInt());
       return messages;
     }

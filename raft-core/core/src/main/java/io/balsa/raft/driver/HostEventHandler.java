@@ -172,7 +172,10 @@ final class HostEventHandler implements EventLoop.Handler {
     }
   }
 
-  /** A restart also wakes leaders that still have a quorum: if the peer has lost its disk, it doesn't know whom to ask. */
+  /**
+   * Records a peer's heartbeat. If the peer has restarted, wakes all quiescent groups that monitor it. That includes leaders that
+   * still have a quorum, because a peer that has lost its disk doesn't know which nodes to contact.
+   */
   private void onHostHeartbeat(NodeId from, HostHeartbeat heartbeat) {
     if (failureDetector.onHeartbeat(from, heartbeat, now)) {
       for (GroupEventHandler<?> group : groups.values()) {

@@ -29,7 +29,10 @@ final class HostPeers {
     return roundTrips;
   }
 
-  /** Sends the pings that are due between the voters of an active group. Two voters are always equally far from their quorum. */
+  /**
+   * Sends the due pings, which measure round trips, to the other voters of an active group. Skips groups of at most two voters,
+   * in which the choice of the leader doesn't change the distance to a quorum.
+   */
   void pingVoters(CoreStatus group, long now, OutboundBatch outbox) {
     Set<NodeId> voters = group.membership().membership().voters();
     if (group.quiescent()

@@ -58,7 +58,10 @@ final class LocalChunks implements AutoCloseable {
     }
   }
 
-  /** Both sides compute this for all of their data. Unlike SHA-256, CRCs are fast without the optimizing compiler. */
+  /**
+   * Returns a chunk's CRC-32C and CRC-32 as one number. The sender and the receiver compute it for all of their data, so it uses
+   * CRCs, which unlike SHA-256 are fast without the optimizing compiler.
+   */
   static long fingerprint(Bytes chunk) {
     CRC32C high = new CRC32C();
     CRC32 low = new CRC32();
@@ -118,7 +121,7 @@ final class LocalChunks implements AutoCloseable {
     cursors.forEach(Cursor::close);
   }
 
-  /** Reads a source, and reopens it only to go back. */
+  /** Reads chunks from a source through one stream. Reopens the stream only to seek backwards. */
   private static final class Cursor {
     private final Source source;
     private @Nullable InputStream stream;

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 final class LogCompaction {
   private static final Logger log = LoggerFactory.getLogger(LogCompaction.class);
 
-  /** The precision with which the log is cut, as a part of its limit. */
+  /** The log's size is recorded this many times per {@code bytesMax}, which sets the precision of a compaction by size. */
   private static final int MARKS = 64;
 
   private final GroupId group;
@@ -58,14 +58,14 @@ final class LogCompaction {
   /** See {@link io.balsa.raft.model.RaftConfig.Builder#logBytesMax}. */
   private volatile long bytesMax;
 
-  /** Changed only on the apply thread. */
+  /** The size of the applied entries in the log. Changed only on the apply thread. */
   private volatile AppliedBytes applied;
 
   /** The last entry of the latest snapshot or flush that has completed since the start. */
   private volatile long durableIndex;
 
-  // The last entries that the next compaction removes for bytesMax: normally, and while a follower
-  // recovers.
+  // The indexes through which the next compaction removes entries to enforce the log's limits:
+  // excessThrough normally, and requiredThrough even while a follower recovers from a snapshot.
   private volatile long excessThrough;
   private volatile long requiredThrough;
 
@@ -89,17 +89,20 @@ final class LogCompaction {
     applied.add(entry, bytesMax / MARKS);
   }
 
-  /** Thread-safe. */
+  /** Returns the current limit for the size of the log. Thread-safe. */
   long bytesMax() {
     return bytesMax;
   }
 
-  /** Thread-safe. */
+  /** Replaces the limit for the size of the log. Thread-safe. */
   void setBytesMax(long bytes) {
     bytesMax = bytes;
   }
 
-  /** Removes the excess entries that need no new snapshot or flush, for which a full disk has no room. Thread-safe. */
+  /**
+   * Shortens the log to half of its size limit, as far as the last snapshot or flush allows. Takes no new snapshot, so it also
+   * works on a full disk. Thread-safe.
+   */
   void removeDurableExcess() {
     remove(applied.indexKeeping(bytesMax / 2));
   }

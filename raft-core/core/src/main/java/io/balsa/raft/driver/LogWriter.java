@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 final class LogWriter {
   private static final Duration FILE_CHECK_INTERVAL = Duration.ofSeconds(5);
 
-  /** Bounded by {@link HostMemory#isLogBacklogFull}. */
+  /** The items that wait to be written. Bounded by {@link HostMemory#isLogBacklogFull}. */
   private final Queue<Item> waiting = new ConcurrentLinkedQueue<>();
 
   /** Whether a step is submitted, is running, or waits for disk space. */
@@ -96,7 +96,10 @@ final class LogWriter {
     this.failStop = failStop;
   }
 
-  /** Lets even an idle host notice that its log has vanished. Called once, after the recovery. */
+  /**
+   * Starts to check the log's files periodically, so that even an idle host notices their deletion. Called once, after the
+   * recovery.
+   */
   void startFileChecks() {
     lane.repeat(FILE_CHECK_INTERVAL, () -> run(store::checkFiles));
   }
@@ -181,7 +184,8 @@ final class LogWriter {
       }
       Failpoints.at(RaftFailpoint.LOG_AFTER_WRITE);
     }
-    // A task of its own, because virtual time passes only between tasks.
+    // Measures the write's duration in a separate task, because simulated time passes only between
+    // tasks.
     lane.execute(() -> run(() -> onDurable(runtime.nanoTime() - startedAt)));
   }
 
@@ -197,7 +201,10 @@ final class LogWriter {
     finish();
   }
 
-  /** Can be repeated, because only the last item can contain a compaction. */
+  /**
+   * Runs the compaction of the current write, if any, and completes the items' futures. A retry after a full disk is safe,
+   * because only the last item can contain a compaction.
+   */
   private void finish() {
     for (Item item : items) {
       if (item.compact().isPresent()) {

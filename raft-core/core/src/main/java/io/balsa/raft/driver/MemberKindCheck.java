@@ -31,7 +31,10 @@ final class MemberKindCheck {
     }
   }
 
-  /** A witness ignores commands, so its log may never reach the membership that shows the mistake. */
+  /**
+   * Reports the mismatch if this witness receives commands, which only data members get. A witness ignores commands, so its log
+   * may never reach the membership that lists it as a data member.
+   */
   void onMessage(Message message) {
     if (context.isWitness()
         && message instanceof AppendRequest request

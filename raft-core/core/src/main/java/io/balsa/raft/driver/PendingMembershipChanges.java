@@ -44,7 +44,7 @@ final class PendingMembershipChanges {
     }
   }
 
-  /** Enough for a joint configuration, its end, and an automatic promotion. */
+  /** The number of applied membership entries to remember: enough for a joint configuration, its end, and an automatic promotion. */
   private static final int RECENT_MAX = 4;
 
   private final long timeoutNanos;
@@ -120,7 +120,10 @@ final class PendingMembershipChanges {
     return true;
   }
 
-  /** Returns whether an accepted change is complete whose first entry has already been applied. */
+  /**
+   * Handles a change whose first entry was applied before the leader's acceptance arrived. Returns whether the change has
+   * completed.
+   */
   private boolean completeLate(Pending pending, Consumer<Runnable> callbacks) {
     if (recent.stream().noneMatch(entry -> entry.id().equals(pending.entry))) {
       callbacks.accept(pending.listener::onUnknown);
@@ -143,7 +146,8 @@ final class PendingMembershipChanges {
 
   /** Processes the next applied entries, in log order. Called only on the apply thread. */
   void onApplied(List<Entry> entries) {
-    // First, so that a concurrent decision finds the entries here, or is found below.
+    // Records the entries first. A concurrent decision then either finds them in `recent`, or is
+    // seen by the loop below.
     remember(entries);
     completeIf(
         (pending, callbacks) -> {

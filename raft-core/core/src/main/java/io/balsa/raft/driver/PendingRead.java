@@ -17,7 +17,7 @@ final class PendingRead<T> {
   private final @Nullable Executor executor;
   private final AtomicBoolean finished = new AtomicBoolean();
 
-  /** One for the unfinished read, and one while the read is in a queue of the apply thread. */
+  /** The reference count: one until the read is finished, and one more while it is in a queue of the apply thread. */
   private final AtomicInteger holds = new AtomicInteger(1);
 
   private final Runnable onReleased;
@@ -63,12 +63,12 @@ final class PendingRead<T> {
     return finished.get();
   }
 
-  /** Call this method before adding the read to a queue. Returns false if the read is already released. */
+  /** Increments the reference count before the read is added to a queue. Returns false if the read is already released. */
   boolean tryHold() {
     return holds.getAndUpdate(count -> count == 0 ? 0 : count + 1) > 0;
   }
 
-  /** Call this method after removing the read from the queue. */
+  /** Decrements the reference count. Call this method after removing the read from the queue. */
   void release() {
     if (holds.decrementAndGet() == 0) {
       onReleased.run();

@@ -52,12 +52,12 @@ final class ProgressMonitor {
     this.sampledAt = context.host().now();
   }
 
-  /** Thread-safe. */
+  /** Returns the work that makes no progress on this node, if any. Thread-safe. */
   Optional<Stall> stall() {
     return stall;
   }
 
-  /** Thread-safe. */
+  /** Returns whether the log or the state machine waits for disk space. Thread-safe. */
   boolean isDiskFull() {
     return applier.isDiskFull() || context.host().writer().isDiskFull();
   }
@@ -76,10 +76,12 @@ final class ProgressMonitor {
     if (now - sampledAt < config.heartbeatIntervalNanos()) {
       return;
     }
-    // A longer gap means that the whole process was suspended, which says nothing about the work.
+    // Counts at most two heartbeat intervals. A longer gap means that the whole process was
+    // suspended, and not that the work has stalled.
     long elapsedNanos = Math.min(now - sampledAt, 2 * config.heartbeatIntervalNanos());
     sampledAt = now;
-    // Read before the position, which changes before a long step ends.
+    // Reads the kind of the step before the queue's position, because the position changes before a
+    // long step ends.
     Kind onApplyThread = context.applyQueue().isInLongStep() ? Kind.SNAPSHOT : Kind.APPLY;
     logReads.update(context.executors().logReads().position(), elapsedNanos);
     applying.update(

@@ -60,7 +60,7 @@ final class ProposalTable<R> {
 
   private @Nullable NodeStoppedException stopped;
 
-  // Written by the apply thread, without the lock: see onApplying.
+  // The progress of a long batch; see onApplying. Written by the apply thread, without the lock.
   private final AtomicLong applyingIndex = new AtomicLong();
   private final AtomicLong applySteps = new AtomicLong();
 

@@ -68,7 +68,7 @@ final class PublishedStatus {
     }
   }
 
-  /** Announces that the application has requested the removal of this node, or handles it. Thread-safe. */
+  /** Records that the application expects this node's removal: it has requested the removal, or has a handler for it. Thread-safe. */
   void expectRemoval() {
     log.expectRemoval();
   }

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Queue;
 
 /**
- * The granted reads that wait for the apply thread. They share one task, so that expired reads can leave during a long
- * command. Otherwise, they would use up the limit of open reads. Thread-safe.
+ * The granted reads that wait for the apply thread. They are queued here instead of as separate tasks, so that expired reads can
+ * be removed while a long command blocks that thread. Otherwise, they would use up the limit of open reads. Thread-safe.
  */
 final class QueuedReads {
   private final ApplyQueue applyQueue;
@@ -27,7 +27,7 @@ final class QueuedReads {
     }
   }
 
-  /** @param receiver takes over the reads and their holds, on the apply thread */
+  /** @param receiver receives the reads on the apply thread, and must {@linkplain PendingRead#release release} them */
   QueuedReads(ApplyQueue applyQueue, ReadTable.Applied receiver) {
     this.applyQueue = applyQueue;
     this.receiver = receiver;

@@ -73,7 +73,10 @@ final class SnapshotDownload {
     var unused = ownState.thenRun(() -> queue.add(() -> indexNext(onIndexed)));
   }
 
-  /** Called on any thread. Only the first call counts. */
+  /**
+   * Receives the capture of this node's state, or null if there is none. Only the first call counts; a later capture is closed.
+   * Called on any thread.
+   */
   private void onCaptured(@Nullable Captured captured) {
     if (!ownState.complete(Optional.ofNullable(captured)) && captured != null) {
       captured.close();
@@ -91,7 +94,8 @@ final class SnapshotDownload {
     }
     try {
       if (local.indexNext()) {
-        // Through the pool's queue, so that a large state doesn't delay other groups' log reads.
+        // Indexes the next chunk in a new task of the pool, so that a large state doesn't delay
+        // other groups' log reads.
         context.executors().read(() -> queue.add(() -> indexNext(onIndexed)));
       } else {
         onIndexed.accept(local.fingerprints());

@@ -93,7 +93,8 @@ final class SnapshotReceiver {
     if (request.term() <= coreTerm && nowNanos >= pausedUntil) {
       Incoming incoming = transferFor(from, request, coreTerm);
       if (incoming != null) {
-        // A former leader that gets no responses repeats its chunks, while the new one waits.
+        // Repeated chunks from a former leader don't keep its transfer alive. If that node gets no
+        // responses, it keeps resending, and would block the new leader's transfer.
         if (request.term() == coreTerm || request.offset() == incoming.acceptedOffset) {
           incoming.lastChunkAt = nowNanos;
         }
@@ -219,14 +220,20 @@ final class SnapshotReceiver {
     }
   }
 
-  /** A chunk must begin within the largest window, because the share may just have shrunk. A new transfer waits while the disk is busy with the chunks of earlier ones. */
+  /**
+   * Returns whether there is memory for the chunk. Checks against the host's whole window, because this transfer's share of it
+   * may just have shrunk. The first chunk of a transfer is refused while the write queue is full of earlier transfers' chunks.
+   */
   private boolean hasRoom(Incoming incoming, InstallSnapshotRequest request) {
     return request.offset() == 0
         ? !writes.isFull()
         : request.offset() - incoming.writtenOffset < host.config().inflightBytesMax();
   }
 
-  /** Only the last chunk can be empty, and the second chunk follows the acknowledgement of the first. */
+  /**
+   * Returns whether the chunk follows the protocol: only the last chunk may be empty, and no further chunk may arrive before the
+   * first one is written.
+   */
   private static boolean isExpected(Incoming incoming, InstallSnapshotRequest request) {
     return (request.last() || request.endOffset() > request.offset())
         && (request.offset() == 0 || incoming.writtenOffset > 0);

@@ -240,7 +240,8 @@ final class SnapshotSender {
             peer,
             failure);
       } else if (failure instanceof StorageException && capture == null) {
-        // Damage concerns one group's file, but an I/O error concerns the store.
+        // A corrupt snapshot stops only its group. An I/O error affects the whole store, and stops
+        // the host.
         FatalErrorHandler scope =
             failure instanceof DataCorruptionException ? context.failStop() : host.failStop();
         scope.fail(group + ": can't read the stored snapshot", failure);

@@ -145,7 +145,10 @@ final class SnapshotTransfer {
     }
   }
 
-  /** Lets the producer continue, or waits for a response after this number of consecutive timeouts. */
+  /**
+   * Lets the producer continue if the window has room. Otherwise, starts the timer for the peer's response. {@code timeouts} is
+   * the number of consecutive timeouts so far.
+   */
   private void checkWindow(int timeouts) {
     timer.cancel();
     if (window.hasRoom(Math.min(peerWindowBytes, host.transfers().sendWindowBytes()))) {

@@ -7,12 +7,12 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * The chunks of a snapshot that are in flight, and their limit. The limit follows the path by its delay, like TCP Vegas: it grows while
- * acknowledgements take less than twice the shortest time, and shrinks otherwise. So a far link stays full, and a thin link or a slow
- * disk builds no long queue. Not thread-safe.
+ * The congestion window of a snapshot transfer: the chunks in flight, and their limit. As in TCP Vegas, the limit grows while
+ * acknowledgements take less than twice the shortest round trip, and shrinks otherwise. A link with high latency is thus fully
+ * used, and low bandwidth or a slow disk builds no long queue. Not thread-safe.
  */
 final class SnapshotWindow {
-  /** Enough to read, send and write chunks at the same time. */
+  /** The minimum window in chunks, which is enough to read, send and write chunks at the same time. */
   static final int CHUNKS_MIN = 6;
 
   private record Sent(InstallSnapshotRequest request, long at) {}
@@ -21,7 +21,7 @@ final class SnapshotWindow {
   private final long bytesMin;
   private long pathBytes;
 
-  /** The size of the chunks in flight. A digest counts only as itself, because it says nothing about the path. */
+  /** The bytes in flight on the network. If only a chunk's digest was sent, only the digest's size counts. */
   private long wireBytes;
 
   // The offsets of the chunks that were in flight at the last timeout, and haven't been repeated.
@@ -36,7 +36,7 @@ final class SnapshotWindow {
   }
 
   /**
-   * Returns whether another chunk may follow. None follows the first or the last one before its acknowledgement.
+   * Returns whether another chunk may be sent. Always false while the snapshot's first or last chunk is unacknowledged.
    *
    * @param bytesMax the memory that both ends can spare, which one chunk may exceed
    */
@@ -86,13 +86,16 @@ final class SnapshotWindow {
     }
   }
 
-  /** Treats the chunks in flight as lost. There must be one. */
+  /** Treats the chunks in flight as lost. At least one chunk must be in flight. */
   void onTimeout() {
     repeatFrom = 0;
     repeatTo = unacknowledged.getLast().request().offset() + 1;
   }
 
-  /** Returns the lost chunks to send now. Only the oldest are due, because the receiver may have them all, and just wait for its disk. */
+  /**
+   * Returns the chunks to resend after a timeout. Resends only the oldest few at a time, because the receiver may have all
+   * chunks, and merely be waiting for its disk.
+   */
   List<InstallSnapshotRequest> takeRepeats() {
     List<InstallSnapshotRequest> due =
         unacknowledged.stream()

@@ -58,7 +58,7 @@ final class StatusListeners {
   private final class Subscription {
     final Consumer<CoreStatus> listener;
 
-    /** One task for each pending status. */
+    /** Runs the calls of the listener one at a time. Contains one task for each pending status. */
     private final SerialQueue calls = new SerialQueue(threads, Integer.MAX_VALUE);
 
     private final Deque<CoreStatus> pending = new ArrayDeque<>(1);
@@ -68,14 +68,17 @@ final class StatusListeners {
       this.listener = listener;
     }
 
-    /** Wakes a thread outside the lock, for which that thread would otherwise spin. */
+    /**
+     * Queues a status, and schedules the listener's call. Schedules it outside the lock, or the woken thread would spin on the
+     * lock.
+     */
     void publish(CoreStatus status) {
       if (enqueue(status)) {
         calls.add(this::notifyListener);
       }
     }
 
-    /** Returns whether one more status is pending. */
+    /** Queues a status, and drops the oldest if the queue is full. Returns whether the queue has grown. */
     private synchronized boolean enqueue(CoreStatus status) {
       if (status == newest) { // published while the listener was added
         return false;

@@ -23,7 +23,7 @@ final class StatusLog {
   private final String name;
   private final NodeId self;
 
-  /** Whether the application has requested the removal of this node, or handles it. */
+  /** Whether the application has requested the removal of this node, or has a handler for the removal. */
   private volatile boolean expectsRemoval;
 
   /** The last leader that was logged. Empty after its loss was logged. */

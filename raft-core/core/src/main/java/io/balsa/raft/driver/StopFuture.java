@@ -4,8 +4,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The end of a group, which its observers can't cancel or complete for each other. They share this future, because a copy
- * for each call would stay in memory until the group stops. Thread-safe.
+ * The future that completes when a group has stopped. All callers share it, so it ignores their attempts to cancel or complete
+ * it. A copy for each caller would stay in memory until the group stops. Thread-safe.
  */
 public final class StopFuture extends NodeFuture<Void> {
   StopFuture(GroupDriver<?> group) {

@@ -61,7 +61,7 @@ public final class StoredGroups {
   }
 
   public SortedSet<GroupId> deleted() {
-    // A direct copy would fail for a set that shrinks meanwhile.
+    // Copies through a list, because TreeSet's constructor fails if the set shrinks concurrently.
     return new TreeSet<>(List.copyOf(deleted));
   }
 
@@ -80,7 +80,8 @@ public final class StoredGroups {
     try {
       deleteSnapshots(group);
     } catch (StorageException e) {
-      // The replica must not return while a power failure could bring its snapshot back.
+      // Stops the host: the replica must not be reopened while a power failure could bring its old
+      // snapshot back.
       host.failStop().fail(group + ": can't delete the snapshots", e);
       throw e;
     }
@@ -137,8 +138,9 @@ public final class StoredGroups {
   }
 
   /**
-   * Ends the wait for the other first hosts. Precedes the new membership: otherwise, a crash could leave a leader that belongs to no
-   * cluster, and that no node can join.
+   * Makes a host that belongs to no cluster yet bootstrap one alone, instead of waiting for the other first hosts. Must run
+   * before the new membership is written: otherwise, a crash could leave a leader that belongs to no cluster, and that no node
+   * can join.
    */
   private static void bootstrapAloneIfUndecided(LogStore log) {
     log.readIdentity()

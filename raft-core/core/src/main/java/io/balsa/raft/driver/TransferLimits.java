@@ -12,11 +12,11 @@ import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
  * Limits the number, the memory and the total rate of a host's outgoing snapshots. Transfers begin in the order of their arrival.
- * One peer gets at most half of the places, so that a new or slow host can't starve the others.
+ * One peer gets at most half of the concurrent transfers, so that a new or slow host can't starve the others.
  * Also divides the memory for incoming snapshots. Thread-safe.
  */
 final class TransferLimits {
-  /** Each running transfer holds a window of chunks, and a capture or an open file. */
+  /** The maximum number of concurrent outgoing transfers. Each holds a window of chunks, and a capture or an open file. */
   private static final int RUNNING_MAX = 8;
 
   private final SnapshotRateLimiter rate;
@@ -32,12 +32,15 @@ final class TransferLimits {
     this.pool = runtime.pool("balsa-transfer", RUNNING_MAX + 1);
   }
 
-  /** Returns each running transfer's share of the bytes in flight. Takes no lock, because the caller holds its transfer's. */
+  /**
+   * Returns each running transfer's share of the bytes in flight. Takes no lock, because the caller already holds the lock of its
+   * transfer.
+   */
   long sendWindowBytes() {
     return inflightBytesMax / Math.max(1, running.size());
   }
 
-  /** Returns the share of each incoming transfer. */
+  /** Returns the number of bytes that each incoming transfer may have in flight. */
   long receiveWindowBytes() {
     return inflightBytesMax / Math.max(1, receiving.size());
   }

@@ -138,7 +138,7 @@ public final class VersionGate<R> {
     Optional.ofNullable(paused.poll()).ifPresent(this::check);
   }
 
-  /** Lets the paused commands fail, because the timers end with the host. */
+  /** Resumes all paused commands when the group stops, so that they fail. Their timers never fire once the host has stopped. */
   private void resumeAll() {
     while (!paused.isEmpty()) {
       resume();

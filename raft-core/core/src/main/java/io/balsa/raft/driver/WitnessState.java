@@ -35,7 +35,7 @@ public final class WitnessState implements DurableStateMachine<Void> {
     return applied;
   }
 
-  /** The log contains commands only if this node was a data member before. */
+  /** Refuses all commands. A witness's log contains commands only if this node was a data member before. */
   @Override
   public void applyAll(List<Entry> commands, EntryId through, Results<Void> results) {
     commands.forEach(command -> results.refuse("a witness applies no commands"));

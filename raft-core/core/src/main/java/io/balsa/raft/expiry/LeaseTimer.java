@@ -19,7 +19,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures how long each lease of a replica has been unchanged, and lets the leader report those that are due. Thread-safe.
+ * Measures how long each lease of a replica has been unchanged, and lets the leader propose a command that reports the leases
+ * that have reached their due age. Thread-safe.
  *
  * @param <S> identifies the state of a lease, and differs after each renewal
  */
@@ -38,7 +39,7 @@ public final class LeaseTimer<S> {
   private static final long TICK_NANOS_MAX = Duration.ofSeconds(1).toNanos();
   private static final int LEASES_PER_REPORT_MAX = 512;
 
-  /** A lease that has had this state for at least this long. */
+  /** States that the lease {@code id} has been in {@code state} for at least {@code nanos}. */
   public record Age<S>(long id, S state, long nanos) {}
 
   private record Watched<S>(long id, S state, long since, long dueAge) {
@@ -60,7 +61,7 @@ public final class LeaseTimer<S> {
   private final TreeMap<Long, Integer> countsByDueAge = new TreeMap<>();
   private @Nullable Replica replica;
 
-  /** The counted nanoseconds. */
+  /** This timer's own clock, in nanoseconds. A pause of the process advances it by two ticks at most. */
   private long now;
 
   private long lastReading;
@@ -70,7 +71,7 @@ public final class LeaseTimer<S> {
   private BooleanSupplier isSuspended = () -> false;
 
   /**
-   * Both functions run concurrently with the state machine.
+   * Creates a timer. Both functions run concurrently with the state machine.
    *
    * @param reporter encodes the command that reports the due leases
    * @param needsReport tells whether the leader must propose a report even if no lease is due
@@ -85,7 +86,7 @@ public final class LeaseTimer<S> {
     isSuspended = condition;
   }
 
-  /** Counts until the node stops. Before this call, no time passes. */
+  /** Starts the timer, which runs until the node stops. Leases don't age before this call. */
   public synchronized void start(RaftNode<?> node) {
     RaftRuntime.Lane lane = node.runtime().lane("balsa-expiry");
     lastReading = node.runtime().nanoTime();
