@@ -75,7 +75,7 @@ final class ApplicationCalls {
           events.requestProgress();
         }
         while (events.poll(Duration.ZERO) != null) {
-          // Only the member's work matters.
+          // Discard the events. The training only needs the member to send them.
         }
       }
     }

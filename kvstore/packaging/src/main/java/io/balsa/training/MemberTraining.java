@@ -33,7 +33,10 @@ final class MemberTraining {
   private static final String WATCH =
       "{\"create_request\":{\"key\":\"YQ==\",\"range_end\":\"Yg==\",\"start_revision\":1,\"prev_kv\":true}}";
 
-  /** Enough for the JVM to compile each method that runs for every second key. Older JVMs record only classes. */
+  /**
+   * The number of keys per application: enough for JDK 25 to compile each method that runs for every second key. Older JVMs
+   * record only classes, and need few keys.
+   */
   private static final int KEYS = Runtime.version().feature() >= 25 ? 100 : 2;
 
   private static final long LEADER_MILLIS = 500;
@@ -59,7 +62,7 @@ final class MemberTraining {
     System.exit(0);
   }
 
-  /** Otherwise, the other threads would keep the process alive after an exception of the calling thread. */
+  /** Halts the process if the calling thread ends with an exception. Otherwise, the other threads would keep it alive. */
   static void haltAfterFailure() {
     Thread.currentThread()
         .setUncaughtExceptionHandler(
@@ -89,7 +92,10 @@ final class MemberTraining {
     }
   }
 
-  /** Writes wait during a transfer, so none of its classes should have to be loaded then. A failed transfer is harmless. */
+  /**
+   * Transfers leadership once, so that the JVM records the classes involved. Writes wait during a real transfer, which therefore
+   * shouldn't have to load classes. A failed transfer is harmless.
+   */
   private static void transferLeadership(List<KvServer> members) {
     members.stream()
         .map(KvServer::node)
@@ -154,7 +160,7 @@ final class MemberTraining {
     flags.add("--election-timeout=2000"); // Prevents timeouts on a busy build machine.
     Flags parsed = Flags.parse(flags, new TreeMap<>());
     ServerConfig config = ServerConfig.of(parsed);
-    // The program logs these at each start.
+    // Run the code for the warnings too, because the real program logs them at each start.
     var unused = List.of(parsed.withoutEffect(), parsed.warnings(), config.warnings());
     return KvServer.start(config);
   }

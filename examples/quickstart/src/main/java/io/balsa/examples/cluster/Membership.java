@@ -18,7 +18,7 @@ final class Membership {
   static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final Duration RETRY_AFTER = Duration.ofMillis(200);
 
-  /** The members' refusal of a change while too few of them have been connected for five seconds. */
+  /** The error with which members refuse a membership change until enough of them have been connected for five seconds. */
   private static final String UNSTABLE = "etcdserver: unhealthy cluster";
 
   private static final List<String> HEADINGS =

@@ -88,7 +88,7 @@ final class UpCommand implements Callable<Integer> {
     }
   }
 
-  /** The members of a stopped cluster keep their names and ports. */
+  /** Refuses a size or base port that differs from the existing cluster's, because its members keep their names and ports. */
   private void requireSame(List<ClusterMember> members) {
     boolean differs =
         (count != null && count != members.size())

@@ -29,7 +29,7 @@ public final class ServiceMain {
     return this;
   }
 
-  /** Adds a command whose client stays until the process is stopped. */
+  /** Adds a command that keeps its client connected after the action, until the process is stopped. */
   public ServiceMain stay(String usage, BiConsumer<RaftClient, List<String>> action) {
     commands.put(usage, action.andThen((client, args) -> client.closing().join()));
     return this;

@@ -46,7 +46,7 @@ class WorkerTest {
       this.context = context;
     }
 
-    /** The number of another key must not hide the job. */
+    /** Adds the job, and then publishes a count of 0 under another key. That event must not hide the job from the workers. */
     @Override
     public long add(String task) {
       long id = super.add(task);
@@ -199,7 +199,7 @@ class WorkerTest {
     assertThat(steps).containsExactly("attempt 1", end, "closed");
   }
 
-  /** Each replica would send the other command. */
+  /** A command must not call a replicated object, because every replica would send that nested call. */
   @Test
   void commandCannotCallReplicatedObjects() {
     simulate(

@@ -23,7 +23,8 @@ class BackupExampleTest {
     try (FakeS3 s3 = new FakeS3()) {
       var builder = RaftServer.builder("n1", dir, "n1=n1").network(new MemoryNetwork());
       var archives = BackupExample.archiveInS3(builder, s3.url("shop"), Bytes.utf8("k".repeat(32)));
-      // On a busy machine, loading the SDK can take longer than the server waits for a listing.
+      // Load the AWS SDK with a first request. On a busy machine, loading it can take longer than
+      // the server waits for a listing.
       assertThat(archives.apply("orders").timelineIds()).isEmpty();
       try (RaftServer server = OrdersExample.host(builder)) {
         server.admin().bootstrap();

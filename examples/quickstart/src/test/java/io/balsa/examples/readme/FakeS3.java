@@ -64,7 +64,8 @@ final class FakeS3 implements AutoCloseable {
 
   private static void respond(HttpExchange call, int status, byte[] body) throws IOException {
     try (call) {
-      // On a reused connection, each body would wait for a delayed acknowledgement.
+      // Close the connection after each response. On a reused one, each body would wait for a
+      // delayed TCP acknowledgement.
       call.getResponseHeaders().set("Connection", "close");
       call.sendResponseHeaders(status, body.length == 0 ? -1 : body.length);
       if (body.length > 0) {

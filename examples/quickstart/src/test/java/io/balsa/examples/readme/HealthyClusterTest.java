@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** Operators must be able to trust that a warning of Balsa is about a problem. */
+/** Checks that a healthy cluster logs no warnings, so that operators can trust each warning to mean a problem. */
 @Timeout(120)
 @Tag("slow")
 class HealthyClusterTest {

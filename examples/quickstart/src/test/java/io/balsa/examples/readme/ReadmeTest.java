@@ -87,7 +87,7 @@ class ReadmeTest {
     assertThat(quoted).isEqualTo(compiled.stripTrailing().stripIndent() + "\n");
   }
 
-  /** Readers without an IDE need the imports. The types of the examples themselves have none. */
+  /** The pages must show the imports of their examples, for readers without an IDE. The examples' own types need none. */
   @ParameterizedTest
   @CsvSource({
     "embedding state-machine, main/java/io/balsa/examples/readme/EmbeddingExample.java",

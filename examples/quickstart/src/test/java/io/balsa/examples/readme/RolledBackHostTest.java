@@ -27,7 +27,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Over TCP, a host returns to the time when it was alone. Neither its directory nor its seeds name the others. */
+/**
+ * Starts a host over TCP from an old copy of its directory, made when it was the only host. Neither that copy nor its seeds name
+ * the hosts that were added later.
+ */
 @Timeout(120)
 @Tag("slow")
 class RolledBackHostTest {

@@ -20,9 +20,9 @@ import java.util.Objects;
 /** The services that the {@code .proto} files declare, and the types of their messages. Stateless. */
 public final class ApiServices {
   /**
-   * The limit for headers that a client announces in its HTTP/2 settings if it changes members by itself after a refusal.
-   * A member that isn't fit to serve then accepts the connection and says why, instead of leaving it unanswered. The mark
-   * is an unusual limit because gRPC lets a client send no setting of its own.
+   * The header size limit that a client announces in its HTTP/2 settings to signal that it fails over to another member after a
+   * refusal. An unfit member then accepts the connection and says why it can't serve, instead of leaving it unanswered. The
+   * signal is an unusual limit because gRPC doesn't let a client send a custom setting.
    */
   public static final int FAILOVER_HEADER_LIMIT = 0xBA15;
 

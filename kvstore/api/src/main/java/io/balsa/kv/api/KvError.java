@@ -96,8 +96,8 @@ public enum KvError {
   WRONG_DOWNGRADE_VERSION_FORMAT(
       Code.INVALID_ARGUMENT, "etcdserver: wrong downgrade target version format"),
   INVALID_DOWNGRADE_VERSION(Code.INVALID_ARGUMENT, "etcdserver: invalid downgrade target version"),
-  // etcd has no standby clusters. Clients retry the first error, so they may connect before the
-  // promotion.
+  // The errors of standby clusters, which etcd doesn't have. Clients retry after STANDBY, so they
+  // may connect before the promotion.
   STANDBY(
       Code.UNAVAILABLE,
       "balsa: this standby cluster accepts no writes until 'balsactl standby promote' promotes it"),

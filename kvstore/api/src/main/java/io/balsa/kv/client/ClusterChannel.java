@@ -71,7 +71,10 @@ final class ClusterChannel extends Channel {
     return retries;
   }
 
-  /** Whether a limit has caused the failure, and this client {@linkplain StoreClientBuilder#waitAtLimits waits} then. */
+  /**
+   * Whether the failure is "too many requests", and this client is set to {@linkplain StoreClientBuilder#waitAtLimits wait and
+   * retry}.
+   */
   boolean waitsAfter(Throwable failure) {
     return onLimit.isPresent() && StoreErrors.is(failure, KvError.TOO_MANY_REQUESTS);
   }
@@ -84,7 +87,7 @@ final class ClusterChannel extends Channel {
     return Objects.requireNonNull(current.get());
   }
 
-  /** Returns the member after one that is unavailable. New calls use it, unless another call has moved on before. */
+  /** Fails over: returns the member after the failed one. New calls use it too, unless another call has already failed over. */
   MemberConnection leave(MemberConnection failed) {
     failed.resetBackoff();
     MemberConnection next = members.get((members.indexOf(failed) + 1) % members.size());

@@ -18,7 +18,7 @@ public final class RangeScan implements Iterator<KeyValue> {
 
   private static final int GROWN_KEYS_MAX = 1000;
 
-  /** A grown page that has met much larger values is refused before it takes memory. */
+  /** The maximum response size for an enlarged page. If the page meets much larger values, gRPC refuses it before it takes memory. */
   private static final int GROWN_BYTES_MAX = 4 * PAGE_BYTES;
 
   private final KVGrpc.KVBlockingStub kv;

@@ -30,8 +30,8 @@ final class RetryingCall<Q, R> extends ClientCall<Q, R> {
       Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
   /**
-   * Lock and Campaign don't belong here: the first member may still delete the key of the broken call, after the repeated
-   * call has acquired the lock with the same key.
+   * The methods that are safe to repeat. Lock and Campaign aren't: the first member may still delete the key of the broken call,
+   * after the repeated call has acquired the lock with the same key.
    */
   private static final Set<String> IDEMPOTENT =
       Set.of(
@@ -43,16 +43,25 @@ final class RetryingCall<Q, R> extends ClientCall<Q, R> {
           "LeaseLeases",
           "MemberList");
 
-  /** A stream that sends more before its first response isn't repeated. */
+  /**
+   * The maximum number of the caller's actions that are kept for a retry. A stream with more before its first response isn't
+   * retried.
+   */
   private static final int STEPS_MAX = 16;
 
-  /** A limit can refuse these calls after they have written their key. */
+  /** The methods that aren't retried after "too many requests", because they may already have written their key. */
   private static final Set<String> QUEUEING = Set.of("Lock", "Campaign");
 
-  /** Doesn't grow, because other clients with the same name compete for the permitted calls. */
+  /**
+   * The pause before a retry after "too many requests". There is no backoff, because other clients with the same name compete for
+   * the permitted calls.
+   */
   private static final long LIMIT_PAUSE_MILLIS = 50;
 
-  /** Only a block refuses a watch, and each attempt costs a login. */
+  /**
+   * The pause before a refused watch is retried. It is long, because only a completely blocked client is refused a watch, and
+   * each attempt costs a login.
+   */
   private static final long WATCH_PAUSE_MILLIS = 1000;
 
   private final ClusterChannel cluster;
@@ -89,7 +98,8 @@ final class RetryingCall<Q, R> extends ClientCall<Q, R> {
 
   private synchronized void start(Attempt attempt) {
     if (isWatch()) {
-      // A member reports an expired token in a response of this stream, which is too late.
+      // Log in again for each watch. A member reports an expired token in a response of the stream,
+      // and a call isn't retried after its first response.
       hasNewToken = attempt.member.discardToken();
     }
     CallCredentials own = options.getCredentials();
@@ -203,7 +213,8 @@ final class RetryingCall<Q, R> extends ClientCall<Q, R> {
       if (pauseMillis == 0) {
         authenticate(applier);
       } else {
-        // The call has started, so a cancellation or a deadline also ends the pause.
+        // Pause before a retry by delaying its credentials. The call has already started, so a
+        // cancellation or a deadline also ends the pause.
         CompletableFuture.delayedExecutor(pauseMillis, TimeUnit.MILLISECONDS)
             .execute(() -> authenticate(applier));
       }

@@ -53,7 +53,10 @@ import java.util.function.Consumer;
  * For everything else in the etcd v3 API, use the blocking stubs such as {@link #kv}, or {@link #channel}.
  */
 public final class StoreClient implements AutoCloseable {
-  /** For a client without a timeout. A member in this process responds earlier, with an error if necessary. */
+  /**
+   * The deadline of a lease renewal if the client has no timeout. A member in this process responds earlier, with an error if
+   * necessary.
+   */
   private static final Duration RENEWAL_TIMEOUT = Duration.ofMinutes(1);
 
   private final ClusterChannel channel;

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 public final class StoreClientBuilder {
   private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(10);
 
-  /** Without pings, a watch would wait forever for a member whose host has failed. */
+  /** The interval of keep-alive pings. Without them, a watch would wait forever for a member whose host has failed. */
   private static final long PING_SECONDS = 10;
 
   private final List<String> endpoints;

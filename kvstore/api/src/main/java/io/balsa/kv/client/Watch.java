@@ -120,7 +120,10 @@ public final class Watch implements AutoCloseable {
     }
   }
 
-  /** A member cancels the stream of a slow reader if it needs the memory. Failures in this process have a cause. */
+  /**
+   * Returns whether the member has cancelled the stream, which it does to a slow reader if it needs the memory. A status that a
+   * failure in this process has produced differs by having a cause.
+   */
   private boolean isCancelledByMember(Status status) {
     return status.getCode() == Status.Code.CANCELLED
         && status.getCause() == null

@@ -61,7 +61,8 @@ final class WatchPosition {
       if (response.getFragment()) {
         return Optional.empty();
       }
-      // The listener waits for the last fragment. Without events, its header reports progress.
+      // Deliver the last fragment even without new events, because the listener waits for it. It
+      // then looks like a progress notification, so give it the last completely delivered revision.
       rest.getHeaderBuilder().setRevision(revision - 1);
     }
     return Optional.of(rest.build());

@@ -21,7 +21,7 @@ public final class WatchQueue implements AutoCloseable {
   /** The encoded size of the queued responses; a larger one is queued alone. Further responses wait in the store. */
   private static final int BYTES_MAX = 512 << 10;
 
-  /** A reader that forwards the queued responses together may manage only so many in a round trip. */
+  /** The maximum number of queued responses. It limits the responses per round trip of a reader that forwards them in batches. */
   private static final int RESPONSES_MAX = 512;
 
   /** An empty element marks the end. */

@@ -78,7 +78,8 @@ public final class BalsaCtl implements Invocation.Source {
     if (System.getProperty(LOG_LEVEL) == null) {
       System.setProperty(LOG_LEVEL, "error");
     }
-    // Loading logback would take longer than some requests.
+    // Let Netty use java.util.logging, because loading logback would take longer than some
+    // requests.
     InternalLoggerFactory.setDefaultFactory(JdkLoggerFactory.INSTANCE);
     // Otherwise, gRPC logs a stack trace for each host name that can't be resolved.
     LOGS.forEach(log -> log.setLevel(Level.SEVERE));
@@ -149,7 +150,10 @@ public final class BalsaCtl implements Invocation.Source {
             });
   }
 
-  /** etcd's tools accept their global options in every command, even --endpoints in one that connects to no member. */
+  /**
+   * Adds the global options that a command lacks, hidden and without effect. etcd's tools accept them in every command, even
+   * --endpoints in one that connects to no member.
+   */
   private static void acceptGlobalOptions(CommandLine command, Program program) {
     CommandSpec spec = command.getCommandSpec();
     Set<String> names =
@@ -198,7 +202,10 @@ public final class BalsaCtl implements Invocation.Source {
     return failureCode(command, exitCode(exception));
   }
 
-  /** The exit codes 1 and 2 of doctor describe the cluster, so its own failures must not use them. */
+  /**
+   * Returns the exit code for a failed command. {@code doctor} has its own, because its codes 1 and 2 describe the cluster's
+   * health.
+   */
   private static int failureCode(CommandLine command, int usual) {
     return command.getCommand() instanceof DoctorCommand ? DoctorCommand.NO_REPORT : usual;
   }

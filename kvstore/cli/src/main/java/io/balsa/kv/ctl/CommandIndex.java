@@ -97,7 +97,7 @@ final class CommandIndex {
   private static final List<String> OF_ETCDUTL =
       List.of("snapshot", "hashkv", "defrag", "migrate", "completion", "version", "help");
 
-  /** The commands that describe all others. */
+  /** The commands that need all other commands to be registered, because they describe them. */
   private static final Set<String> DESCRIPTIONS = Set.of("completion", "help");
 
   private CommandIndex() {}

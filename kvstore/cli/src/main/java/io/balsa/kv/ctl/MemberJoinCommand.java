@@ -139,7 +139,7 @@ final class MemberJoinCommand implements Callable<Integer> {
       print(flag(members, urls));
       return;
     }
-    // The server decides whether a member that has lost its data may be refilled.
+    // Succeed even if the member has lost its data: the server decides whether it may be refilled.
     log("member " + name + " is already in the member list");
     print(flag(current, urls));
   }

@@ -67,7 +67,7 @@ public final class BalsaMain {
       Executors.newSingleThreadScheduledExecutor(
           new ThreadFactoryBuilder().setNameFormat("balsa-housekeeping").setDaemon(true).build());
 
-  /** Unlike an embedded member, the program owns its log. */
+  /** Lets the member change the log level. An embedded member may not, because logging belongs to its application. */
   private static final class ProgramEnvironment implements MemberEnvironment {
     @Override
     public Optional<LogControl> logControl() {

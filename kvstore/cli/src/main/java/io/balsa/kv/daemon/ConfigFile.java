@@ -87,7 +87,7 @@ final class ConfigFile {
   private static final String SENSITIVE =
       ".*(balsa|secur|transport|cert|auth|trust|allow|tls.|.tls|crl|cipher|suites|crypt|cors|white|(ca|key).?file).*";
 
-  /** Unknown keys in old templates, which ask for nothing that trusted-ca-file doesn't do. */
+  /** Unknown keys that old configuration templates contain. {@code trusted-ca-file} already has their intended effect. */
   private static final String IMPLIED_BY_TRUSTED_CA =
       ".*-security[.](ca-file|peer-client-cert-auth)";
 

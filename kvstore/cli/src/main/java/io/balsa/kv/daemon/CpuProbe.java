@@ -6,7 +6,10 @@ import java.util.concurrent.TimeUnit;
 
 /** Detects a lack of CPU time, whether a container's limit or a busy machine causes it. Stateless. */
 final class CpuProbe {
-  /** More than two quotas of a container with a limit of 100m, which gets 10 ms in each period of 100 ms. */
+  /**
+   * The CPU time for which the probe spins. It exceeds two quotas of a container with a CPU limit of 100m, which gets 10 ms in
+   * each period of 100 ms.
+   */
   private static final long WORK_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
   private static final int SLOWDOWN_MAX = 4;

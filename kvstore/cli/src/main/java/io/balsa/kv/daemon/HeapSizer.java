@@ -5,7 +5,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Lets the old generation follow the live data, and the young generation the load (decision 56). Confined to its own thread.
+ * Sizes the old generation by the live data, and the young generation by the load (decision 56). Confined to its own thread.
  *
  * <p>The serial collector resizes the heap only in a full collection, which JDK 25 delays until the heap has reached its maximum.
  * This class therefore decides when to collect.
@@ -39,7 +39,10 @@ final class HeapSizer implements Runnable {
   /** A lack of CPU time postpones a collection that only saves memory by this time. */
   static final Duration STARVED_DELAY = Duration.ofSeconds(20);
 
-  /** The default base of the heap. With larger caches, each collection could take as long as an election timeout. */
+  /**
+   * The default {@linkplain io.balsa.kv.server.config.JvmHeap#baseBytes base} of the heap, and the largest for which this class
+   * is used. With larger caches, each collection could take as long as an election timeout.
+   */
   static final long BASE_BYTES_MAX = 512L << 20;
 
   private static final long LARGE_BYTES = 32 << 20;
@@ -56,14 +59,17 @@ final class HeapSizer implements Runnable {
   private final LongSupplier nanoClock;
   private final BooleanSupplier isStarved;
 
-  /** A new member has to catch up, and its clients reconnect. Enlarging the heap during the start spares them the pause. */
+  /**
+   * Whether the member is under load. Initially true, so that the pause for enlarging the heap falls into the start, before the
+   * member catches up and its clients reconnect.
+   */
   private boolean isBusy = true;
 
   private long youngCollections;
   private int periods;
   private long postponedUntil;
 
-  // The last full collection.
+  // These fields describe the last full collection.
   private boolean wasBusy;
   private long liveBytes = IDLE_BYTES;
   private long collectedAt;
@@ -103,12 +109,18 @@ final class HeapSizer implements Runnable {
     }
   }
 
-  /** Garbage alone must not fill the heap beyond its base, however long collections take. */
+  /**
+   * Returns whether the old generation exceeds both {@link #BASE_BYTES_MAX} and twice the live data. It is then collected,
+   * however long that takes.
+   */
   private boolean hasOutgrownBase() {
     return heap.oldBytes() > Math.max(BASE_BYTES_MAX, 2 * liveBytes);
   }
 
-  /** With a tenth of a processor, even a small heap's collection would outlast the election timeout. */
+  /**
+   * Returns false for a while after the process has lacked CPU time. With a tenth of a processor, even a small heap's collection
+   * would outlast the election timeout.
+   */
   private boolean canAffordPause() {
     long now = nanoClock.getAsLong();
     if (now - postponedUntil >= 0 && isStarved.getAsBoolean()) {

@@ -103,7 +103,10 @@ final class KubernetesApi implements StatefulSetApi {
                 .orElseThrow(() -> new IOException("the ConfigMap " + name + " has no version"))));
   }
 
-  /** The record has neither an owner nor labels, so that no tool deletes it together with the release. */
+  /**
+   * Writes the bootstrap record as a ConfigMap without an owner or labels, so that no tool deletes it together with the Helm
+   * release.
+   */
   @Override
   public void writeRecord(Optional<Recorded> read, long cluster) throws IOException {
     String name = StatefulSetApi.recordName(set);

@@ -19,7 +19,10 @@ record SerialHeap(GarbageCollectorMXBean young, MemoryPoolMXBean old, HotSpotDia
   private static final String FREE_PERCENT_MIN = "MinHeapFreeRatio";
   private static final String FREE_PERCENT_MAX = "MaxHeapFreeRatio";
 
-  /** Returns nothing if the heap is fixed or has a large base, or if the operator has chosen another collector or the share of free space. */
+  /**
+   * Returns this JVM's heap if {@link HeapSizer} should manage it. Empty if its size is fixed, if its base exceeds {@link
+   * HeapSizer#BASE_BYTES_MAX}, or if the operator has chosen another collector or set the share of free space.
+   */
   static Optional<SerialHeap> ofJvm() {
     var young =
         ManagementFactory.getGarbageCollectorMXBeans().stream()

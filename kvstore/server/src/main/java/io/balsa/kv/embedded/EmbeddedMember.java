@@ -69,7 +69,8 @@ public final class EmbeddedMember implements AutoCloseable {
 
   static EmbeddedMember start(List<String> args, MemberEnvironment environment) {
     LibraryCheck.run();
-    // The heap belongs to the application. If the flag is given, too, the last value counts.
+    // Limit the member's memory by default, because the heap belongs to the application. The
+    // caller's own --balsa-memory comes later, and overrides this one.
     List<String> all = new ArrayList<>(List.of("--balsa-memory=" + MEMORY_BYTES_DEFAULT));
     all.addAll(args);
     Flags flags = Flags.parse(all, new TreeMap<>());

@@ -42,7 +42,8 @@ final class LibraryCheck {
                 StatusOr.class,
                 NettyServerBuilder.forPort(0),
                 InProcessServerBuilder.forName("probe")));
-    // Otherwise, gRPC would fail only at its first connection.
+    // Check Netty's version now. With an incompatible one, gRPC would fail only at its first
+    // connection.
     require(
         "io.netty:netty-bom to the version in the POM of io.grpc:grpc-netty",
         () -> MethodHandles.lookup().ensureInitialized(GrpcHttp2ConnectionHandler.class));
@@ -56,7 +57,10 @@ final class LibraryCheck {
     }
   }
 
-  /** Both contain the client, with different types of gRPC in its signatures. */
+  /**
+   * Refuses a class path with both the shaded and the plain jars. Both contain the client, with different gRPC types in its
+   * signatures.
+   */
   private static void refuseShadedBesidePlain() {
     ClassLoader loader = LibraryCheck.class.getClassLoader();
     List<URL> clients =

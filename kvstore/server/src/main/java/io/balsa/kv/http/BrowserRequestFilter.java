@@ -31,7 +31,8 @@ public final class BrowserRequestFilter implements HttpHandler {
   public void handle(HttpExchange exchange) {
     String host = hostOf(exchange);
     boolean isKnown = hosts.isEmpty() || hosts.contains(ANY) || hosts.contains(host);
-    // With TLS, a rebound name fails the browser's check of the certificate.
+    // Check the host name only without TLS. With TLS, DNS rebinding already fails the browser's
+    // check of the certificate.
     if (!isKnown && !exchange.isEncrypted()) {
       exchange.respond(
           HttpReply.text(

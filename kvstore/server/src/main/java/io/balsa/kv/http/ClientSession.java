@@ -11,11 +11,11 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers whether a client's connection has had a call with a user. This grants memory, but no permission (decision 70).
- * Thread-safe.
+ * Remembers whether a client's connection has made an authenticated call. Such a connection may use more memory, but gains no
+ * permission (decision 70). Thread-safe.
  */
 public final class ClientSession {
-  /** For clients that no port has accepted, such as those in this JVM. */
+  /** The session of clients that haven't connected through a port, such as those in this JVM. */
   public static final ClientSession TRUSTED =
       new ClientSession(null, ClientMemory.UNLIMITED, false);
 
@@ -26,7 +26,7 @@ public final class ClientSession {
   private final boolean isSpare;
   private volatile boolean isHeld;
 
-  /** Null once the connection has had a user. */
+  /** Verifies tokens; null once the connection has made an authenticated call. */
   private volatile @Nullable Authenticator auth;
 
   private ClientSession(@Nullable Authenticator auth, ClientMemory memory, boolean isSpare) {
@@ -48,13 +48,13 @@ public final class ClientSession {
     return channel.parent() == null ? TRUSTED : of(channel.parent());
   }
 
-  /** Whether authentication is enabled, but the connection has had no user yet. */
+  /** Whether authentication is enabled, but the connection hasn't made an authenticated call yet. */
   public boolean isAnonymous() {
     Authenticator users = auth;
     return users != null && users.state().enabled();
   }
 
-  /** Whether the connection exceeds the limit of connections. It is only meant for pages, such as probes and metrics. */
+  /** Whether the connection was accepted beyond the connection limit. It then serves only HTTP pages, such as probes and metrics. */
   public boolean isSpare() {
     return isSpare;
   }

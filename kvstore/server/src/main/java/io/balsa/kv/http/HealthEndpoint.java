@@ -40,7 +40,8 @@ public final class HealthEndpoint implements HttpHandler {
   /** Returns the reason why the member is unhealthy; empty if it is healthy. */
   private CompletableFuture<Optional<String>> problem(List<String> excluded, boolean serializable) {
     Optional<String> refusal = member.refusal();
-    // The serializable check is used as a liveness probe, and a restart makes no member fit.
+    // An unfit member fails the serializable check only while it starts. That check is used as a
+    // liveness probe, and a restart wouldn't make the member fit.
     if (refusal.isPresent() && (!serializable || member.isStarting())) {
       return CompletableFuture.completedFuture(refusal);
     }

@@ -83,7 +83,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
   private ByteBuf body = Unpooled.EMPTY_BUFFER;
   private boolean isTooLarge;
 
-  /** Set if the body is too large only because the client has no user. */
+  /** The error for a body that is too large only because the client isn't authenticated; otherwise null. */
   private @Nullable CallStatus refusal;
 
   /** Set while a body is being received that is a stream of requests. */
@@ -241,7 +241,8 @@ public final class HttpConnection extends ChannelDuplexHandler {
 
   private void begin(ChannelHandlerContext ctx, HttpRequest request) {
     if (ClientSession.of(ctx.channel()).isSpare() && !asksForPage(request)) {
-      // Clients move to another member after a closed connection, but not after every status.
+      // A connection beyond the limit serves only pages. Close it instead of sending an error:
+      // clients fail over after a closed connection, but not after every status.
       isClosing = true;
       var unused = ctx.close();
       return;
@@ -317,7 +318,8 @@ public final class HttpConnection extends ChannelDuplexHandler {
   private void onMemory(ChannelHandlerContext ctx) {
     awaitsMemory = false;
     if (!isClosing) {
-      // The client couldn't send while it waited, and the timeout may have expired in the meantime.
+      // Restart the timeout, which may have expired: the client couldn't send while its request
+      // waited for memory.
       startRequestTimeout(ctx);
     }
     receiveQueued(ctx);
@@ -402,7 +404,8 @@ public final class HttpConnection extends ChannelDuplexHandler {
     HttpExchange exchange = new HttpExchange(ctx.channel(), request, content);
     current = exchange;
     stopRequestTimeout();
-    // Probes such as netcat close their half of the connection before they read the page.
+    // Keep a half-closed connection open for GET and HEAD. Probes such as netcat close their output
+    // before they read the page.
     ctx.channel()
         .config()
         .setOption(
@@ -497,7 +500,8 @@ public final class HttpConnection extends ChannelDuplexHandler {
       var unused = ctx.close();
     } else {
       startRequestTimeout(ctx);
-      // A direct call would make the stack grow with each pipelined request.
+      // Continue in a new task. A direct call would make the stack grow with each pipelined
+      // request.
       ctx.executor().execute(() -> receiveQueued(ctx));
     }
   }

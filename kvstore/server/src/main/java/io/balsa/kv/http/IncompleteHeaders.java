@@ -15,7 +15,7 @@ import java.util.Map;
  * them. Must be placed before the decoder of the protocol. Runs on the connection's event loop.
  */
 public final class IncompleteHeaders extends ChannelInboundHandlerAdapter {
-  /** Fewer bytes reserve no memory over HTTP/2, where a frame of any type can be incomplete. */
+  /** The undecoded bytes that an HTTP/2 connection may hold without reserving memory. They may belong to a frame of any type. */
   private static final int HTTP2_UNCOUNTED_BYTES = 32 << 10;
 
   /** What each header counts in addition to its text, for its objects. */
@@ -42,12 +42,18 @@ public final class IncompleteHeaders extends ChannelInboundHandlerAdapter {
     this.bytesMax = bytesMax;
   }
 
-  /** The decoder limits the size, and counts an overhead for each header. */
+  /**
+   * Returns a handler for HTTP/2. It needs no size limit of its own, because the decoder's limit counts an overhead for each
+   * header.
+   */
   public static IncompleteHeaders ofHttp2(MemoryBudget headers) {
     return new IncompleteHeaders(headers, HTTP2_UNCOUNTED_BYTES, Long.MAX_VALUE);
   }
 
-  /** The decoder limits the text of the first line and of the headers, but not their number. */
+  /**
+   * Returns a handler for HTTP/1.1. It has its own size limit, because the decoder limits the text of the first line and of the
+   * headers, but not their number.
+   */
   static IncompleteHeaders ofHttp1(MemoryBudget headers) {
     return new IncompleteHeaders(
         headers, EncodedRequest.UNCOUNTED_BYTES, 2L * HttpConnection.HEADER_BYTES_MAX);

@@ -282,7 +282,7 @@ abstract class JsonCall implements CallTransport {
     return exchangeBytes + (long) RETAINED_COPIES * requestBytes;
   }
 
-  /** The HTTP connection has already reserved their memory. */
+  /** Returns 0, because the HTTP connection has already reserved the memory of the headers. */
   @Override
   public final long headerBytes() {
     return 0;

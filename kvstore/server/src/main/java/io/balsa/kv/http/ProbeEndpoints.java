@@ -57,7 +57,10 @@ public final class ProbeEndpoints {
                 member.stall().filter(ProbeEndpoints::isHung).map(Stall::toString)));
   }
 
-  /** A restart frees no disk space, and would begin a slow snapshot again. */
+  /**
+   * Returns whether a stall should fail the liveness probe. A full disk or a slow snapshot doesn't: a restart frees no disk
+   * space, and would begin the snapshot again.
+   */
   private static boolean isHung(Stall stall) {
     return !stall.isDiskFull()
         && stall.kind() != Stall.Kind.SNAPSHOT

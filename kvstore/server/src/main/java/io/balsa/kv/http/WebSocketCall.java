@@ -84,7 +84,7 @@ final class WebSocketCall extends JsonCall {
     return HttpExchange.completionOf(accepted);
   }
 
-  /** The call ends with the connection. */
+  /** Sends the response and closes the WebSocket. The call is released when the connection has closed. */
   @Override
   void respond(ByteBuf json) {
     var unused = writeMessage(json);

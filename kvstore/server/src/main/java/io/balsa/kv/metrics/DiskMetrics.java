@@ -3,7 +3,7 @@ package io.balsa.kv.metrics;
 import io.prometheus.metrics.core.metrics.Histogram;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 
-/** Durations of the writes on which all others wait. Thread-safe; recording a duration neither blocks nor allocates. */
+/** Histograms of the time to write the Raft log and the state. Thread-safe; recording a duration neither blocks nor allocates. */
 public final class DiskMetrics {
   private static final double FIRST_BUCKET_SECONDS = 0.001;
   private static final int BUCKETS = 14;

@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
 final class HealthMetrics {
   private static final Duration PATIENCE = Duration.ofMillis(300);
 
-  /** Prometheus treats older samples as stale, so no useful scrape interval is longer. */
+  /**
+   * The maximum age of a report that a scrape shows. Prometheus treats older samples as stale, so no useful scrape interval is
+   * longer.
+   */
   private static final Duration AGE_MAX = Duration.ofMinutes(5);
 
   private record Sample(HealthReport report, long nanos) {}

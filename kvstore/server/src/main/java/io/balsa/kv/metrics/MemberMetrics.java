@@ -151,7 +151,10 @@ public final class MemberMetrics {
         .register(registry);
   }
 
-  /** A chain can contain a subject twice, but labels must be unique. */
+  /**
+   * Reports the earliest expiry for each flag and subject. A certificate chain can contain a subject twice, but labels must be
+   * unique.
+   */
   private static void reportExpiries(GaugeWithCallback.Callback gauge, Observations observed) {
     observed.getCertificatesList().stream()
         .collect(
@@ -214,7 +217,8 @@ public final class MemberMetrics {
         "balsa_server_pending_voters",
         "Members that are listed as voters, but count towards no quorum until they have caught up.",
         () -> member.replica().status().committedMembership().promotable().size());
-    // The client would append _total to the names of counters.
+    // These two counts are gauges, because the Prometheus library would append _total to the names
+    // of counters.
     gauge("etcd_server_health_success", "Successful requests of /health.", healthyChecks::sum);
     gauge("etcd_server_health_failures", "Failed requests of /health.", unhealthyChecks::sum);
     addStore(member.state(), quotaBytes);
@@ -503,7 +507,8 @@ public final class MemberMetrics {
 
   private void optionalGauge(
       String name, String help, Consumer<GaugeWithCallback.Callback> report) {
-    // An embedding application may have an older client, which reserves _total for counters.
+    // Omit the gauge if an embedding application has an older Prometheus library, which reserves
+    // the suffix _total for counters.
     if (name.endsWith("_total") && !PrometheusNaming.isValidMetricName(name)) {
       log.warn("omitting {}: set io.prometheus:prometheus-metrics-bom to 1.7.0 or newer", name);
       return;

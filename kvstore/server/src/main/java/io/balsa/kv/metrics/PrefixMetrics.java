@@ -55,7 +55,10 @@ public final class PrefixMetrics {
     }
   }
 
-  /** The metrics need no password. So the fullest one stands for all prefixes whose names are confidential. */
+  /**
+   * Returns the usage of each quota by metric label. Metrics need no password, so all confidential prefixes share one label,
+   * which shows the fullest of them.
+   */
   private static Map<String, Fill> byLabel(PrefixQuotas quotas, FolderCounters folders) {
     Map<String, Fill> fills = new TreeMap<>();
     for (var quota : quotas.quotas().entrySet()) {

@@ -8,7 +8,10 @@ import io.balsa.raft.spi.Transport.Inbound;
 import java.util.List;
 import java.util.OptionalInt;
 
-/** A transport that ignores the endpoints in the log, because they may be those of a copy's original. Thread-safe. */
+/**
+ * A transport that ignores the peer endpoints from the Raft log. If the data directory is a copy, they may lead to the original
+ * cluster. Thread-safe.
+ */
 record ConfinedTransport(Transport transport) implements Transport {
   @Override
   public void setEndpoint(NodeId peer, String endpoint) {}

@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 
-/** A log that still equals etcd's. Marks etcd's files as outdated before the first change that the member must not forget. Thread-safe. */
+/**
+ * Wraps a Raft log that was converted from etcd's and hasn't changed since. Marks etcd's files as outdated before the first write
+ * that a new conversion couldn't reproduce. Thread-safe.
+ */
 final class ConvertedLog implements LogStore {
   /*
    * A node stores each term, vote, entry and promise of the bootstrap before it relies on it or tells a peer. It accepts no

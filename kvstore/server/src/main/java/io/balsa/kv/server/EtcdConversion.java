@@ -154,7 +154,7 @@ final class EtcdConversion {
     deleteUnfinished();
   }
 
-  /** The log comes first, because the other files record its location. */
+  /** Deletes the files of an interrupted conversion. The log goes first, because the other files record its location. */
   private void deleteUnfinished() throws IOException {
     Path unfinishedLog = DataDirectory.findLog(Disk.ofSystem(), staging);
     if (disk.exists(unfinishedLog)) {

@@ -98,7 +98,8 @@ final class ForceNewCluster {
       directory.changeIdentity(old.asOnlyMember(runtime.secureRandom().nextLong(), Kind.FORCING));
     }
     MembershipEntry entry = makeOnlyVoter(directory, environment, config.state());
-    // No other member can repair this one now. Damage that remains is detected again.
+    // Cancel any pending repair, because no other member is left to copy from. Remaining damage is
+    // detected again.
     directory.forgetDamage();
     directory.forgetMembers();
     long clusterId = directory.identity().clusterId();
@@ -110,7 +111,7 @@ final class ForceNewCluster {
         entry.id());
   }
 
-  /** Refuses to bury writes that the archive has saved. Nothing is changed yet. */
+  /** Refuses the flag if the archive may contain writes that this member lacks, which the new cluster would lose. Changes nothing. */
   private static void requireNoLoss(
       ServerConfig config, DataDirectory directory, MemberEnvironment environment) {
     if (config.backup().url().equals(BackupConfig.OFF)) {
@@ -180,8 +181,7 @@ final class ForceNewCluster {
   }
 
   /**
-   * Returns a future that fails if the flag was ignored and the member finds no majority. The member can't tell a second loss
-   * from a power failure with the flag left in a unit file, so it stops and changes nothing.
+   * Returns a future that fails if the flag was ignored and the member finds no majority. The member can't tell a second loss of the majority from a power failure with the flag left in a unit file, so it stops and changes nothing.
    */
   static CompletableFuture<Void> failWithoutMajority(ServerConfig config, MemberContext member) {
     CompletableFuture<Void> result = new CompletableFuture<>();

@@ -278,15 +278,20 @@ public final class LocalMember {
     unknownPeers.serve(created.membership().peerPort());
     VersionFile version = directory.versionFile();
     node.addListener(status -> version.raise(status.committedMembership().version()));
-    // Only now, because a blank log that has replaced a lost one may have joined another cluster.
+    // Record the Raft cluster id no earlier than here, because a blank log that has replaced a lost
+    // one may have joined another cluster.
     node.addListener(status -> known.recordCluster(node.identity().cluster()));
-    // A member that is being refilled passes through earlier member lists.
+    // Update the members file only once the member is ready. While it is being refilled, it replays
+    // outdated member lists.
     var unused = created.ready().thenRun(() -> node.addListener(known::update));
     addresses.follow(created, peers.transport(), known, resources);
     return created;
   }
 
-  /** Until the initial members have published their names, only the flags contain them. */
+  /**
+   * Returns the members' names from the flags and the member list. Until the initial members have published their names, only the
+   * flags contain them.
+   */
   static MemberNames namesAtStart(ServerConfig config, MemberIdentity self, MemberList known) {
     MemberNames names = new MemberNames();
     for (String name : config.initialCluster().peerUrls().keySet()) {
@@ -314,7 +319,10 @@ public final class LocalMember {
     return surroundings;
   }
 
-  /** Only a warning, because a single member needs no peers, and a proxy may add or remove TLS. */
+  /**
+   * Warns if this member's peer port and its URLs in the member list disagree about TLS. That isn't an error, because a single
+   * member needs no peers, and a proxy may add or remove TLS.
+   */
   private void warnIfSchemesDiffer(MemberId self, List<URI> listed) {
     List<URI> listen = config.urls().listenPeer();
     boolean acceptsPlaintext = !listen.stream().allMatch(MemberUrls::isTls);
@@ -350,7 +358,8 @@ public final class LocalMember {
         new InitialMembersLog(
             self.origin(), config.initialCluster(), config.raft().bootstrapQuorum());
     node.addListener(initialMembers);
-    // etcd's flags ask for the bootstrap. MemberBootstrap has checked that no peer knows better.
+    // An initial member without a cluster bootstraps one, as etcd's flags ask. MemberBootstrap has
+    // checked that no peer's member list contradicts this.
     if (self.origin().isFounder() && node.identity().cluster() == 0) {
       var unused =
           host.cluster()
@@ -408,7 +417,9 @@ public final class LocalMember {
             .removed()
             .thenRun(
                 () -> {
-                  // An emptied member may only have guessed the removed id; see TentativeIdentity.
+                  // Don't mark the directory of an initial member that has joined no cluster. After
+                  // losing its data, it may have wrongly derived the removed id from its flags; see
+                  // TentativeIdentity.
                   if (!directory.identity().origin().isFounder()
                       || engine.context().node().identity().cluster() != 0) {
                     directory.markRemoved();

@@ -39,7 +39,10 @@ import org.slf4j.LoggerFactory;
 final class MemberBootstrap {
   private static final Logger log = LoggerFactory.getLogger(MemberBootstrap.class);
 
-  /** As in etcd. On a busy machine, the first connection of a new process alone can take seconds. */
+  /**
+   * The timeout for queries to the cluster that this member joins, as in etcd. On a busy machine, the first connection of a new
+   * process alone can take seconds.
+   */
   private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(10);
 
   /** How many election timeouts a new member waits for its cluster, which may start later after a power failure. */
@@ -91,7 +94,8 @@ final class MemberBootstrap {
 
   private MemberIdentity bootstrap() {
     if (config.raft().refillEmptyDirectory() && others().isEmpty()) {
-      // The first member of a grown cluster may still list only itself.
+      // Don't bootstrap an empty cluster by mistake: the flags of the first member of a grown
+      // cluster may still list only that member.
       throw new StartupException(
           "--balsa-refill-empty-directory: --initial-cluster lists no other member to copy the data from."
               + " List all members, and set --initial-cluster-state=existing. To create a new, empty cluster instead, remove the flag");
@@ -231,7 +235,7 @@ final class MemberBootstrap {
     }
   }
 
-  /** The message begins like that of etcd, for which scripts search. */
+  /** Returns the error for a member that has run before, but has no data. It begins with etcd's text, for which scripts search. */
   static StartupException alreadyBootstrapped(ServerConfig config, Member self) {
     return new StartupException(
         "member "

@@ -55,7 +55,7 @@ public interface MemberEnvironment {
     return new ProcessProbe(config.descriptors());
   }
 
-  /** Returns empty unless this member may change the level of the log, which otherwise belongs to its application. */
+  /** Returns the control of the log level; empty if logging belongs to an embedding application. */
   default Optional<LogControl> logControl() {
     return Optional.empty();
   }

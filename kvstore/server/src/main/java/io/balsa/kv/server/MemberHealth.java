@@ -59,10 +59,12 @@ final class MemberHealth implements HealthSource {
   @Override
   public CompletableFuture<Void> read(boolean serializable) {
     if (!serializable && refusal().isPresent()) {
-      // A read barrier would delay the response beyond the timeout of most probes.
+      // Fail at once on an unfit member. A read barrier would delay the response beyond the timeout
+      // of most probes.
       return CompletableFuture.failedFuture(new IllegalStateException("the member isn't ready"));
     }
-    // Busy read threads are a reason to use another member, but not to restart this one.
+    // The serializable (liveness) check bypasses the read threads. If they are busy, clients should
+    // use another member, but this one needs no restart.
     return serializable
         ? CompletableFuture.runAsync(this::readLocally, Runnable::run)
         : member.router().readBarrier().thenCompose(passed -> readOnReadThread());

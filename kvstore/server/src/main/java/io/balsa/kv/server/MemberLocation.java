@@ -24,14 +24,15 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * Decides whether a data directory may run at the URLs in the flags (decision 86). A copy has the ids of its original, and its log names the
- * original's peers, so other URLs need a declaration or the cluster's consent. Blocks. Used once, while the directory is locked.
+ * Decides whether a data directory may run at the peer URLs in the flags (decision 86). A copied directory has the ids of its
+ * original, and its log names the original's peers. New URLs therefore need {@code --balsa-moved-from} or a {@code member
+ * update}. Blocks. Used once, while the directory is locked.
  */
 final class MemberLocation {
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(10);
 
   /**
-   * The endpoint in the {@link DirectoryLocation}.
+   * The peer URLs at which a directory runs, stored as the endpoint in the {@link DirectoryLocation}.
    *
    * @param listening counts only for a start that advertises no URL
    * @param outdated the URLs in the directory's own member list, if it has missed their update; otherwise empty
@@ -120,12 +121,18 @@ final class MemberLocation {
     return !Collections.disjoint(formerUrls, MemberUrls.texts(config.urls().movedFrom()));
   }
 
-  /** Has no URLs if the directory has lost its member list, and its identity names only others. */
+  /**
+   * Returns this member's entry in the stored member list. It has no URLs if that list is lost, and the identity names only other
+   * members.
+   */
   private Member listedSelf() {
     return known.member(self.member()).orElse(Member.getDefaultInstance());
   }
 
-  /** Returns whether no flag has an address of any member, as with a copy of etcd's directory for staging. */
+  /**
+   * Returns whether the flags share no address with the stored member list, as when etcd's directory was copied to a staging
+   * system.
+   */
   private boolean isAmongStrangers() {
     UnaryOperator<String> address = url -> url.substring(url.indexOf(':') + 1);
     List<String> flags =
@@ -141,7 +148,10 @@ final class MemberLocation {
             .noneMatch(flags::contains);
   }
 
-  /** Returns the place of a directory that has recorded none. etcd ignores the flag, so that of a converted member may be outdated. */
+  /**
+   * Returns the URLs to assume for a directory that has recorded none. etcd ignores {@code --initial-advertise-peer-urls} after
+   * its first start, so that flag may be outdated on a converted member.
+   */
   private Place firstPlace() {
     Member listed = listedSelf();
     Place place = placeAt(listed.getPeerURLsList());
@@ -163,7 +173,10 @@ final class MemberLocation {
         advertised, String.join(",", MemberUrls.texts(config.urls().listenPeer())), "");
   }
 
-  /** The only member of a cluster has no peer to disturb. If the flags name others, the wrong volume may be mounted. */
+  /**
+   * Returns whether this is the only member, which may change its URLs because it has no peer to disturb. False if the flags name
+   * other members without forcing a new cluster, because the wrong volume may be mounted.
+   */
   private boolean isAlone() {
     return known.members().size() == 1 && (config.forceNewCluster() || otherUrls().isEmpty());
   }
@@ -172,7 +185,10 @@ final class MemberLocation {
     return config.initialCluster().peerUrlsExcept(config.name());
   }
 
-  /** Swapped volumes are no move, even if one is declared. Names needn't be unique. */
+  /**
+   * Fails if {@code --name} belongs only to other members; names needn't be unique. The volumes were then swapped, even if the
+   * flags declare a move.
+   */
   private void rejectOtherMembersFlags() {
     List<Long> named =
         known.members().stream()
@@ -186,7 +202,10 @@ final class MemberLocation {
     }
   }
 
-  /** Finds the result of {@code member update}. A member that was down has missed it, and asks the members that its flags name. */
+  /**
+   * Returns the new URLs that {@code member update} has given this member. If it was down and has missed the update, asks the
+   * members that its flags name.
+   */
   private Optional<Place> findMemberUpdate(Place before) {
     Optional<Place> stored = findMemberUpdate(before, known.members());
     if (stored.isPresent()) {

@@ -209,7 +209,8 @@ public final class MemberRestorer {
     MemberId self = cluster.memberId(config.name());
     LongFunction<MemberIdentity> identity =
         id -> new MemberIdentity(id, self, config.name(), BootstrapInfo.restored(cluster));
-    // The final id depends on the state, which an archive reveals only by its replay.
+    // Use a provisional cluster id. The final one depends on the restored state, which for an
+    // archive is known only after the replay.
     long draftId = MemberId.restoredClusterId(cluster.memberIds(), "");
     try (DataDirectory directory =
         DataDirectory.open(disk, staging, identity.apply(draftId), config.storage().walDir())) {
@@ -255,7 +256,10 @@ public final class MemberRestorer {
     }
   }
 
-  /** Members with different initial states get different ids, and therefore refuse each other. */
+  /**
+   * Derives the cluster id from the members and the restored state, so that members restored from different states refuse each
+   * other.
+   */
   private static long clusterId(InitialCluster cluster, StateSource saved, Revisions revisions) {
     return MemberId.restoredClusterId(
         cluster.memberIds(),

@@ -37,7 +37,10 @@ final class PeerAddresses {
 
   private volatile boolean isConfined;
 
-  /** Whether the log may lack the update of this member's URLs. A confined peer learns them only from this member's calls. */
+  /**
+   * Whether the log may lack the update of this member's URLs. A peer that has moved too learns them only when this member
+   * connects to it.
+   */
   private volatile boolean hasMissedUpdate;
 
   PeerAddresses(
@@ -53,7 +56,10 @@ final class PeerAddresses {
     this.hasMissedUpdate = !place.outdated().isEmpty();
   }
 
-  /** Returns whether the member has started confined, so that the member list may have its former URLs. */
+  /**
+   * Returns whether the member's move to new peer URLs was unfinished at its start, so that the member list may have the former
+   * URLs.
+   */
   boolean hasMoved() {
     return hasMoved;
   }
@@ -80,7 +86,8 @@ final class PeerAddresses {
     InitialCluster flags = config.initialCluster();
     List<URI> named =
         member.getName().equals(config.name()) ? List.of() : flags.peerUrlsOf(member.getName());
-    // A member has no name until it has started.
+    // If the flags lack the member's name, use its listed URLs provided that the flags contain
+    // them. A member has no name until it has started.
     return named.isEmpty() && flags.peerUrlsExcept(config.name()).containsAll(listed)
         ? listed
         : named;
@@ -97,7 +104,10 @@ final class PeerAddresses {
     }
   }
 
-  /** A member may have moved and taken one of these names since the end of this member's log. The handshake checks its id. */
+  /**
+   * Returns the URLs in {@code --initial-cluster} whose names aren't in the member list. A member may have moved and taken such a
+   * name since the end of this member's log. The handshake checks its id.
+   */
   private List<URI> urlsOfUnknownNames(MemberList list) {
     Set<String> names = new TreeSet<>(config.initialCluster().peerUrls().keySet());
     names.remove(config.name());
@@ -112,7 +122,10 @@ final class PeerAddresses {
     return overridesLog() ? new ConfinedTransport(transport) : transport;
   }
 
-  /** After a move, keeps the transport's endpoints up to date, and ends the confinement. */
+  /**
+   * After a move, keeps the transport's endpoints up to date. Returns to the URLs in the member list once these agree with the
+   * flags.
+   */
   void follow(Engine engine, Transport transport, MembersFile known, ResourceStack resources) {
     if (!overridesLog()) {
       return;
@@ -130,7 +143,8 @@ final class PeerAddresses {
     node.addListener(status -> lane.execute(reconnect));
     lane.repeat(
         WARNING_PERIOD, () -> warnOfDifferences(new MemberList(node.status().membership())));
-    // No listener reports that an entry has become durable.
+    // Poll until the new URLs are stored, because no listener reports that an entry has become
+    // durable.
     Runnable check =
         () -> {
           if (isConfined && isRecorded(node.status(), known.list())) {
@@ -140,7 +154,10 @@ final class PeerAddresses {
     var unused = engine.ready().thenRun(() -> lane.repeat(config.raft().electionTimeout(), check));
   }
 
-  /** The next start must find the former URLs neither in the log nor in the {@link MembersFile}. */
+  /**
+   * Returns whether the new URLs are durable in both the log and the {@link MembersFile}, so that the next start won't use the
+   * former ones.
+   */
   private boolean isRecorded(NodeStatus status, MemberList stored) {
     return status.persistedIndex() >= status.membershipId().index()
         && stored.members().equals(new MemberList(status.membership()).members())

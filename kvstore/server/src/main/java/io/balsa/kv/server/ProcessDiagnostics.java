@@ -17,7 +17,7 @@ import javax.management.JMException;
 /** Describes a member's process for a bug report. Thread-safe. */
 record ProcessDiagnostics(ServerConfig config, MemberMetrics metrics)
     implements Diagnostics.Source {
-  /** Other properties, the JVM's arguments and the environment may contain secrets. */
+  /** The system properties that a bug report shows. Other properties, the JVM's arguments and the environment may contain secrets. */
   private static final List<String> PROPERTIES =
       List.of(
           "java.runtime.version",
@@ -34,7 +34,8 @@ record ProcessDiagnostics(ServerConfig config, MemberMetrics metrics)
       case FLAGS -> config.shownFlags().get();
       case THREADS -> {
         var unused = program();
-        // Listing the owners of locks would pause the member for a walk of its heap.
+        // Omit the owners of locks, because listing them would pause the member for a walk of its
+        // heap.
         yield DebugPages.threadDump();
       }
       case LOG -> program().recentLog();

@@ -22,7 +22,8 @@ final class RepairDiagnosis {
 
   /** Adds the response to a linearizable query. */
   void add(MembersResponse list) {
-    // Members that bootstrap again after the loss of their disks keep etcd's cluster id.
+    // Compare the Raft cluster ids too: members that bootstrap again after losing their disks keep
+    // their etcd cluster id.
     if (list.getClusterId() != self.clusterId()
         || HostIdentity.areForeign(raftCluster, list.getRaftClusterId())) {
       finding =

@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
 final class SelfRepair {
   private static final Logger log = LoggerFactory.getLogger(SelfRepair.class);
 
-  /** Long enough for other members that are still starting, for example after a power failure. */
+  /** How long a repair waits for a quorum. It allows for other members that are still starting, for example after a power failure. */
   static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private final ServerConfig config;
@@ -95,7 +95,7 @@ final class SelfRepair {
   }
 
   private Optional<MemberIdentity> owner() {
-    // Files that the start converts again need no repair.
+    // Skip the repair if etcd's files are newer, because the start then converts them again.
     EtcdFiles etcd = new EtcdFiles(environment.disk(), config.dataDir(), config.storage().walDir());
     return DataDirectory.findIdentity(environment.disk(), config.dataDir())
         .filter(identity -> !etcd.areNewer());
@@ -143,7 +143,8 @@ final class SelfRepair {
       try (Transport transport = listenOnly()) {
         QuorumProbe probe = new QuorumProbe(transport, runtime, cluster, List.of(GroupId.DEFAULT));
         if (addresses.overridesLog()) {
-          // The leader learns the new URLs only from this member's call.
+          // After a move, connect to the peers, because the leader can't learn the new URLs
+          // otherwise.
           addresses.connect(transport, directory.membersFile().list());
         }
         transport.start(probe);
@@ -168,7 +169,10 @@ final class SelfRepair {
       throw new IOException(diagnosis.reason(others));
     }
 
-    /** Connects only to the members that call, so that a copy of a directory can't displace the connections of its original. */
+    /**
+     * Returns a transport that connects only to members that have connected to it, so that a copy of a directory can't displace
+     * the connections of its original.
+     */
     private Transport listenOnly() {
       UnknownPeerHandler callers =
           new UnknownPeerHandler() {
@@ -198,7 +202,9 @@ final class SelfRepair {
 
     @Override
     public void clear() throws IOException {
-      // A blank founder would bootstrap, and a blank member needs the present peers.
+      // Record the member as one that joins the current members. With an empty directory, an
+      // initial member would bootstrap a new cluster, and any member needs to know its current
+      // peers.
       BootstrapInfo joined = BootstrapInfo.joined(directory.membersFile().list().members());
       directory.changeIdentity(
           new MemberIdentity(self.clusterId(), self.member(), self.name(), joined));

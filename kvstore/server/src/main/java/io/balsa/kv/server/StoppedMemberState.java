@@ -141,7 +141,7 @@ public final class StoppedMemberState implements StateSource {
     }
   }
 
-  /** Intact files can still hold a state that the other members have outvoted. */
+  /** Reports the damage that the member itself has recorded. Even intact files can hold a state that differs from the majority's. */
   private void addRecordedDamage() {
     DirectoryRepair repair = new DirectoryRepair(disk, DataDirectory.filesIn(dataDir));
     try {

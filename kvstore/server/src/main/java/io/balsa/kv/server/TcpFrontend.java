@@ -148,7 +148,8 @@ final class TcpFrontend implements Frontend {
     MemberMetrics measured = Objects.requireNonNull(metrics);
     List<ReservedPort> clientSockets = clients.secured(tls);
     List<ReservedPort> httpSockets = http.secured(tls);
-    // Before the dispatcher's listener, so that a client doesn't repeat an ended call here.
+    // Register the gate's listener before the dispatcher's. The gate then closes before calls are
+    // ended, so that clients don't retry them on this member.
     ConnectionGate gate = new ConnectionGate();
     context.fitness().addListener(gate::onChange);
     context.fitness().addListener(health::onChange);

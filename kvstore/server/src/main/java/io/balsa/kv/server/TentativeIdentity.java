@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * forever. Immutable. There are two cases:
  *
  * <ul>
- *   <li>An emptied member that reaches no peer derives a founder's ids from its flags. The cluster may know it under others.
+ *   <li>An emptied member that reaches no peer derives an initial member's ids from its flags. The cluster may know it under other ids.
  *   <li>An unused restore of etcd gets a {@linkplain RestoredClusterId partial id}, but the members on which etcd has run keep etcd's.
  * </ul>
  */
@@ -57,7 +57,7 @@ final class TentativeIdentity {
   }
 
   /**
-   * Replaces the identity if a peer knows better. The log and the state must be closed. Blocks.
+   * Replaces the identity if a peer knows this member under other ids. The log and the state must be closed. Blocks.
    *
    * @throws StartupException if the member has lost its data, and mustn't be refilled
    */
@@ -71,7 +71,8 @@ final class TentativeIdentity {
       }
       CompletableFuture<MemberIdentity> found = new CompletableFuture<>();
       runtime.awaitQuietly(CompletableFuture.anyOf(found, ask(found)), TIMEOUT);
-      // The record of the cluster's id can be lost, so its absence doesn't rule out data.
+      // Keep the identity of an initial member that has ever been ready. It may have data, even
+      // though its record of the Raft cluster id is lost.
       if (!found.isDone()
           || (self.origin().isFounder() && directory.membersFile().hasBeenReady())) {
         return;
@@ -79,11 +80,13 @@ final class TentativeIdentity {
       MemberIdentity right = found.join();
       log.warn("{}; taking these ids", describe(right));
       if (self.origin().isFounder()) {
-        // The log names the node. After a crash, the next start repeats this without reading it.
+        // Clear the directory, because the log contains the old node id. After a crash, the next
+        // start repeats this without reading the log.
         directory.clear();
         List<String> listed = right.origin().peerUrls().getOrDefault(right.member(), List.of());
         if (MemberLocation.isDeclared(config, listed)) {
-          // The move is still to be made under the new id.
+          // Record the former URLs as the directory's location, so that the declared move is
+          // carried out under the new id.
           directory.location().settle(new MemberLocation.Place(listed, "", "").endpoint());
         }
       }
@@ -95,7 +98,10 @@ final class TentativeIdentity {
     }
   }
 
-  /** Keeps asking while the member runs without a cluster. The result fails if a peer knows better, because only a start can change ids. */
+  /**
+   * Keeps querying the peers while the member runs without a cluster. The result fails if a peer knows this member under other
+   * ids, because only a restart can change them.
+   */
   CompletableFuture<Void> watch(MemberContext member) {
     CompletableFuture<MemberIdentity> found = new CompletableFuture<>();
     if (mayBeWrong()) {
@@ -121,7 +127,10 @@ final class TentativeIdentity {
             });
   }
 
-  /** Completes {@code found} if a peer knows better. The result completes when all queries have ended. */
+  /**
+   * Queries all peers, and completes {@code found} if one knows this member under other ids. The result completes when all
+   * queries have ended.
+   */
   private CompletableFuture<Void> ask(CompletableFuture<MemberIdentity> found) {
 
     return CompletableFuture.allOf(
@@ -146,7 +155,10 @@ final class TentativeIdentity {
             });
   }
 
-  /** The first query doesn't wait for a leader, which a new cluster lacks. The second one excludes an outdated list. */
+  /**
+   * Asks a peer whether it knows this initial member under other ids. The first query needs no leader, which a new cluster lacks.
+   * A second, linearizable query confirms a match, because the first list may be outdated.
+   */
   private CompletableFuture<Void> askAsFounder(URI url, CompletableFuture<MemberIdentity> found) {
     return peers
         .requestMembers(url, false, TIMEOUT)
@@ -166,7 +178,10 @@ final class TentativeIdentity {
                 list.getClusterId() != self.clusterId() || listed.getID() != self.member().value());
   }
 
-  /** Applies the rules for an empty directory. */
+  /**
+   * Adopts the listed ids if the flags let an empty directory join the cluster. Fails if the member has run before and mustn't be
+   * refilled.
+   */
   private void decide(
       MembersResponse list, Member listed, CompletableFuture<MemberIdentity> found) {
     boolean mayRefill = config.raft().refillEmptyDirectory();

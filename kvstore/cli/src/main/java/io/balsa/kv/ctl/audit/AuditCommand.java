@@ -149,13 +149,16 @@ public final class AuditCommand implements Callable<Integer> {
     }
   }
 
-  /** Returns whether an entry may follow a time. Its own time decides only between the points of a resolved span. */
+  /**
+   * Returns whether an entry may be later than the time that the span locates in the log. The entry's own timestamp ({@code
+   * isLater}) decides only between the points of a resolved span.
+   */
   private static boolean reaches(LogTimes.Span span, long index, boolean isLater) {
     return span.before().filter(point -> index <= point.index()).isEmpty()
         && (!span.isResolved() || passes(span, index, isLater));
   }
 
-  /** Returns whether an entry certainly follows a time. */
+  /** Returns whether an entry is certainly later than the time that the span locates in the log. */
   private static boolean passes(LogTimes.Span span, long index, boolean isLater) {
     return span.after().filter(point -> index >= point.index()).isPresent()
         || (span.isResolved()

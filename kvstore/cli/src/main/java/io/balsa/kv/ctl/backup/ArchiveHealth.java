@@ -10,13 +10,16 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
-/** Judges whether a cluster still writes and proves an archive. Stateless; the methods block. */
+/**
+ * Judges whether an archive is up to date, by the age of its last proof: the leader's periodic record that the archive can
+ * restore all writes so far. Stateless; the methods block.
+ */
 public final class ArchiveHealth {
   private static final Duration AGE_MAX = ArchiverConfig.DEFAULT.proofAgeMax();
 
   private ArchiveHealth() {}
 
-  /** Returns the time since the last proof, by this machine's clock; empty without a proof. */
+  /** Returns the time since a leader last recorded that the timeline is restorable, by this machine's clock; empty if none has. */
   static Optional<Duration> proofAge(TimelineHead head) {
     return head.provenMillis() == 0
         ? Optional.empty()

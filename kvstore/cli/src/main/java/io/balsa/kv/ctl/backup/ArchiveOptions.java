@@ -96,7 +96,7 @@ public final class ArchiveOptions {
     }
   }
 
-  /** Returns the timeline of {@code --timeline}, or else all but rehearsals, the oldest first. */
+  /** Returns the timeline of {@code --timeline}, or else all except those of trial restores, the oldest first. */
   public List<TimelineReader> timelines(CommandSpec command) throws IOException {
     List<TimelineReader> all = timeline.isEmpty() ? open(command).readAll() : List.of();
     return all.isEmpty() ? List.of(timeline(command, Moment.LATEST)) : all;
@@ -111,7 +111,10 @@ public final class ArchiveOptions {
     return timeline.orElse(id).equals(id);
   }
 
-  /** Prints why a restore of the latest state wouldn't give a cluster's recent data, if so. A named timeline may have ended. */
+  /**
+   * Returns whether a restore of the latest state would contain a cluster's recent data, and prints the reason if not. Skips the
+   * check with {@code --timeline}, because that timeline may have ended.
+   */
   boolean checkHealth(CommandSpec command) {
     Optional<String> complaint;
     try {
@@ -126,7 +129,10 @@ public final class ArchiveOptions {
     return complaint.isEmpty();
   }
 
-  /** Like {@link #timeline}, for a cluster with this timeline. Only the owner has a past in earlier timelines. */
+  /**
+   * Like {@link #timeline}, for the cluster that writes the timeline {@code id}. Earlier timelines count as this cluster's past
+   * only if its timeline owns the archive.
+   */
   public TimelineReader timelineOf(CommandSpec command, String id, Moment moment)
       throws IOException {
     return timeline.isPresent() || open(command).ownership().role(id) == Ownership.Role.OWNER

@@ -104,7 +104,10 @@ final class BackupClaimCommand implements Callable<Integer> {
     return client.store().admin().clusterStatus(ClusterStatusRequest.getDefaultInstance());
   }
 
-  /** During a rolling restart, the leader would claim its own location, which may still be the former one. */
+  /**
+   * Fails unless all members have the same backup URL. During a rolling restart, the leader would claim the archive at its own
+   * URL, which may still be the former one.
+   */
   private void requireOneLocation() {
     Map<String, List<String>> members = new TreeMap<>();
     for (var member : status().getMembersList()) {

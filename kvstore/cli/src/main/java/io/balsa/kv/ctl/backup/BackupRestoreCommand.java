@@ -109,7 +109,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
     }
   }
 
-  /** Says whose data this is, and what it lacks. */
+  /** Prints which timeline is restored, and which archived writes the restore doesn't include. */
   private void describe(TimelineReader timeline, long index) throws IOException {
     PrintWriter out = command.commandLine().getOut();
     Optional<TimelineHead> head = archive.open(command).ownership().head(timeline.id());

@@ -62,7 +62,8 @@ public final class CallFailure {
       return description;
     }
     String reason = reason(status);
-    // The errors of the members are those of etcd.
+    // Show a member's error, such as "etcdserver: ...", unchanged. Prefix other texts with the
+    // status code.
     return reason.contains(": ") ? reason : status.getCode() + ": " + reason;
   }
 

@@ -177,7 +177,8 @@ public final class Client {
     try {
       long start = System.nanoTime();
       Map<String, Status> failures = opened.connect(timeout());
-      // Scripts call etcdctl right after they have started a member.
+      // As etcdctl, keep trying until the timeout, because scripts call it right after they have
+      // started a member.
       while (!failures.isEmpty()
           && Program.of(command).isEtcdTool()
           && System.nanoTime() - start < timeout().toNanos()) {

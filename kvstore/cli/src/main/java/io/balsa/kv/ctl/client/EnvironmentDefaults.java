@@ -52,7 +52,8 @@ public final class EnvironmentDefaults implements IDefaultValueProvider {
   @Override
   public @Nullable String defaultValue(ArgSpec argument) {
     String option = argument instanceof OptionSpec named ? named.longestName() : "";
-    // In a group, --from chooses the archive over another source, so it has no default.
+    // --from defaults to the member's archive, except in an option group. There, setting it selects
+    // the archive instead of another source.
     if (option.equals("--from")
         && argument.paramLabel().equals("URL")
         && argument.group() == null) {

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** Lets the user see or interrupt something. Stateless. */
+/** Blocks the current thread for a time, for example so that the user can read a message or press Ctrl-C. Stateless. */
 public final class Pause {
   private Pause() {}
 

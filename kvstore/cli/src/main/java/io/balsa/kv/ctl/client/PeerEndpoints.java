@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Leads {@code etcdctl} from a member's peer port to its client port. etcd serves clients on both, so installers take their
+ * Redirects {@code etcdctl} from a member's peer port to its client port. etcd serves clients on both, so installers take their
  * endpoints from {@code ETCD_INITIAL_CLUSTER}. Only the port changes, because the peer port's response isn't authenticated.
  */
 final class PeerEndpoints {
@@ -24,7 +24,10 @@ final class PeerEndpoints {
 
   private PeerEndpoints() {}
 
-  /** Returns the endpoint unchanged, unless that variable lists it without TLS and its member responds. */
+  /**
+   * Replaces a peer port by the member's client port, if {@code ETCD_INITIAL_CLUSTER} lists the endpoint without TLS and the
+   * member responds. Otherwise, returns the endpoint unchanged.
+   */
   static String toClientPort(String endpoint, Map<String, String> environment) {
     if (Program.of(environment) != Program.ETCDCTL) {
       return endpoint;

@@ -69,7 +69,7 @@ public final class EndpointCommand {
     }
   }
 
-  /** Each check may wait for its member. */
+  /** Runs a health check on its own thread, because each check may block on its member. */
   private static void runInBackground(Runnable task) {
     Thread thread = new Thread(task, "health");
     thread.setDaemon(true);

@@ -48,7 +48,7 @@ public final class MoveLeaderCommand implements Callable<Integer> {
             .formatted(Long.toHexString(leader), Long.toHexString(request.getTargetID())));
   }
 
-  /** In a cluster of etcd, only the leader accepts the call. */
+  /** Sends the request to the endpoint that is the leader. In an etcd cluster, no other member accepts it. */
   private MoveLeaderResponse askLeader(MoveLeaderRequest request) {
     for (String url : client.endpoints(false)) {
       StoreClient store = client.storeAt(url);

@@ -32,7 +32,7 @@ import java.util.zip.ZipOutputStream;
 
 /** The zip file of {@code doctor --bundle}. Not thread-safe. */
 final class Bundle {
-  /** Longer than a member waits for another one. */
+  /** The deadline of each request for the bundle. It is longer than the time that the asked member waits for another member. */
   private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
   private static final Pattern URL_CREDENTIALS = Pattern.compile("://(?:(?!://)[^\\s\"])*@");
@@ -110,7 +110,7 @@ final class Bundle {
     return missing;
   }
 
-  /** Clients choose these prefixes, so one may contain a secret such as the id of a session. */
+  /** Removes the key prefixes from the load statistics. Clients choose them, so one may contain a secret such as a session id. */
   private static ClusterStatusResponse withoutSampledPrefixes(ClusterStatusResponse all) {
     ClusterStatusResponse.Builder status = all.toBuilder();
     status.getLoadBuilder().clearPrefixes();

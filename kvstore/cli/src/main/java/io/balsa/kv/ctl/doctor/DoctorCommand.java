@@ -36,7 +36,7 @@ public final class DoctorCommand implements Callable<Integer> {
   /** The exit code of every failure of the command itself, as in monitoring plugins. */
   public static final int NO_REPORT = 3;
 
-  /** For a second attempt: a starved member's late report is better than none. */
+  /** The timeout of the second attempt. A late report from an overloaded member is better than none. */
   private static final Duration LONG_TIMEOUT = Duration.ofSeconds(15);
 
   @Option(

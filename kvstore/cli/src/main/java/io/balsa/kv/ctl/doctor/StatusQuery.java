@@ -92,7 +92,10 @@ final class StatusQuery implements AutoCloseable {
     return new Result(best, failures);
   }
 
-  /** Each of the clusters may be healthy, so no report would show the mistake. */
+  /**
+   * Returns the failure for endpoints that belong to different clusters. Each cluster may be healthy, so no report would show
+   * this mistake.
+   */
   private static EndpointFailure ofSeveralClusters(Answer answer) {
     return new EndpointFailure(
         answer.url,
@@ -100,7 +103,10 @@ final class StatusQuery implements AutoCloseable {
         "Ask each cluster separately. If they should be one, their data differs: stop the clients, and compare the members' --initial-cluster.");
   }
 
-  /** Asks only the same member while it reaches a majority, so that a frozen endpoint doesn't delay each update. */
+  /**
+   * Refreshes the status. Asks only the member that answered last as long as it reaches a majority, so that a frozen endpoint
+   * doesn't delay each update.
+   */
   Result askAgain(Answer previous) throws InterruptedException {
     try {
       Answer answer = ask(previous.url, previous.member);
@@ -125,7 +131,8 @@ final class StatusQuery implements AutoCloseable {
       return new Answer(
           url, member, checked(member.admin().clusterStatus(request)), Optional.empty());
     } catch (StatusRuntimeException refused) {
-      // A login needs a quorum, and a member that is starting can't check permissions.
+      // Fall back to the public status, which needs no login. A login needs a quorum, and a member
+      // that is starting can't check permissions.
       try (StoreClient anonymous = client.anonymousAt(url)) {
         return new Answer(
             url,

@@ -98,7 +98,10 @@ public final class TopCommand implements Callable<Integer> {
     client.out().flush();
   }
 
-  /** The launcher knows whether the output is a terminal. Java only knows whether the input is one, too. */
+  /**
+   * Returns whether stdout is a terminal. Prefers the launcher's answer, because Java only tells whether both stdin and stdout
+   * are.
+   */
   private static boolean isTerminal() {
     String known = System.getProperty("balsactl.terminal", "");
     return known.isEmpty() ? System.console() != null : known.equals("true");

@@ -60,7 +60,8 @@ public final class TxnCommand implements Callable<Integer> {
     }
     List<T> lines = new ArrayList<>();
     while (true) {
-      // An incomplete input must not become a different transaction.
+      // Fail if the input ends early, so that a truncated input doesn't run as a different
+      // transaction.
       String line =
           input
               .next()

@@ -36,7 +36,7 @@ abstract class ClusterCalls implements AutoCloseable {
 
   private static final int PAGE_KEYS = 500;
 
-  /** A fraction of the calls that the smallest member accepts. */
+  /** The maximum number of concurrent calls: a fraction of what a member with the smallest heap accepts. */
   private static final int CALLS_IN_FLIGHT = 64;
 
   private final StoreClient member;

@@ -41,7 +41,7 @@ final class ClusterFollower {
   private final WatchQueue watch;
   private final StandbyPosition.Builder position;
 
-  /** The commands that the current response has filled. */
+  /** The complete commands for the standby cluster that were built from the current watch response, and wait to be sent. */
   private final Queue<FollowedChanges.Builder> commands = new ArrayDeque<>();
 
   private final FollowedBatch batch = new FollowedBatch(FollowedBatch.BYTES, commands::add);
@@ -208,7 +208,7 @@ final class ClusterFollower {
     applied = standby.send(changes.setPosition(position).build()).getHeader().getRevision();
   }
 
-  /** Grants a key's lease in the command that shows the key. Otherwise, a promotion could leave keys that never expire. */
+  /** Grants a key's lease in the command that makes the key visible. Otherwise, a promotion could leave keys that never expire. */
   private void addPendingLeases(FollowedChanges.Builder changes) {
     if (changes.getRevisionsCount() > 0) {
       addLeasesOf(changes.getRevisionsList());
@@ -246,7 +246,8 @@ final class ClusterFollower {
    * whose ids may have been granted again. That takes two calls for each lease.
    */
   private void copyLeases() throws IOException {
-    // In this order, a lease that another follower has just copied doesn't look revoked.
+    // List the standby's leases before the source's. Otherwise, a lease that another follower has
+    // just copied would look revoked.
     Set<Long> ours = standby.leases();
     Set<Long> theirs = source.leases();
     FollowedChanges.Builder changes = FollowedChanges.newBuilder();

@@ -31,7 +31,10 @@ final class Migration {
    * Everything that takes long happens before: copying users and comparing the data.
    */
 
-  /** UNAUTHENTICATED means that a token has expired. A wrong password has another code. */
+  /**
+   * The status codes after which an attempt is repeated. UNAUTHENTICATED means an expired token; a wrong password has another
+   * code.
+   */
   private static final Set<Status.Code> RETRIED =
       Set.of(
           Status.Code.UNAVAILABLE,
@@ -177,7 +180,10 @@ final class Migration {
     }
   }
 
-  /** The clients wait at rate limits, but a block also ends a running watch. */
+  /**
+   * Returns whether the attempt should be repeated. That includes "too many requests": the clients wait at rate limits by
+   * themselves, but a limit that blocks them completely also ends a running watch.
+   */
   static boolean isTemporary(StatusRuntimeException e) {
     return RETRIED.contains(e.getStatus().getCode())
         || StoreErrors.is(e, KvError.TOO_MANY_REQUESTS);

@@ -139,7 +139,10 @@ final class StandbyFollowCommand implements Callable<Integer> {
     return current;
   }
 
-  /** Clients may have seen the revisions of another timeline, so a promotion must exceed them. */
+  /**
+   * Records in the standby cluster by how much a promotion must raise its revision to exceed all archived revisions. Clients may
+   * have seen those of another timeline.
+   */
   private void recordSafeBump(ArchiveOptions archive, StandbyCluster standby, CommandDone now)
       throws IOException {
     long bump = ArchivedRevisions.bumpBeyond(archive.open(command), now.getHeader().getRevision());

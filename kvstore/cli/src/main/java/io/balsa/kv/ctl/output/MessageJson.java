@@ -36,7 +36,7 @@ public final class MessageJson {
       if (choice == null) {
         json.put(field.getName(), value);
       } else {
-        // Go's encoder shows the field that holds the choice.
+        // Like Go's encoder, wrap a oneof's value in an object under the oneof's capitalized name.
         String name = choice.getName();
         json.put(
             name.substring(0, 1).toUpperCase(Locale.ROOT) + name.substring(1),

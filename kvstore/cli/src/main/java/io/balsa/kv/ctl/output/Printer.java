@@ -88,7 +88,8 @@ public final class Printer {
   }
 
   private static String json(Object value) {
-    // As in etcdctl, the text can be included in HTML. These characters appear only in strings.
+    // Escape HTML's special characters, as etcdctl does. A plain replacement is safe, because they
+    // appear only inside JSON strings.
     return Output.json(value)
             .replace("&", "\\u0026")
             .replace("<", "\\u003c")

@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
     description = "Limits the calls per second of clients, or blocks a client.",
     subcommands = HelpCommand.class)
 public final class LimitCommand {
-  /** A limit is usually set while the members are overloaded. */
+  /** The default timeout of this command. It is long, because a limit is usually set while the members are overloaded. */
   private static final Duration FLOOD_TIMEOUT = Duration.ofSeconds(30);
 
   private static final String CLIENT =
@@ -84,7 +84,7 @@ public final class LimitCommand {
     return client.confirm(done, done.getHeader(), "Limit of " + name + " removed");
   }
 
-  /** Members spell IPv6 addresses without abbreviations. */
+  /** Returns a limit for the named client. Expands an abbreviated IPv6 address, because members use the full form. */
   private static RateLimit.Builder limitOf(String name) {
     boolean isAbbreviated =
         name.contains("::") && !name.contains("%") && InetAddresses.isInetAddress(name);

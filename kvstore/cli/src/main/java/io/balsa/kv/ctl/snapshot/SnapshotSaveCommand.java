@@ -130,7 +130,7 @@ final class SnapshotSaveCommand implements Callable<Integer> {
     }
   }
 
-  /** etcd ignores the requested format. */
+  /** Fails if the snapshot isn't in the requested format. That happens with etcd, which ignores the request. */
   private void checkFormat(String member, Format received) {
     if (format.isPresent() && format.get() != received) {
       throw new CtlException(

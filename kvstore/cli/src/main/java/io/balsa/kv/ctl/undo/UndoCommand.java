@@ -213,7 +213,8 @@ public final class UndoCommand implements Callable<Integer> {
   private void add(Step step, UndoPlan plan) {
     counts.merge(step.action(), 1L, Long::sum);
     if (step.action().writes()) {
-      // In the order of creation, a namespace precedes its objects, and an owner its dependents.
+      // Write the keys in the order of their creation, so that a Kubernetes namespace precedes its
+      // objects, and an owner its dependents.
       plan.add(step.wanted().map(KeyValue::getCreateRevision).orElse(0L), UndoWriter.guarded(step));
     }
     Printer printer = client.printer();

@@ -93,7 +93,7 @@ final class UndoRules {
     return isSame(wanted, now) ? Optional.empty() : Optional.of(new Step(action, now, wanted));
   }
 
-  /** Ignores revisions, so that a repeated command skips the keys that it has written. */
+  /** Compares the values and leases. Ignores revisions, so that a repeated undo skips the keys that it has already written. */
   private static boolean isSame(Optional<KeyValue> one, Optional<KeyValue> other) {
     return one.map(KeyValue::getValue).equals(other.map(KeyValue::getValue))
         && one.map(KeyValue::getLease).equals(other.map(KeyValue::getLease));

@@ -156,7 +156,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
     }
     context.getLogger("io.netty").setLevel(Level.WARN);
     context.getLogger("io.grpc").setLevel(Level.WARN);
-    // Its debug lines contain the signed headers, including session tokens.
+    // The AWS SDK's debug lines contain the signed headers, including session tokens.
     context.getLogger("software.amazon").setLevel(Level.WARN);
   }
 

@@ -21,7 +21,7 @@ public final class RecentLog extends AppenderBase<ILoggingEvent> {
   private static final int MESSAGE_CHARS_MAX = 4000;
   private static final int FRAMES_MAX = 20;
 
-  /** Discovery logs its token. */
+  /** Matches the loggers whose lines are kept: all of Balsa except those of discovery, which logs its token. */
   private static final Pattern OWN_LOGGER =
       Pattern.compile("io\\.balsa\\.(?!kv\\.daemon\\.discovery\\.).*");
 

@@ -67,7 +67,10 @@ final class LogSetupTest {
     assertThat(line.get("stacktrace").getAsString()).contains("LogSetupTest");
   }
 
-  /** See InstallersTest: Bitnami's image deletes the member's data after this error. */
+  /**
+   * Only a marked line may get etcd's error "cluster ID mismatch", after which Bitnami's image deletes the member's data; see
+   * InstallersTest.
+   */
   @Test
   void onlyMarkedLineIsClusterIdMismatch() throws Exception {
     configure(Format.JSON, Optional.empty());

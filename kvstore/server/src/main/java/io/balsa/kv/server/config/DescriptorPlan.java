@@ -22,13 +22,13 @@ public record DescriptorPlan(int limit) {
 
   private static final Pattern SOFT_LIMIT = Pattern.compile("Max open files +([0-9]+)");
 
-  /** For the JVM and its libraries, listening sockets, snapshots, and up to six connections for each peer. */
+  /** The descriptors reserved for the JVM and its libraries, listening sockets, snapshots, and up to six connections for each peer. */
   private static final int PROCESS_FILES = 192;
 
   /** The Raft log and the state each get this fraction of the limit. */
   private static final int STORAGE_FRACTION = 8;
 
-  /** A state never has this many files. */
+  /** More files than RocksDB ever has. If its share of the descriptors reaches this number, it needs no limit. */
   private static final int STATE_FILES_AMPLE = 32_768;
 
   /** @throws UsageException if the limit is too low */

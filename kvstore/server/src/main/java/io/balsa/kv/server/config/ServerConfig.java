@@ -120,7 +120,7 @@ public record ServerConfig(
 
   private static final String MEMORY = "balsa-memory";
 
-  /** A request must fit into one frame between members, which has 64 MiB. */
+  /** The upper bound of {@code --max-request-bytes}. A request must fit into one frame between members, which has 64 MiB. */
   private static final int REQUEST_BYTES_MAX = 60 << 20;
 
   /** The chunks in memory while a member receives a snapshot, or sends two, besides those in flight. */
@@ -407,7 +407,8 @@ public record ServerConfig(
   private static RaftConfig raft(Flags flags, MemoryPlan memory, Tuning tuning) {
     Duration election = Duration.ofMillis(flags.number("election-timeout", 1, ELECTION_MILLIS_MAX));
     Duration request = Duration.ofSeconds(5).plus(election.multipliedBy(2));
-    // Two followers may be catching up with different entries.
+    // Give each follower at most half of the send queues' memory, because two may be catching up
+    // with different entries.
     long inflightBytes =
         Math.min(RaftConfig.DEFAULT.inflightBytesMax(), memory.bytes(Part.SEND_QUEUES) / 2);
     boolean waitsForAll = flags.oneOf("balsa-bootstrap-quorum", "majority", "all").equals("all");
@@ -442,7 +443,7 @@ public record ServerConfig(
     }
   }
 
-  /** The flags for the length of the log take priority over the plan. */
+  /** Returns the maximum number of log entries: that of the memory plan, or more if etcd's snapshot flags ask for more. */
   private static int logEntriesMax(Flags flags, MemoryPlan memory) {
     long chosen =
         Math.max(
@@ -512,7 +513,10 @@ public record ServerConfig(
     return given == 0 ? DEFAULT_QUOTA_BYTES : given;
   }
 
-  /** As in etcd, a retention without a unit is a number of hours in periodic mode, and a nanosecond is a revision. */
+  /**
+   * Parses the auto-compaction flags as etcd does. In periodic mode, a retention without a unit is in hours. In revision mode, a
+   * duration counts as one revision per nanosecond.
+   */
   private static AutoCompactionConfig autoCompaction(Flags flags) {
     String name = "auto-compaction-retention";
     boolean isNumber = flags.get(name).matches("[0-9]+");

@@ -39,7 +39,7 @@ public final class SharedSettings {
     };
   }
 
-  /** Also covers {@code --auto-compaction-mode}, which has no effect without a retention. */
+  /** Formats the retention. The text also reveals {@code --auto-compaction-mode}, which has no effect without a retention. */
   private static String retention(AutoCompactionConfig kept) {
     return kept.revisions() > 0
         ? kept.revisions() + " revisions"

@@ -4,7 +4,7 @@ import java.util.regex.Pattern;
 
 /** The effective flags for a bug report. A value is omitted unless it is known to be no secret. Stateless. */
 final class ShownFlags {
-  /** Besides switches, numbers and durations: paths, addresses, sizes and choices. */
+  /** Matches the flags whose values are shown in addition to switches, numbers and durations: paths, addresses, sizes and choices. */
   private static final Pattern HARMLESS =
       Pattern.compile(
           ".*-(file|dir|urls|per-second)|name|initial-cluster(-state)?|feature-gates|metrics|auto-compaction-mode"

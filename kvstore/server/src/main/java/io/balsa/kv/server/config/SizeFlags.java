@@ -13,7 +13,7 @@ public final class SizeFlags {
 
   private static final long LIST_BYTES_MIN = 1 << 20;
 
-  /** Sending this much per second takes a few percent of a processor's time. */
+  /** The default rate of list responses, in bytes per second and processor. It takes a few percent of a processor's time. */
   private static final long LIST_BYTES_PER_PROCESSOR = 32 << 20;
 
   private SizeFlags() {}

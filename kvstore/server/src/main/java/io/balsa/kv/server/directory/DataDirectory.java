@@ -179,7 +179,8 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   public static Optional<MemberIdentity> findIdentity(Disk disk, Path dir) {
-    // First, because the other files have a meaning only in a supported format.
+    // Read the identity first, which checks the data format. The other files have a meaning only in
+    // a supported format.
     Optional<MemberIdentity> owner = findOwner(disk, dir);
     if (isRemoved(disk, dir)) {
       throw new RemovedException(dir);
@@ -227,7 +228,8 @@ public final class DataDirectory implements AutoCloseable {
     try {
       disk.replace(filesIn(dir), REMOVED, new byte[0]);
     } catch (IOException e) {
-      // Not fatal: without the mark, the other members reject this member when it starts again.
+      // Not fatal: without the marker file, the other members reject this member when it starts
+      // again.
       log.warn("can't mark the member in {} as removed from its cluster", dir, e);
     }
   }
@@ -403,7 +405,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** Records whether the member runs. Only {@link #history} depends on the mark, so it isn't flushed, and a full disk is no error. */
+  /** Records whether the member runs. Only {@link #history} depends on this marker file, so it isn't flushed, and a full disk is no error. */
   public void markRunning(boolean isRunning) {
     Path mark = filesIn(dir).resolve(RUNNING);
     try {
@@ -489,7 +491,10 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** Sets the Raft log and an outvoted state aside, and deletes any other state and the snapshots. Keeps the identity. Durable and idempotent. */
+  /**
+   * Empties the directory, but keeps the identity. Sets the Raft log aside, and also the state if it differed from the
+   * majority's. Deletes any other state and the snapshots. Durable and idempotent.
+   */
   public void clear() throws IOException {
     logLocation.forget(); // First, because a recorded log that is missing prevents the next start.
     repair().setAside(log());
@@ -504,7 +509,7 @@ public final class DataDirectory implements AutoCloseable {
     repair().deleteFilesIn(snapshots());
   }
 
-  /** Makes the directory of a removed member the blank one of another. After a crash, it is either that, or marked as removed. */
+  /** Empties the directory of a removed member, and gives it a new identity. A crash in between leaves it marked as removed. */
   public void reuseFor(MemberIdentity successor) {
     try {
       disk.replace(filesIn(dir), REMOVED, new byte[0]);

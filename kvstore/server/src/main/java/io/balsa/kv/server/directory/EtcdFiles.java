@@ -34,10 +34,10 @@ public final class EtcdFiles {
   private static final String MARKER =
       "ffffffffffffffff-0000000000000000.wal.outdated-because-Balsa-holds-the-data.wal";
 
-  /** Among Balsa's files: the fingerprint of the files that were converted. */
+  /** The name of Balsa's file that holds the fingerprint of the converted etcd files. */
   private static final String CONVERTED = "converted";
 
-  /** Among Balsa's files: exists from the conversion until etcd's log has the marker. */
+  /** The name of Balsa's file that exists from the conversion until etcd's log directory contains the {@link #MARKER}. */
   private static final String UNCHANGED = "unchanged";
 
   private final Disk disk;
@@ -174,7 +174,10 @@ public final class EtcdFiles {
     }
   }
 
-  /** Installers take a directory without {@code member/snap} for unused, and Bitnami's image then deletes its content. */
+  /**
+   * Creates {@code member/snap}. Installers consider a data directory without it unused, and Bitnami's image then deletes its
+   * content.
+   */
   private void createSnapDir() throws IOException {
     if (!disk.exists(snapDir())) {
       disk.createDirectories(snapDir());
@@ -221,7 +224,8 @@ public final class EtcdFiles {
       try (BboltFile file = BboltFile.open(database)) {
         EtcdDatabase content = new EtcdDatabase(file);
         long index = content.readApplied().index();
-        // All restores with the same flags write the same log and the same index.
+        // Include the end of the history to tell restores apart: with the same flags, they all
+        // write the same log and index.
         String end = HexFormat.of().formatHex(content.readEndOfHistory());
         if (index > 0 || !end.isEmpty()) { // A refused start of etcd creates an empty database.
           lines.add("db " + index + " " + end);

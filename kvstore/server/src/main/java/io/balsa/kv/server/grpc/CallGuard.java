@@ -46,7 +46,7 @@ final class CallGuard extends Http2FrameListenerDecorator {
 
   private boolean hasSettings;
 
-  /** The calls for which this connection has memory. It comes with that of one, so a probe is never refused. */
+  /** The number of calls for which this connection has reserved memory. One is always included, so that a probe is never refused. */
   private int coveredCalls = 1;
 
   /** Set when the client starts its first call, before {@link #calls} learns of this connection. */
@@ -103,7 +103,7 @@ final class CallGuard extends Http2FrameListenerDecorator {
             });
   }
 
-  /** Settings are the first frame of every connection. */
+  /** Installs the limit for incomplete headers at the first SETTINGS frame, with which every connection begins. */
   @Override
   public void onSettingsRead(ChannelHandlerContext ctx, Http2Settings settings)
       throws Http2Exception {

@@ -18,10 +18,16 @@ import java.util.concurrent.RejectedExecutionException;
  * its connections, and withholds its settings on new ones. Thread-safe.
  */
 public final class ConnectionGate {
-  /** A client that waits is served the moment the member is fit, whereas a rejected one backs off. gRPC waits this long. */
+  /**
+   * How long a new connection is held while the member is unfit; as long as gRPC clients wait. A held client is served as soon as
+   * the member is fit, whereas a rejected one backs off.
+   */
   private static final Duration HOLD = Duration.ofSeconds(20);
 
-  /** A shortage of disk space or connections rarely ends soon, and a client that tries its endpoints one by one should reach the next. */
+  /**
+   * The hold time if the disk is full or the connection limit is reached. That rarely ends soon, and a client that tries its
+   * endpoints one by one should reach the next.
+   */
   private static final Duration SHORT_HOLD = Duration.ofSeconds(1);
 
   /** A client that sends more than this doesn't wait for the settings. */
@@ -49,7 +55,10 @@ public final class ConnectionGate {
     connection.closeFuture().addListener(closed -> connections.remove(connection));
   }
 
-  /** The gate never opens for a connection beyond the limit, which is only meant for probes. */
+  /**
+   * Returns whether the connection may be served: the member is fit, and the connection isn't one of those beyond the limit,
+   * which are only for probes.
+   */
   boolean isOpen(Channel connection) {
     return state == State.FIT && !ClientSession.of(connection).isSpare();
   }

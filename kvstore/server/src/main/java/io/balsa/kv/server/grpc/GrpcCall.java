@@ -34,7 +34,7 @@ final class GrpcCall implements CallTransport {
   /** The array of a header's name or value, and the reference to it. */
   private static final int ARRAY_BYTES = 24;
 
-  /** With gRPC's default of one chunk, encoding and sending would wait for each other. */
+  /** The send buffer of a snapshot stream. gRPC's default holds one chunk, so encoding and sending would wait for each other. */
   private static final int SNAPSHOT_BUFFER_BYTES = 512 << 10;
 
   /** The few headers that this program reads. Cached, because creating a key validates its name. */
@@ -135,7 +135,10 @@ final class GrpcCall implements CallTransport {
     return headers.get(key);
   }
 
-  /** The frames don't show this size: with HPACK's dynamic table, a single byte can stand for a header of 4 KiB. */
+  /**
+   * Returns the memory of the decoded headers. It can far exceed the frames' size: in HPACK, one byte can stand for a header of 4
+   * KiB.
+   */
   @Override
   public long headerBytes() {
     long bytes = 0;

@@ -159,7 +159,7 @@ final class HttpStream extends AbstractChannel {
             && head.status().codeClass() == HttpStatusClass.INFORMATIONAL;
     boolean isEnd = isComplete && !isInterim && message instanceof LastHttpContent;
     ChannelPromise written = connection.newPromise();
-    // A task, because the listener runs within HTTP/2's flow controller.
+    // Continue in a separate task, because the listener runs within HTTP/2's flow controller.
     written.addListener(
         result ->
             eventLoop()

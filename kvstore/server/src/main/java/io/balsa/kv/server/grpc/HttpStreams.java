@@ -145,7 +145,7 @@ final class HttpStreams {
   void onClosed(Http2Stream stream) {
     HttpStream channel = stream.getProperty(key);
     if (channel != null) {
-      // The task follows the one that reports the last write.
+      // Close the channel in a new task, which runs after the task that reports the last write.
       channel.eventLoop().execute(channel::abort);
     }
   }

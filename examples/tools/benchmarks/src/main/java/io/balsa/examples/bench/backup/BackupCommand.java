@@ -147,7 +147,7 @@ public final class BackupCommand extends BenchCommand {
       leader.start(storage.flag());
       cluster.runFor(second.multipliedBy(2));
     }
-    // The disaster must not depend on the rhythm of the uploads.
+    // Wait for a random time, so that the disaster strikes at any point between two uploads.
     cluster.runFor(Duration.ofNanos(ThreadLocalRandom.current().nextLong(second.toNanos())));
   }
 

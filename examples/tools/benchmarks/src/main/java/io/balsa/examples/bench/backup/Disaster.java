@@ -110,7 +110,8 @@ final class Disaster {
       row.with("perSecond", measured * 1e9 / (killed - start))
           .with("lostPuts", missing.length)
           .with("lostSeconds", missing.length == 0 ? 0 : (killed - missing[0]) / 1e9);
-      // Only now is the revision known. The old members hash it, without access to the archive.
+      // Restart the old members, without access to the archive, to hash the last archived revision.
+      // That revision wasn't known before they were killed.
       lost.startAll();
       hash = hash(lost.member(0), revision);
     } // deletes the disks

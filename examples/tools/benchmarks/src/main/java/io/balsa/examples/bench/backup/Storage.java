@@ -45,7 +45,7 @@ final class Storage implements AutoCloseable {
   private final ExitHook exitHook = new ExitHook("close-storage", this::close);
   private volatile Optional<ProcessRef> server = Optional.empty();
 
-  /** SeaweedFS has a bucket with versions, and MinIO uses TLS. */
+  /** The kinds of storage. SeaweedFS runs with a versioned bucket, and MinIO with TLS. */
   enum Kind {
     directory,
     seaweedfs,
@@ -177,7 +177,7 @@ final class Storage implements AutoCloseable {
         kind + " has exited", Startup.PATIENCE, () -> server.filter(ProcessRef::isAlive).isEmpty());
   }
 
-  /** SeaweedFS creates a socket file for most ports, always in /tmp. */
+  /** Deletes the socket files that SeaweedFS creates for most of its ports, always in /tmp. */
   private void deleteSockets() {
     var port = ports.iterator();
     for (String part : PARTS) {

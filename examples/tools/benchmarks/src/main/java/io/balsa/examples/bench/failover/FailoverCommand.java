@@ -137,7 +137,8 @@ public final class FailoverCommand extends BenchCommand {
       if (fault.endsProcess()) {
         cluster.await(() -> !leader.isRunning());
       }
-      // Only a put that starts now proves that the other members accept writes.
+      // Wait for a put that starts after the fault. Only such a put proves that the other members
+      // accept writes.
       load.awaitAcknowledged(System.nanoTime(), RECOVERY_DEADLINE);
       cluster.runFor(AFTER);
       Outage outage = Outage.of(load.attempts(), leader.number(), from, System.nanoTime());

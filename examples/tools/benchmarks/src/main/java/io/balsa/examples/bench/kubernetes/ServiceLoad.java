@@ -71,7 +71,8 @@ public final class ServiceLoad {
             subject::usage,
             () -> {
               subject.cluster().runFor(duration);
-              // Without a call, the costs per call would be undefined.
+              // Wait until at least one call has completed, or the costs per call would be
+              // undefined.
               CompletableFuture.supplyAsync(() -> tally, connection.thread())
                   .join()
                   .passAtLeastOne(Duration.ZERO);
@@ -111,7 +112,7 @@ public final class ServiceLoad {
     }
   }
 
-  /** A paced call counts from the time at which it was due. */
+  /** Starts a worker's next call. At a fixed rate, its latency is measured from the time at which it was due. */
   private void schedule(int worker, long number) {
     if (rate == 0) {
       call(worker, number, System.nanoTime());

@@ -59,7 +59,10 @@ public final class AccountingCommand implements Runnable {
     }
   }
 
-  /** The rate matters, because the sample of an interval has a fixed size. Includes a report in each interval, as for an open console. */
+  /**
+   * Returns the CPU time for accounting one call, including a report in each interval, as for an open console. It depends on the
+   * call rate, because the sample of each interval has a fixed size.
+   */
   private static long nanosPerCall(Rpc rpc, int callsPerSecond) {
     List<Message> requests = IntStream.range(0, SOURCES).mapToObj(i -> request(rpc, i)).toList();
     List<ClientId> clients =

@@ -23,7 +23,8 @@ public final class WatchStream {
   private static final MethodDescriptor<WatchRequest, Integer> WATCH =
       AsyncCall.decoding(WatchGrpc.getWatchMethod(), WatchStream::countEvents);
 
-  // The decoded values of responses without events.
+  // What countEvents returns instead of a count if a response reports the creation or cancellation
+  // of a watch.
   private static final int CREATED = -1;
   private static final int CANCELED = -2;
 

@@ -41,12 +41,18 @@ enum Contender {
     return !artifact.isEmpty();
   }
 
-  /** Returns the system whose JVM runs this one. Two JVMs compile the same code differently, which would hide the digests' cost. */
+  /**
+   * Returns the system whose JVM runs this system. Balsa with and without digests share a JVM, because two JVMs compile the same
+   * code differently, which would hide the cost of the digests.
+   */
   Contender host() {
     return this == BALSA_NO_DIGESTS ? BALSA : this;
   }
 
-  /** Ratis has no events. The idle subscribers of a second Balsa would take CPU time from ZooKeeper's rounds. */
+  /**
+   * Returns whether the system takes part in the benchmark of events. Ratis has no events. Only one variant of Balsa takes part,
+   * because the idle subscribers of a second one would take CPU time from ZooKeeper's rounds.
+   */
   boolean hasEvents() {
     return this == BALSA || this == ZOOKEEPER;
   }

@@ -66,10 +66,13 @@ public final class RaftCommand extends BenchCommand {
           Column.number("oursCpuMicros", "×CPU", 2),
           Column.number("oursP50Millis", "×P50", 2));
 
-  /** A difference of a few percent needs many pairs of rounds, which must be close in time. */
+  /**
+   * Multiplies the number of rounds when measuring the cost of digests. A difference of a few percent shows only in many pairs of
+   * rounds that are close in time.
+   */
   private static final int DIGEST_ROUNDS_FACTOR = 16;
 
-  /** A pause leads a system into new code, so the warm-up contains one, like the rounds. */
+  /** The warm-up has two passes, so that it contains an idle pause like the measured rounds. A pause makes a system run other code. */
   private static final int WARM_UP_PASSES = 2;
 
   private final Map<Contender, Trial> trials = new EnumMap<>(Contender.class);
@@ -202,7 +205,7 @@ public final class RaftCommand extends BenchCommand {
         .forEach(results -> addRows(report, load.title(), load, results));
   }
 
-  /** Uses the load with the largest batches, in which the digests have their largest share. */
+  /** Compares Balsa with and without digests. Uses the load with the largest batches, where their share of the cost is highest. */
   private void compareDigests(Report report, List<Contender> pair) {
     Load load = Load.commands(payloads.get(0), Collections.max(inFlight), Collections.min(clients));
     String title = load.title() + ", short rounds";

@@ -60,8 +60,8 @@ public final class RebalanceTrial {
       RaftAdmin admin = servers.get(0).admin();
       admin.bootstrap();
 
-      // A status would wake all groups, so the replicas tell the progress. The locks are a group
-      // too.
+      // Wait until all groups are placed, plus the built-in group for locks. Read this from the
+      // replicas, because a status request would wake all groups.
       await(() -> first.stream().filter(RebalanceTrial::leadsPlacedGroup).count() > groups);
       awaitQuiescence();
       servers.add(builder(3, groups).onOpen(received::put).start());

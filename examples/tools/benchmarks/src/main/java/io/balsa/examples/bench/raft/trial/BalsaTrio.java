@@ -29,9 +29,9 @@ final class BalsaTrio implements Trio {
   private static final String GROUP = "map";
 
   enum Variant {
-    /** A state machine of bytes, like those of the peers. */
+    /** A state machine whose commands are plain bytes, like those of the other libraries. */
     BYTES,
-    /** The same, without the comparison of the replicas. */
+    /** Like {@link #BYTES}, but the replicas don't compare digests. */
     NO_DIGESTS,
     /** A {@link ReplicatedMap}, which encodes calls as JSON, and returns the previous value. */
     OBJECTS

@@ -43,8 +43,8 @@ final class ForceEvents implements AutoCloseable {
   long take(Predicate<Instant> matches) throws InterruptedException {
     new Mark().commit();
     marks.acquire();
-    // JFR collects the events thread by thread, so that the mark may arrive one delivery before
-    // earlier events.
+    // Wait for two more deliveries. JFR collects events thread by thread, so the Mark event may
+    // arrive one delivery before events that preceded it.
     deliveries.drainPermits();
     deliveries.acquire(2);
     synchronized (this) {
