@@ -74,7 +74,10 @@ public final class Archive {
     return new TimelineReader(this, new ObjectNames(timelineId));
   }
 
-  /** Returns readers for all timelines except for rehearsals, the oldest first, even if their heads are damaged. */
+  /**
+   * Returns readers for all timelines, the oldest first, even if their heads are damaged. Omits the timelines of {@linkplain
+   * Ownership.Role#REHEARSAL restore rehearsals}.
+   */
   @Internal
   public List<TimelineReader> readAll() throws IOException {
     Ownership ownership = ownership();
@@ -107,7 +110,8 @@ public final class Archive {
         && startMillis(lineage.get(chosen), ownership) > timeMillis) {
       chosen++;
     }
-    // After a conflict, or with a wrong clock, an earlier owner can have the same time.
+    // Refuses to choose if an earlier owner also covers the requested time. That can happen after
+    // an ownership conflict, or with a wrong clock.
     for (String earlier : lineage.subList(chosen + 1, lineage.size())) {
       if (ownership
           .head(earlier)
@@ -121,7 +125,10 @@ public final class Archive {
     return read(lineage.get(chosen));
   }
 
-  /** Returns the earliest known time of a timeline. Any single one may come from a clock that was ahead. */
+  /**
+   * Returns when a timeline began: the minimum of the times in its head and snapshots, because any one of these times may come
+   * from a clock that was ahead.
+   */
   private long startMillis(String id, Ownership ownership) throws IOException {
     return LongStream.concat(
             ownership.head(id).stream()
@@ -132,8 +139,9 @@ public final class Archive {
   }
 
   /**
-   * Tells the readers of a timeline that its group continues in another location. This needs no key. It fences nothing, because the
-   * caller may be a copy of the group: an archiver that still writes the timeline removes the mark at its next proof.
+   * Writes a marker that tells the readers of a timeline that its group now archives to another location. This needs no
+   * encryption key. The marker stops no archiver, because the caller may be only a copy of the group: an archiver that still
+   * writes the timeline here removes the marker at its next periodic check.
    *
    * @throws IOException also if this archive lacks the timeline
    */
@@ -148,8 +156,9 @@ public final class Archive {
   }
 
   /**
-   * Returns the latest epoch of all timelines. Refuses a new timeline that exists, because its own epoch would count, and the
-   * node would depose the members that were restored earlier.
+   * Returns the highest epoch of terms that any timeline may have reached. Fails if {@code newTimeline} already exists: its own
+   * epoch would count, so the node being restored would get a higher term than the members that were restored earlier, and depose
+   * them.
    */
   long latestEpochBefore(String newTimeline) throws IOException {
     ObjectNames.checkId(newTimeline);
@@ -185,7 +194,7 @@ public final class Archive {
     }
   }
 
-  /** Returns the stored bytes. */
+  /** Wraps the body in an {@link Envelope} and stores it. Returns the bytes as they were stored. */
   Bytes put(String name, Bytes body, RandomGenerator secureRandom) throws IOException {
     Bytes object = envelope.seal(name, body, secureRandom);
     store.put(name, object);

@@ -28,7 +28,7 @@ public final class ArchiveCursor {
 
   private LogPoint fork;
 
-  /** The positions at the last two checks for a fork. */
+  /** The cursor's index at the second-to-last and at the last call of {@link #checkForFork}. */
   private long comparedIndex;
 
   private long checkedIndex;
@@ -70,7 +70,8 @@ public final class ArchiveCursor {
     if (next.isPresent()) {
       return next;
     }
-    // The head is read before the listing, which must then contain all entries up to its end.
+    // Reads the head before listing the segments. The listing must then contain all entries up to
+    // the end that the head records.
     long end = Long.MAX_VALUE;
     ArchiveException headDamage = null;
     try {
@@ -104,7 +105,10 @@ public final class ArchiveCursor {
     return next;
   }
 
-  /** Looks whether another log has shared the timeline since this cursor began, which a reader at its end should do regularly. */
+  /**
+   * Fails if the cursor has reached a fork: a point after which two different logs were written to this timeline. A reader that
+   * follows the end of the archive should call this method regularly.
+   */
   public void checkForFork() throws IOException {
     fork = Forks.find(reader, comparedIndex).orElse(fork);
     comparedIndex = checkedIndex;
@@ -164,7 +168,10 @@ public final class ArchiveCursor {
     }
   }
 
-  /** Checks that the state machine understands what follows a membership. Older code would refuse, and so lose, commands. */
+  /**
+   * Adopts the finalized version from a membership entry, and fails if the state machine is older. Older code would refuse, and
+   * so lose, the commands that follow.
+   */
   void raiseVersion(StateMachine<?> machine, Membership members) {
     if (members.version() >= versions.finalized()) {
       versions = members.versions().withMembers(Map.of());
@@ -176,7 +183,10 @@ public final class ArchiveCursor {
     }
   }
 
-  /** Returns the members of a restored group with the version that it had reached. A group that was still new remains so. */
+  /**
+   * Returns the given membership with the version that the archived group had reached. A group that still counted as new remains
+   * new.
+   */
   Membership withVersion(Membership members) {
     return members.withVersions(versions);
   }

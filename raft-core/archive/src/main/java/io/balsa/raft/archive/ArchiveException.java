@@ -21,7 +21,7 @@ public final class ArchiveException extends IOException {
     this.restorable = restorable;
   }
 
-  /** Reports a moment that precedes all snapshots, which is no damage. */
+  /** Reports that the requested moment precedes the oldest snapshot. This doesn't mean that the archive is damaged. */
   static ArchiveException tooEarly(String object, String timeline, LogPoint oldest) {
     String message = "timeline %s doesn't reach back that far: its oldest snapshot is of %s";
     return new ArchiveException(message.formatted(timeline, oldest), object, null);

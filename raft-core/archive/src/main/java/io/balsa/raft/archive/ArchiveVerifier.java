@@ -22,7 +22,10 @@ import java.util.function.Supplier;
 public final class ArchiveVerifier<S> {
   private final Replay<S> replay;
 
-  /** A scratch state, for applications that replay an archive in their own way. An {@code IOException} fails one period. */
+  /**
+   * A scratch state into which the verifier restores, for applications that replay an archive in their own way. An {@code
+   * IOException} fails only the verification of the current snapshot and its entries.
+   */
   @Internal
   public interface Replay<S> {
     /** Replaces the state with a snapshot. */
@@ -39,7 +42,7 @@ public final class ArchiveVerifier<S> {
   public record Period<S>(String timeline, LogPoint first, LogPoint last, S summary) {}
 
   /**
-   * A reason why some moments can't be restored, or why the store couldn't show that they can.
+   * A verification failure: some moments can't be restored, or an error of the store has prevented their check.
    *
    * @param snapshot the start of the affected period; empty if the timeline has no snapshot
    */

@@ -63,13 +63,13 @@ public final class Archiver implements AutoCloseable {
   private long handoverEndNanos;
   private long provenNanos;
 
-  /** The date of the latest proof that this node has made or seen; -1 before the first. */
+  /** The timestamp of the latest proof of restorability that this node has written or read; -1 before the first. */
   private long proofMillis = -1;
 
-  /** After a refusal, the time of the next attempt. */
+  /** The earliest time at which an upload session may start. A {@link RefusedException} postpones it. */
   private long reopenNanos;
 
-  /** The group's timeline, and the same if this node is responsible for it. */
+  /** {@code known} is the group's current timeline. {@code wanted} is the same while this node must upload it, and otherwise empty. */
   private Optional<Timeline> known = Optional.empty();
 
   private Optional<Timeline> wanted = Optional.empty();
@@ -77,7 +77,7 @@ public final class Archiver implements AutoCloseable {
   private @Nullable CompletableFuture<Void> takeover;
   private boolean isRelocationRequested;
 
-  /** The action whose error only an operator can end. */
+  /** The key in {@link #errors} of a failure that only an operator can resolve, or null. */
   private @Nullable String refusal;
 
   private boolean hasDiverged;
@@ -88,18 +88,22 @@ public final class Archiver implements AutoCloseable {
   /** How a leader begins a timeline in an archive that has others. */
   @Internal
   public enum Mode {
-    /** Begins it. It becomes the owner if the other timelines stay silent. */
+    /** The new timeline becomes the archive's owner only if the other timelines stay silent. */
     BEGIN,
-    /** Begins it as the owner, because the others are known to have ended. If one continues, both report a conflict. */
+    /**
+     * The new timeline owns the archive at once, because the other timelines are known to have ended. If one of them continues,
+     * both archivers report a conflict.
+     */
     SUCCEED,
-    /** Begins it as the owner, and fences the other timelines. */
+    /** The new timeline owns the archive at once, and fences the other timelines. */
     TAKE_OVER
   }
 
   /**
    * The timeline that a group archives.
    *
-   * @param registry without one, a copy of the group stays unnoticed if it writes only entries that the group has compacted,
+   * @param registry records the leaders that have written the timeline. Without it, a copy of the group stays unnoticed if it
+   *     writes only entries that the group has compacted,
    *     and a leader whose location lacks the timeline begins it there again
    */
   @Internal
@@ -312,7 +316,10 @@ public final class Archiver implements AutoCloseable {
     }
   }
 
-  /** A former leader still uploads the entries that it has acknowledged, because its successor may stop, too. */
+  /**
+   * Returns whether this node should upload now. Besides the leader, a former leader briefly continues with the entries that it
+   * has acknowledged, because its successor may stop, too.
+   */
   private boolean isResponsible(NodeStatus now) {
     long nanos = node.runtime().nanoTime();
     if (now.isLeader() || now.leader().isEmpty()) {
@@ -325,12 +332,12 @@ public final class Archiver implements AutoCloseable {
     return session != null && restorable.index() < handoverIndex && nanos < handoverEndNanos;
   }
 
-  /** Returns the target unless this node archives it. */
+  /** Returns the group's target if uploading it is another node's job; empty while this node is responsible. */
   synchronized Optional<Target> followed() {
     return target.get().filter(any -> wanted.isEmpty());
   }
 
-  /** Returns the target unless it has changed to another timeline. */
+  /** Returns the current target if it still names this timeline, and otherwise empty. */
   Optional<Target> targetOf(Timeline timeline) {
     return target.get().filter(now -> now.timeline().equals(timeline));
   }
@@ -351,7 +358,10 @@ public final class Archiver implements AutoCloseable {
     endTakeover(null);
   }
 
-  /** A proof counts once it has changed, because the clock that dates it may be wrong. */
+  /**
+   * Records the timestamp of the proof that this node has read from the archive. The proof counts as fresh only if the timestamp
+   * has changed since the previous read, because the leader's clock may be wrong.
+   */
   synchronized void onProofSeen(Timeline timeline, long millis) {
     if (known.equals(Optional.of(timeline))) {
       isReached = true;
@@ -367,7 +377,10 @@ public final class Archiver implements AutoCloseable {
     proofMillis = millis;
   }
 
-  /** Ends a session that must not write. A later one checks again, unless the timeline belongs to another log. */
+  /**
+   * Ends an upload session that must not write to the archive. A new session tries again after a pause, unless the timeline
+   * contains another log.
+   */
   synchronized void onRefused(UploadSession from, RefusedException reason) {
     if (!from.isStopped()) {
       endSession();

@@ -6,7 +6,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A timeline's claim to own the archive. Each claim has a name of its own, so no race can overwrite one, and the store needs no
+ * A timeline's claim to own the archive. Each claim is an object with a unique name, so no race can overwrite one, and the store needs no
  * conditional puts. Its body has the {@linkplain TimelineHead#beat heartbeats} of the other timelines at the time of the claim.
  *
  * @param epoch one more than that of the owner at the time of the claim
@@ -18,15 +18,21 @@ record Claim(long epoch, Kind kind, String timeline) {
       Pattern.compile(PREFIX + "(\\d{10})-(pending|presumed|ordered)-(" + ObjectNames.ID + ")");
 
   enum Kind {
-    /** Waits whether the other timelines stay silent. Their next heartbeat voids it. */
+    /**
+     * The timeline isn't the owner yet, and waits for the other timelines to stay silent. A heartbeat of any of them voids the
+     * claim.
+     */
     PENDING,
-    /** The other timelines have stayed silent. Their next heartbeat contests it. */
+    /**
+     * The timeline presumes to be the owner, because the other timelines have stayed silent. A heartbeat of any of them contests
+     * the claim.
+     */
     PRESUMED,
-    /** An operator has asked for it. It fences the other timelines. */
+    /** An operator has ordered the takeover. The claim fences the other timelines. */
     ORDERED
   }
 
-  /** Returns empty for a stray file. */
+  /** Parses the name of a claim's object. Returns empty for a stray file with another name. */
   static Optional<Claim> parse(String name) {
     Matcher match = NAME.matcher(name);
     return match.matches()

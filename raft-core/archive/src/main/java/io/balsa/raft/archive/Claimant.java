@@ -31,7 +31,8 @@ final class Claimant {
   }
 
   /**
-   * Makes the claim that is due. Returns a conflict that only an operator can resolve, although the timeline goes on.
+   * Writes a claim if this timeline has none, or if its pending claim has waited long enough. Returns the description of an
+   * ownership conflict, if there is one. Only an operator can resolve such a conflict, but uploading continues.
    *
    * @throws RefusedException if the timeline must not be written
    */

@@ -24,7 +24,8 @@ record DirectoryStore(Disk disk, Path root) implements ObjectStore {
     if (!disk.exists(directory)) {
       disk.createDirectories(directory);
     }
-    // Two leaders can write the same object at the same time.
+    // The temporary file has a random name, because two leaders can write the same object at the
+    // same time.
     Path temporary = root.resolve(name + "." + UUID.randomUUID() + ".tmp");
     try {
       try (Disk.File file = disk.open(temporary, Disk.Access.TRUNCATE)) {

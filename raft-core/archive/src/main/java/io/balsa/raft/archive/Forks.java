@@ -7,8 +7,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the place from which two logs share a timeline, as after the start of a copied disk. Their segments then contradict each
- * other, or a known entry. A leader that notices the other log also leaves a marker. For one thread; the methods block.
+ * Finds a fork: the point after which two different logs were written to one timeline, for example because a copy of a member's
+ * disk was started. The segments then contradict each other, or a known entry. A leader that notices the other log also writes a
+ * fork marker. For one thread; the methods block.
  */
 final class Forks {
   private final TimelineReader reader;
@@ -63,7 +64,7 @@ final class Forks {
         add(before(reader, earlier.firstIndex() < segment.firstIndex() ? earlier : segment));
       }
     } catch (ArchiveException damaged) {
-      // A restore reports it.
+      // Skips the damaged segment. A restore that needs it reports the damage.
     }
   }
 
@@ -75,7 +76,10 @@ final class Forks {
     first = first.filter(found -> found.index() <= fork.index()).or(() -> Optional.of(fork));
   }
 
-  /** Returns the last entry before all objects of writers that the group hasn't recorded, but no later one than {@code latest}. */
+  /**
+   * Returns the last entry that precedes all objects of foreign writers, but at most {@code latest}. A writer is foreign if the
+   * group has never recorded it.
+   */
   static LogPoint beforeForeign(TimelineReader reader, List<Writer> recorded, LogPoint latest)
       throws IOException {
     Forks forks = new Forks(reader, List.of());
@@ -97,7 +101,10 @@ final class Forks {
     return first.filter(fork -> fork.index() < object.startIndex()).isPresent();
   }
 
-  /** Returns the entry before a segment, or before the end of a snapshot. If its time is unknown, that of the object stands in. */
+  /**
+   * Returns the entry before the first entry of a segment, or before the last entry of a snapshot. If that entry's time is
+   * unknown, uses the time of the object's last entry.
+   */
   private static LogPoint before(TimelineReader reader, ArchivedObject object) throws IOException {
     long index = object.startIndex() - 1;
     long millis = 0;
@@ -107,7 +114,7 @@ final class Forks {
             reader.archive.get(object.name(), ObjectCodec::segment).previous().point().timeMillis();
       }
     } catch (ArchiveException damaged) {
-      // The index is what limits a restore.
+      // An approximate time is enough, because only the index limits a restore.
     }
     return new LogPoint(index, millis == 0 ? object.last().timeMillis() : millis);
   }

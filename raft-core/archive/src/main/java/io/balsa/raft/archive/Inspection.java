@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** What one listing of a timeline tells its leader. The constructor blocks; the result is immutable. */
+/**
+ * The result of listing a timeline's objects for the leader's periodic check: the newest snapshot, the segments after it, and any
+ * fork. The constructor blocks; the result is immutable.
+ */
 final class Inspection {
   /** The newest snapshot, unless it is incomplete. */
   final Optional<ArchivedObject> snapshot;
@@ -15,12 +18,12 @@ final class Inspection {
   /** The segments after the newest snapshot. */
   final Runs runs = new Runs();
 
-  /** The last entry of any object. */
+  /** The highest index in any snapshot or segment. */
   final long lastIndex;
 
   final Optional<LogPoint> fork;
 
-  /** The writers of the compared objects. */
+  /** The leaders that have uploaded the objects which were checked for a fork. */
   private final Set<Writer> writers = new HashSet<>();
 
   /**
@@ -32,13 +35,15 @@ final class Inspection {
       throws IOException {
     int count = snapshots.size();
     LogPoint base = count == 0 ? new LogPoint(0, 0) : snapshots.get(count - 1).last();
-    // A copy may have written just before the newest snapshot, into the gap that it has closed.
+    // Without an earlier result, the search for a fork starts at the second newest snapshot. A copy
+    // of the group may have written into a gap just before the newest snapshot.
     long from =
         comparedIndex != 0 || count < 2 ? comparedIndex : snapshots.get(count - 2).last().index();
     List<Position> known = new ArrayList<>(List.of(gap));
     Optional<ArchivedObject> newest = Optional.empty();
     for (ArchivedObject candidate : snapshots) {
-      // The repair of an idle group's snapshot has the same index.
+      // Several snapshots can have the newest index: an idle group replaces a damaged snapshot with
+      // another one at the same index.
       if (candidate.last().index() == base.index()) {
         var manifest = reader.complete(candidate);
         manifest.ifPresent(found -> known.add(Position.of(found.meta())));

@@ -4,8 +4,8 @@ import io.balsa.raft.model.Entry;
 import java.time.Instant;
 
 /**
- * The index and {@linkplain Entry#timeMillis time} of an entry. As the limit of a restore, its index counts, or
- * else its time.
+ * The index and {@linkplain Entry#timeMillis time} of an entry. It also serves as the limit of a restore, which gives either an
+ * index or a time.
  */
 public record LogPoint(long index, long timeMillis) {
   /** The limit that includes all entries. */

@@ -45,14 +45,18 @@ public final class LogTimes {
     long to = after.map(LogPoint::index).orElse(Long.MAX_VALUE);
     boolean areNeighbors =
         points.stream().noneMatch(point -> from < point.index() && point.index() < to);
-    // The end of a log is only known to precede a time if its clock has caught up.
+    // If no trusted point follows, the time counts as after the end of the log only if no point has
+    // a higher timestamp than the last trusted one. Otherwise, the clock may still be behind.
     long endMillis = before.map(LogPoint::timeMillis).orElse(0L);
     boolean isBehind =
         after.isEmpty() && points.stream().anyMatch(point -> point.timeMillis() > endMillis);
     return new Span(before, after, areNeighbors && !isBehind);
   }
 
-  /** Returns the points whose times no other point calls into question. */
+  /**
+   * Returns the points with reliable times. Omits points in the future, and those from a wrong clock next to a backward step in
+   * time.
+   */
   static List<LogPoint> trusted(List<LogPoint> all, long nowMillis) {
     List<LogPoint> points =
         all.stream().filter(point -> point.timeMillis() - Entry.SKEW_MILLIS <= nowMillis).toList();
@@ -69,7 +73,10 @@ public final class LogTimes {
         .toList();
   }
 
-  /** Of the times that overlap on both sides of the step, marks those of the wrong clock, or all if that is unclear. */
+  /**
+   * Handles a backward step in time at the position {@code step}. Among the times that overlap on both sides of it, marks those
+   * from the wrong clock as doubtful, or all if it is unclear which clock was wrong.
+   */
   private static void markStepBack(long[] times, int step, BitSet doubtful) {
     long size = times[step - 1] - times[step];
     int from = step - 1;

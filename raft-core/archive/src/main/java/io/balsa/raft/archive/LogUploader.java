@@ -41,15 +41,15 @@ final class LogUploader {
     IDLE,
     /** Asks the state machine for the entry and the checkpoint with which the segment will end. */
     CUTTING,
-    /** Adds the entries through the goal to the open segment. Pauses while the queue is full. */
+    /** Adds entries to the open segment, through the index in {@code goal}. Pauses while the upload queue is full. */
     READING,
     /** Waits for the queued uploads, because the next entry was compacted. */
     DRAINING,
-    /** Determines the last applied entry, which limits the skip. */
+    /** Determines the last applied entry, which is the furthest that SKIPPING may advance. */
     LOCATING
   }
 
-  /** @param checkpoint present if the segment ends with this entry */
+  /** The last entry that the state READING reads. */
   private record Goal(long index, Optional<Bytes> checkpoint) {}
 
   private final UploadSession session;
@@ -57,13 +57,13 @@ final class LogUploader {
   private final UploadQueue uploads;
   private final OpenSegment segment;
 
-  /** The argument of READING, which only {@link #readThrough} sets. */
+  /** The entry through which the state READING reads. Only {@link #readThrough} sets it. */
   private Goal goal = new Goal(0, Optional.empty());
 
-  /** The argument of SKIPPING, which only {@link #skipAtMostTo} sets. */
+  /** The furthest entry to which the state SKIPPING may advance. Only {@link #skipAtMostTo} sets it. */
   private Position skipLimit = Position.of(SnapshotMeta.NONE);
 
-  /** The time of the next cut, which only CUTTING sets. */
+  /** The time at which the open segment is due to be ended and uploaded. Only the state CUTTING sets it. */
   private long dueNanos;
 
   LogUploader(UploadSession session) {
@@ -92,7 +92,10 @@ final class LogUploader {
     };
   }
 
-  /** Uses the time of an entry of this term. A restored state is older, and would overlap the parent timeline. */
+  /**
+   * Starts a new timeline at the time of the last applied entry, which is from this term. The time of a restored state is older,
+   * and would overlap the parent timeline.
+   */
   private Transition<State> begin() {
     return Transition.await(
         READ,
@@ -114,7 +117,10 @@ final class LogUploader {
     return State.SKIPPING;
   }
 
-  /** Skips no further than necessary, because another leader may be uploading an earlier state than this one. */
+  /**
+   * Advances to the oldest entry that is still in the log. Skips no further, because another leader may be uploading a snapshot
+   * of an earlier state than this node's.
+   */
   private Transition<State> skip() {
     Position base = Position.baseOf(node.status());
     var oldest = session.read(Math.min(skipLimit.index(), base.index() + 1));
@@ -178,7 +184,10 @@ final class LogUploader {
     return State.READING;
   }
 
-  /** A former leader leaves no gap, because its successor's log may still have the entry. */
+  /**
+   * Waits for the queued uploads, and then continues after the compacted entries. A former leader keeps waiting instead of
+   * leaving a gap, because its successor's log may still have these entries.
+   */
   private Transition<State> drain() {
     if (uploads.hasSegments() || session.archiver.hasSuccessor()) {
       return Transition.afterPause(State.DRAINING);

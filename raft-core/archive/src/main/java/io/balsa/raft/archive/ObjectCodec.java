@@ -21,7 +21,7 @@ final class ObjectCodec {
       return Position.of(entries.get(entries.size() - 1));
     }
 
-    /** Returns whether this segment has or follows another entry at the same index. */
+    /** Returns whether this segment, including its {@code previous} entry, has a different entry at the index of {@code other}. */
     boolean contradicts(Position other) {
       long offset = other.index() - previous.index();
       return offset >= 0
@@ -119,7 +119,7 @@ final class ObjectCodec {
     return bytes(in).toUtf8();
   }
 
-  /** Copies, because a state machine that keeps one command would otherwise keep its whole segment in memory. */
+  /** Reads a byte string as a copy. With a view, a state machine that keeps one command would keep the whole segment in memory. */
   private static Bytes bytes(ByteBuffer in) {
     int size = in.getInt();
     Bytes bytes = Bytes.copyOf(in.slice(in.position(), size));

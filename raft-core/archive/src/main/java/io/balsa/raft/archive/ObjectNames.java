@@ -78,7 +78,7 @@ record ObjectNames(String id) {
             writer.nonce());
   }
 
-  /** Omits stray files, such as temporary ones. */
+  /** Parses the names of objects. Omits stray files, such as temporary ones. */
   static List<ArchivedObject> parse(Collection<String> names) {
     return names.stream().flatMap(name -> parse(name).stream()).toList();
   }

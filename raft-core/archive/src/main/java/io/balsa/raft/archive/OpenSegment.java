@@ -21,7 +21,10 @@ final class OpenSegment {
     return uploads.end().index() + entries.size() + 1;
   }
 
-  /** Adds the next entry. A step of the clock begins a new segment, so that the names of the segments show it. */
+  /**
+   * Adds the next entry. If its timestamp shows a jump of the clock, it begins a new segment, so that the jump is visible in the
+   * segments' names.
+   */
   void append(Entry entry) {
     boolean isStep =
         !entries.isEmpty()

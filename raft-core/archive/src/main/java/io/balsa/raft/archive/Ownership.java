@@ -21,22 +21,22 @@ public final class Ownership {
   private final Archive archive;
   private final SortedSet<String> ids;
 
-  /** In the order of their epochs. */
+  /** All claims in the archive, in the order of their epochs. */
   private final List<Claim> claims;
 
   private final Map<String, TimelineHead> heads = new TreeMap<>();
 
-  /** What a timeline is to its archive. */
+  /** The ownership status of a timeline in its archive. */
   public enum Role {
-    /** Restores use it by default. */
+    /** The current owner, from which a restore reads by default. */
     OWNER,
-    /** Will become the owner if the others stay silent. Until then, a restore must name a timeline. */
+    /** A timeline that will become the owner if the other timelines stay silent. Until then, a restore must name its timeline. */
     CANDIDATE,
-    /** Was the owner, and restores of its time use it. */
+    /** A former owner. A restore to a moment of its ownership reads from it. */
     FORMER,
-    /** Began while another timeline was alive, and has never owned the archive. */
+    /** A timeline that began while another one was still being written, as in a test of a restore. It has never owned the archive. */
     REHEARSAL,
-    /** Its claim is lost or damaged. */
+    /** A timeline whose claim is missing or damaged. */
     UNKNOWN
   }
 
@@ -49,7 +49,10 @@ public final class Ownership {
     }
   }
 
-  /** Reads in the opposite order of a writer, so a new timeline never seems to lack its claim, or to be outlived. */
+  /**
+   * Reads the timeline ids, then the claims, then the heads. A new timeline accesses them in the opposite order, so a race never
+   * makes its claim seem missing, or voided by another timeline's heartbeat.
+   */
   Ownership(Archive archive) throws IOException {
     this.archive = archive;
     this.ids = archive.timelineIds();
@@ -74,7 +77,7 @@ public final class Ownership {
     return Optional.ofNullable(heads.get(timeline));
   }
 
-  /** Returns the owner, or any of several. Unlike a restore, doesn't check whether others contest it. */
+  /** Returns the owning timeline, or any one if several have taken over at once. Unlike a restore, doesn't check for a conflict. */
   public Optional<String> owner() {
     return owners().stream().map(Claim::timeline).filter(ids::contains).findFirst();
   }
@@ -133,7 +136,7 @@ public final class Ownership {
     return lineage;
   }
 
-  /** Describes why the owner may not have the latest data, unless that is only a candidate. */
+  /** Describes an ownership conflict, because of which the owner may lack the latest data. A pending claim is no conflict. */
   Optional<String> conflict() throws IOException {
     List<Claim> owners = owners();
     if (owners.stream().map(Claim::timeline).distinct().count() != 1) {
@@ -157,8 +160,9 @@ public final class Ownership {
       }
     }
     List<String> alive = owner.kind() == Claim.Kind.PRESUMED ? aliveSince(owner) : List.of();
-    // A candidate that has lost the race stops by itself, and a missing head is no sign of life
-    // here.
+    // Ignores timelines with only a pending claim, which stop by themselves after losing the race.
+    // Also ignores timelines without a head, because a missing head doesn't show that they
+    // continue.
     return alive.stream()
         .filter(id -> heads.containsKey(id) && claimOf(id).filter(Claim::isPending).isEmpty())
         .findFirst()
@@ -200,7 +204,10 @@ public final class Ownership {
     return beats;
   }
 
-  /** Returns the timelines that were written after a claim. A put that is cut off can also remove a head. */
+  /**
+   * Returns the other timelines whose heartbeat has changed since the claim. A head that has vanished counts as a change, because
+   * an interrupted put can remove it.
+   */
   List<String> aliveSince(Claim claim) throws IOException {
     if (ids.stream().allMatch(claim.timeline()::equals)) {
       return List.of();

@@ -7,7 +7,7 @@ import io.balsa.raft.model.SnapshotMeta;
 /**
  * Identifies an entry. The time distinguishes entries of unrelated logs, whose terms and indexes often agree.
  *
- * @param term 0 if it is unknown, like the time
+ * @param term 0 if it is unknown. An unknown time is 0, too
  */
 record Position(long term, LogPoint point) {
   static Position of(Entry entry) {

@@ -14,9 +14,9 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proves about once a minute that the archive could restore the group, and records this in the head. It judges by the store's
- * listing, so a new snapshot also repairs an archive that has lost objects. Confined to the archiver's lane, except for the
- * methods that call the store.
+ * Checks about once a minute that the archive could restore the group, and records this "proof" in the timeline's head. The check
+ * lists the store's objects, so it notices lost objects, and repairs the archive with a new snapshot. Confined to the archiver's
+ * lane, except for the methods that call the store.
  */
 final class ProofLoop {
   private static final String OWN = "own the archive";
@@ -35,13 +35,16 @@ final class ProofLoop {
   /** The first known entry after the latest gap in the uploaded log, or the entry at which this session began. */
   private Position gap = new Position(0, uploaded);
 
-  /** An entry that the store could restore at the latest check, or -1. */
+  /** The index through which the latest check found the archive restorable, or -1 if it wasn't restorable. */
   private long checkedIndex = -1;
 
-  /** The recent checks that have found no other log. Only the first may be old enough to be final. */
+  /**
+   * The recent checks that found no fork, the oldest first. Only the first can be old enough for {@link #comparedIndex} to rely
+   * on.
+   */
   private final Deque<Passed> passed = new ArrayDeque<>();
 
-  /** A proof that waits for the upload of its entry. */
+  /** The commit index and time of the next proof of restorability, which is published once this index is uploaded. */
   private Optional<LogPoint> pending = Optional.empty();
 
   private OptionalLong provenMillis = OptionalLong.empty();
@@ -53,7 +56,7 @@ final class ProofLoop {
   private enum Check {
     IDLE,
     RUNNING,
-    /** Running, and to be repeated because the archive has changed meanwhile. */
+    /** A check is running, and must be repeated because the archive has changed meanwhile. */
     OUTDATED
   }
 
@@ -78,7 +81,7 @@ final class ProofLoop {
   /** @param end the last entry that was uploaded before the inspection */
   private record Finding(LogPoint end, Inspection listed, Optional<String> conflict) {}
 
-  /** @param heartbeat writes the head soon */
+  /** @param heartbeat schedules a rewrite of the timeline's head */
   ProofLoop(UploadSession session, Runnable heartbeat) {
     this.session = session;
     this.config = session.config;
@@ -86,7 +89,7 @@ final class ProofLoop {
     this.heartbeat = heartbeat;
   }
 
-  /** Returns the time of this session's latest proof, for the next head. */
+  /** Returns the latest time at which this session found all committed entries restorable. The next write of the head records it. */
   OptionalLong provenMillis() {
     return provenMillis;
   }
@@ -102,7 +105,10 @@ final class ProofLoop {
     report();
   }
 
-  /** A proof says that all entries that were committed at its time can be restored. */
+  /**
+   * Tells the archiver how far the archive is restorable, and publishes the pending proof once its commit index is uploaded. A
+   * proof states that all entries that were committed at its time can be restored.
+   */
   private void report() {
     if (checkedIndex < gap.index()) {
       return;
@@ -142,7 +148,10 @@ final class ProofLoop {
     check();
   }
 
-  /** Returns an entry before which no copy of the group writes any more, because it would have stopped at its own check. */
+  /**
+   * Returns the index through which the archive needs no further search for a fork, or 0. It comes from a check so long ago that
+   * a copy of the group would have noticed the fork in its own check, and stopped.
+   */
   private long comparedIndex() {
     long finalNanos = session.node.runtime().nanoTime() - config.proofAgeMax().toNanos();
     while (passed.stream().skip(1).anyMatch(later -> later.nanos() <= finalNanos)) {
@@ -161,7 +170,10 @@ final class ProofLoop {
         end, new Inspection(session.reader, snapshots, afterGap, comparedIndex), conflict);
   }
 
-  /** A writer that this node doesn't know may be its successor, so only a read barrier proves that it is foreign. */
+  /**
+   * Marks a fork if the inspection found one, or an object of an unknown writer. An unknown writer may be a newer leader of this
+   * group, so it counts as foreign only if it is still unknown after a read barrier.
+   */
   private void judge(Finding finding) {
     Inspection listed = finding.listed();
     BooleanSupplier hasForeignWriter = () -> listed.hasWriterForeignTo(session.writers());
@@ -213,7 +225,10 @@ final class ProofLoop {
     session.then(CONFIRM, committed, index -> onConfirmed(finding, index, millis), () -> {});
   }
 
-  /** A node without a majority writes no heartbeat, because it can't tell what the group has committed. */
+  /**
+   * Completes a check with the result of ReadIndex, which is empty if the leadership wasn't confirmed. The node then writes no
+   * heartbeat to the archive and retries soon, because it can't tell what the group has committed.
+   */
   private void onConfirmed(Finding finding, Optional<Long> committed, long millis) {
     if (committed.isEmpty()) {
       checkAfter(config.proofInterval().dividedBy(RETRIES_PER_PROOF));
@@ -222,8 +237,8 @@ final class ProofLoop {
       return;
     } else {
       passed.add(new Passed(session.node.runtime().nanoTime(), finding.end().index()));
-      // An older proof that still waits keeps its place, or slow uploads would never prove
-      // anything.
+      // Doesn't replace a proof that still waits for its entries to be uploaded. With slow uploads,
+      // no proof would ever complete.
       if (pending.isEmpty() && checkedIndex >= 0) {
         pending = Optional.of(new LogPoint(committed.get(), millis));
       }
@@ -239,7 +254,7 @@ final class ProofLoop {
     }
   }
 
-  /** Leaves a marker for readers and for the other writer, and ends the session. */
+  /** Writes a fork marker, which warns readers and the other cluster that writes this timeline, and ends the session. */
   private void markFork(LogPoint latest) {
     session.then(
         CHECK,
@@ -291,7 +306,8 @@ final class ProofLoop {
     } else if (isSnapshotRequired(newest.last(), end)) {
       return Need.DUE;
     }
-    // After a wrong clock, the age can be negative. A snapshot with a correct time is then due.
+    // Uses the absolute value, because a wrong clock can make the snapshot's age negative. A
+    // snapshot with a correct time is then due.
     long ageMillis =
         end.index() > newest.last().index()
             ? Math.abs(end.timeMillis() - newest.last().timeMillis())
@@ -302,7 +318,8 @@ final class ProofLoop {
         Math.max(
             1,
             Math.min(Retention.INTERVALS_MAX, 16 * newest.sizeBytes() / config.snapshotLogBytes()));
-    // With a margin, because the last snapshot followed an earlier check by a moment.
+    // Shortens the interval slightly, because the last snapshot was taken a moment after a check,
+    // and would just miss being due.
     long dueMillis =
         config.snapshotInterval().minus(config.proofInterval().dividedBy(10)).toMillis();
     return isLong || ageMillis / intervals >= dueMillis ? Need.DUE : Need.NONE;

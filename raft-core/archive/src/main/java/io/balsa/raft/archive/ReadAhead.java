@@ -17,13 +17,19 @@ final class ReadAhead {
   static final int OBJECTS_MAX = 16;
   private static final long BYTES_MAX = 16 << 20;
 
-  /** The objects in flight share the link, so they must all arrive well within the timeout of one call. */
+  /**
+   * The time within which all prefetched objects should arrive. They share the bandwidth, so it is well below the timeout of one
+   * call.
+   */
   private static final double WINDOW_NANOS = 10e9;
 
   private final Archive archive;
   private final Map<String, CompletableFuture<Optional<Bytes>>> fetched = new HashMap<>();
 
-  /** What arrives in {@link #WINDOW_NANOS} at the rate of the latest fetch. Written by any fetching thread. */
+  /**
+   * The limit of the prefetched bytes: as many as arrive in {@link #WINDOW_NANOS} at the rate of the latest fetch. Written by any
+   * fetching thread.
+   */
   private volatile long windowBytes;
 
   /** The threads that all readers of an archive share. The pool is never shut down, because it has no threads while idle. */
@@ -35,7 +41,10 @@ final class ReadAhead {
     this.archive = archive;
   }
 
-  /** Starts to fetch as many of the next objects as fit, and forgets all others. Does nothing without threads. */
+  /**
+   * Starts to prefetch as many of these objects as the limits allow, and drops all other prefetched objects. Does nothing without
+   * threads.
+   */
   void expect(Stream<Wanted> next) {
     archive.readAhead.ifPresent(threads -> fetch(next.limit(OBJECTS_MAX).toList(), threads));
   }

@@ -3,9 +3,12 @@ package io.balsa.raft.archive;
 import java.io.IOException;
 import java.util.List;
 
-/** Deletes what no retained moment needs. Confined to the archiver's lane, except for the methods that call the store. */
+/**
+ * Deletes the objects that are needed only to restore moments before the retention period. Confined to the archiver's lane,
+ * except for the methods that call the store.
+ */
 final class Retention {
-  /** The most snapshot intervals between two snapshots of a group that is being written. */
+  /** The longest time between two snapshots of a group that receives writes, in snapshot intervals. */
   static final int INTERVALS_MAX = 24;
 
   private final UploadSession session;
@@ -36,7 +39,8 @@ final class Retention {
     List<LogPoint> own = trustedSnapshots(session.reader, now);
     long cutoff = cutoff(own, now);
     deleteExpired(session.reader, own, cutoff);
-    // Other timelines have other clocks, so this one must itself be old enough.
+    // Deletes from other timelines only once this timeline itself reaches back to the cutoff,
+    // because their times come from other clocks.
     if (own.isEmpty() || own.get(0).timeMillis() > cutoff || archive.timelineIds().size() == 1) {
       return cutoff;
     }
@@ -66,8 +70,8 @@ final class Retention {
   }
 
   /**
-   * Ages count from the second newest snapshot, and without overlong pauses between snapshots, so that a clock that is still
-   * ahead doesn't expire the archive.
+   * Returns the time before which moments have expired. The retention counts back from the second newest snapshot, and excludes
+   * overlong pauses between snapshots, so that a clock that is still ahead doesn't expire the archive.
    */
   private long cutoff(List<LogPoint> snapshots, long now) {
     long newest = snapshots.size() < 2 ? 0 : snapshots.get(snapshots.size() - 2).timeMillis();
@@ -80,7 +84,7 @@ final class Retention {
     return cutoff;
   }
 
-  /** Deletes all that precedes the last snapshot before the cutoff. */
+  /** Finds the newest complete snapshot up to the cutoff, and deletes all objects before it. */
   private void deleteExpired(TimelineReader reader, List<LogPoint> trusted, long cutoff)
       throws IOException {
     List<LogPoint> expired =
@@ -95,7 +99,7 @@ final class Retention {
     }
   }
 
-  /** Also deletes the parts of abandoned uploads. */
+  /** Deletes the snapshots and segments that end before the index, including the parts of abandoned snapshot uploads. */
   private void deleteBefore(TimelineReader reader, long index) throws IOException {
     for (String kind : List.of(ObjectNames.SNAPSHOTS, ObjectNames.PARTS, ObjectNames.LOG)) {
       session.deleteBefore(reader.names.prefix(kind), reader.names.prefix(kind, index));

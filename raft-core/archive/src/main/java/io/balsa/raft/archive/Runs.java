@@ -19,7 +19,7 @@ final class Runs {
     sizeBytes += segment.sizeBytes();
   }
 
-  /** Returns the last entry that follows this one without a gap. */
+  /** Returns the last entry that the segments reach from {@code from} without a gap, or else {@code from} itself. */
   LogPoint reach(LogPoint from) {
     return runs.stream()
         .filter(run -> run.firstIndex() <= from.index() + 1 && run.last().index() > from.index())

@@ -28,7 +28,10 @@ final class SessionStart {
     REGISTERING,
     /** Pauses until the group may have made progress. */
     WAITING,
-    /** Marks this location before a first writer is proposed. The recorded writer then identifies the timeline's only location. */
+    /**
+     * Writes an origin marker to the archive before the timeline's first writer is proposed. Once the group has recorded that
+     * writer, its marker identifies the timeline's only location.
+     */
     MARKING_ORIGIN,
     /** Checks the location and the stored head, and claims the archive. */
     OPENING,
@@ -39,7 +42,7 @@ final class SessionStart {
   private final UploadSession session;
   private final RaftNode<?> node;
 
-  /** The candidate whose origin is in the archive, which only MARKING_ORIGIN sets. */
+  /** The writer for which this session has written an origin marker. Only the state MARKING_ORIGIN sets it. */
   private Writer marked = Writer.NONE;
 
   SessionStart(UploadSession session) {
@@ -102,7 +105,10 @@ final class SessionStart {
     return State.CATCHING_UP;
   }
 
-  /** The three parts are one step, so that an earlier refusal stays in the status until all of them have passed. */
+  /**
+   * Checks the location, checks the stored head, and claims the archive. These form one step, so that an earlier refusal stays in
+   * the status until all three have passed.
+   */
   private Transition<State> open() {
     var opening =
         session.blocking(session::open).thenCompose(this::requireOwnLog).thenCompose(this::claim);

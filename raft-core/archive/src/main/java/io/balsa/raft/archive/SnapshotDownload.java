@@ -55,7 +55,7 @@ final class SnapshotDownload extends InputStream {
     try {
       for (; !part.hasRemaining() && nextPart < manifest.parts(); nextPart++) {
         part = objects.get(manifest.partPrefix() + nextPart, body -> body);
-        // No later part is larger than this one.
+        // Prefetches the remaining parts. The size of this part is an upper bound for theirs.
         objects.expect(
             LongStream.range(nextPart + 1, manifest.parts())
                 .mapToObj(

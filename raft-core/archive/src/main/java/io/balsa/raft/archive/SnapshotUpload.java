@@ -52,7 +52,8 @@ final class SnapshotUpload {
 
   LogPoint upload(SnapshotMeta meta) throws IOException {
     ObjectNames names = session.reader.names;
-    // Two captures of one state can differ in their bytes, so their parts must not mix.
+    // Each upload has a random id, because two captures of one state can differ in their bytes, and
+    // their parts must not mix.
     long id = session.node.runtime().secureRandom().nextLong();
     String prefix = "%s-%x/".formatted(names.prefix(ObjectNames.PARTS, meta.index()), id);
     RaftRuntime.Pool pool = session.node.runtime().pool("balsa-archive-parts", PARTS_IN_FLIGHT);
@@ -89,7 +90,10 @@ final class SnapshotUpload {
     awaitParts(PARTS_IN_FLIGHT - 1);
   }
 
-  /** Waits until at most so many parts are in flight. A failed part stays, in case the snapshot ignores the exception. */
+  /**
+   * Waits until at most {@code remaining} parts are in flight. A failed part stays in the queue, so that it fails again if the
+   * snapshot's code ignores the exception.
+   */
   private void awaitParts(int remaining) throws IOException {
     try {
       while (inFlight.size() > remaining) {

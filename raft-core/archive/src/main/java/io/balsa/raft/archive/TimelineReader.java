@@ -105,7 +105,7 @@ public final class TimelineReader {
         names.prefix(ObjectNames.LOG, afterIndex + 1));
   }
 
-  /** Returns no segments only at the end of the listing. */
+  /** Returns the segments of the listing's next page that has any. An empty result means that the listing has ended. */
   static List<ArchivedObject> nextSegments(Listing listing) throws IOException {
     List<String> page = listing.next();
     List<ArchivedObject> segments = ObjectNames.parse(page);
@@ -151,7 +151,10 @@ public final class TimelineReader {
     }
   }
 
-  /** Returns the ends of the objects on both sides of a time. Lists the whole timeline. */
+  /**
+   * Finds the snapshots or segments that end just before and just after a time, and returns their last entries. Lists the whole
+   * timeline.
+   */
   public LogTimes.Span locate(long timeMillis) throws IOException {
     List<LogPoint> points = new ArrayList<>();
     snapshots().forEach(snapshot -> points.add(snapshot.last()));
@@ -163,9 +166,11 @@ public final class TimelineReader {
           forks.compare(segment);
         });
     Optional<TimelineHead> head = intactHead();
-    // Its end reveals missing last segments.
+    // Includes the end that the head records, which reveals if the last segments are missing.
     head.ifPresent(found -> points.add(found.end()));
-    // The times of two logs would look like a wrong clock. Later times lead to the fork's error.
+    // Drops the points after a fork, because the mixed times of two logs would look like a wrong
+    // clock. One point just after the fork replaces them, so that a restore to a later time fails
+    // with the fork's error.
     forks
         .first()
         .ifPresent(
@@ -241,7 +246,10 @@ public final class TimelineReader {
     return !fork(snapshots(), Long.MAX_VALUE).equals(LogPoint.LATEST);
   }
 
-  /** Returns the last entry before a fork; {@link LogPoint#LATEST} if there is none. A snapshot can follow an unmarked one. */
+  /**
+   * Returns the last entry before a fork; {@link LogPoint#LATEST} if there is none. Searches from the second newest snapshot up
+   * to the index, because the newest may follow a fork that has no marker.
+   */
   private LogPoint fork(List<ArchivedObject> snapshots, long index) throws IOException {
     long[] bases =
         snapshots.stream()
@@ -341,7 +349,8 @@ public final class TimelineReader {
             id,
             new MembershipEntry(id, cursor.withVersion(members.apply(id.index()))),
             last.point().timeMillis());
-    // A durable state that records only commands can end before the last entry.
+    // Stores a snapshot, unless a durable state machine has persisted exactly the last entry. If it
+    // records only commands, its state can end at an earlier entry.
     if (!(machine instanceof DurableStateMachine<?> durable && durable.flush().equals(id))) {
       try (Snapshot state = machine.capture()) {
         SnapshotParts.store(state, snapshots.create(group, meta));

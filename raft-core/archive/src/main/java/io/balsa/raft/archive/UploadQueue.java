@@ -26,13 +26,13 @@ final class UploadQueue {
   private long queuedBytes;
   private long startMillis;
 
-  /** The proof in the latest head that this session has written. */
+  /** The {@link TimelineHead#provenMillis} of the latest head that this session has written or resumed from. */
   private long writtenProofMillis;
 
   private boolean isHeartbeatDue;
 
   /**
-   * A segment. Without a body, only the head moves to {@code last}.
+   * A segment to upload. With an empty body, the upload only advances the timeline's head to {@code last}.
    *
    * @param afterGap the first known entry, if the archive may lack earlier ones
    */
@@ -86,7 +86,10 @@ final class UploadQueue {
     enqueue(new Upload(previous.index() + 1, end, ObjectCodec.encode(segment), afterGap));
   }
 
-  /** Every upload writes the head, so only an idle group needs one for this purpose. */
+  /**
+   * Rewrites the timeline's head as a sign of life. Every upload rewrites the head, so this queues an empty upload only if the
+   * queue is empty.
+   */
   private void writeHeartbeat() {
     isHeartbeatDue = !queue.isEmpty();
     if (queue.isEmpty() && end.term() != 0) {

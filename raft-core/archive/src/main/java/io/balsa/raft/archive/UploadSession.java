@@ -70,7 +70,10 @@ final class UploadSession {
     return all.head(timeline.id());
   }
 
-  /** Makes this the timeline's location, provided that the group records this writer as its first. Blocks. */
+  /**
+   * Writes the origin marker, which makes this archive the timeline's location once the group records {@code first} as its first
+   * writer. Blocks.
+   */
   void markOrigin(Writer first) throws IOException {
     if (!isLocation(reader, first)) {
       putVerified(reader.names.origin(first), Bytes.EMPTY);
@@ -107,8 +110,9 @@ final class UploadSession {
   }
 
   /**
-   * Returns whether the timeline belongs here; always if it has no first writer. A complete snapshot stands in for a lost origin.
-   * Other objects don't, because they may have been written just after a mount had gone.
+   * Returns whether this archive is the timeline's location: it contains the first writer's origin marker, or a complete
+   * snapshot. Always true without a first writer. Other objects don't count, because they may have been written just after a
+   * mount had gone.
    */
   private static boolean isLocation(TimelineReader reader, Writer first) throws IOException {
     if (first.equals(Writer.NONE)
@@ -123,7 +127,10 @@ final class UploadSession {
     return false;
   }
 
-  /** Corrects a mark that a copy of the group has left, or the group itself before it returned. The next check retries a failure. */
+  /**
+   * Deletes the marker that says that the timeline has moved to another location. A copy of the group may have left it, or the
+   * group itself before it moved back. The next check retries after a failure.
+   */
   void removeMoveMark() {
     if (isRemovingMark) {
       return; // A read that hangs must not take one more thread at each check.
@@ -152,7 +159,10 @@ final class UploadSession {
         RefusedException.Remedy.NEW_TIMELINE);
   }
 
-  /** Returns none if the group records none, or has left the timeline. */
+  /**
+   * Returns the writers that the group has recorded for this timeline. Empty if the group has no registry, or has switched to
+   * another timeline.
+   */
   List<Writer> writers() {
     return archiver
         .targetOf(timeline)

@@ -6,9 +6,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A leader that archives. Its group records it before its first upload, and the names of its objects contain it. An object of an
- * unrecorded writer therefore reveals a copy of the group, even after the log was compacted (decision 78). The first writer also
- * determines the location of the timeline.
+ * The identity of a leader that uploads to the archive. The group records it in the replicated state before the first upload, and
+ * it is part of the uploaded objects' names. An object of an unrecorded writer therefore reveals a copy of the group, even after
+ * the log was compacted (decision 78). The first writer also determines the location of the timeline.
  *
  * @param nonce a random number, because a copy can reach the same term
  */
@@ -41,7 +41,10 @@ public record Writer(long term, long nonce) {
     return List.copyOf(all);
   }
 
-  /** Returns whether the group with these writers has certainly never recorded this one. */
+  /**
+   * Returns whether this writer certainly belongs to another group. False if the list is empty, or may have dropped it for its
+   * age.
+   */
   boolean isForeignTo(List<Writer> writers) {
     boolean isUnknowable =
         writers.isEmpty() || (writers.size() >= RECORDED_MAX && term < writers.get(1).term());

@@ -14,12 +14,15 @@ final class WriterRegistration {
   private static final String REGISTER = "record this leader in the group";
   private static final int POLLS_BEFORE_FLUSH = UploadSession.READS_PER_UPLOAD / 2;
 
-  /** The first attempts may meet the end of an election, or another change, so they aren't reported. */
+  /**
+   * The number of unsuccessful polls after which an error is reported. The first attempts may merely collide with the end of an
+   * election, or with another change.
+   */
   private static final int POLLS_PER_REPORT = 5 * UploadSession.READS_PER_UPLOAD;
 
   private final UploadSession session;
 
-  /** The result: the recorded writers through this session's. Set once, before the first upload. */
+  /** The writers that the group has recorded, ending with this session's writer. Set once, before the first upload. */
   private volatile List<Writer> settled = List.of(Writer.NONE);
 
   private Writer candidate = Writer.NONE;
@@ -39,7 +42,7 @@ final class WriterRegistration {
     return writers.get(writers.size() - 1);
   }
 
-  /** Returns the timeline's first writer, whose origin marks the location. */
+  /** Returns the timeline's first writer, whose origin marker identifies the location of the archive. */
   Writer firstWriter() {
     return settled.get(0);
   }

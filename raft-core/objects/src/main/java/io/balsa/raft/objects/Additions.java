@@ -29,7 +29,10 @@ final class Additions {
   private final int version;
   private final int depthMax;
 
-  /** The versions of the fields that an encoding may contain. Records omit their defaults, but classes don't. */
+  /**
+   * The {@link Since} versions of the fields that the value's encoding may contain. A record's encoding omits fields with default
+   * values, but that of another class doesn't.
+   */
   private final NavigableSet<Integer> fields = new TreeSet<>();
 
   private Addition newest = Addition.NONE;
@@ -69,7 +72,7 @@ final class Additions {
     return newestVariant;
   }
 
-  /** Returns the highest version of a field up to the limit, or 0. */
+  /** Returns the highest {@link Since} version of the value's fields that is at most {@code limit}, or 0. */
   int versionOfFields(int limit) {
     return Objects.requireNonNullElse(fields.floor(limit), 0);
   }

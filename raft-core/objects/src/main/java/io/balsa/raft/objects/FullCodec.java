@@ -9,8 +9,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that objects ask of a codec. The defaults serve an application's own {@link Codec}: they hold whole encodings in
- * memory, and leave nothing out.
+ * A codec with the additional operations that replicated objects need, such as streaming. The default methods serve an
+ * application's own {@link Codec}: they hold whole encodings in memory, and omit no fields.
  */
 interface FullCodec extends Codec {
 
@@ -31,24 +31,33 @@ interface FullCodec extends Codec {
     };
   }
 
-  /** Returns a codec that doesn't write the fields whose {@link Since} is above the version, if there is one. */
+  /** Returns a variant of this codec that omits the fields whose {@link Since} is above the version. Empty if it can't omit fields. */
   default Optional<FullCodec> asOf(int version) {
     return Optional.empty();
   }
 
-  /** Like {@link #decode}, but may skip unknown fields of the classes that aren't writable. */
+  /**
+   * Like {@link #decode}, but may skip unknown fields, except in the classes of {@code writable}, which the caller could send
+   * back in a command.
+   */
   default Object decodeReply(Bytes bytes, Type type, TypeGraph writable) throws IOException {
     return decode(bytes, type);
   }
 
-  /** Chooses what a round trip keeps of each element of a collection, so that the heap needn't hold all elements twice. */
+  /**
+   * Chooses between the original and the decoded copy of each collection element during a round trip, so that the heap needn't
+   * hold all elements twice.
+   */
   @FunctionalInterface
   interface Sharing {
     /** @throws IllegalArgumentException to refuse the copy */
     @Nullable Object choose(@Nullable Object original, @Nullable Object copy);
   }
 
-  /** Returns what decoding would restore. The codec may pass parts of it through the sharing. */
+  /**
+   * Returns the value as it would be after encoding and decoding. The codec may let {@code sharing} replace parts of the copy
+   * with their originals.
+   */
   default Object roundTrip(Object value, Type type, Sharing sharing) throws IOException {
     return decode(encode(value, type), type);
   }

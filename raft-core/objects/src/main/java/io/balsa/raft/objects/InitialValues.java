@@ -16,7 +16,8 @@ final class InitialValues {
   private InitialValues() {}
 
   /**
-   * Returns the state with the initial values of the absent fields above the version.
+   * Returns the saved state, in which each unset field whose {@link Since} is above the version has its value from the initial
+   * state.
    *
    * @param saved a decoded state, which may be changed
    * @param initial a copy of the initial state, whose parts the result takes over
@@ -46,8 +47,8 @@ final class InitialValues {
       return isChanged && saved instanceof Record ? newRecord(saved.getClass(), parts) : saved;
     } catch (ReflectiveOperationException e) {
       OutOfMemory.rethrowIfCauseOf(e);
-      // Every replica does the same. An exception would stop them all, after the way back is
-      // closed.
+      // Only logs the failure. It occurs on every replica, so an exception would stop them all,
+      // when the upgrade can no longer be rolled back.
       log.warn(
           "{} refuses the initial values of its new fields, which stay absent",
           saved.getClass(),

@@ -24,8 +24,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Jackson's annotations that apply unless a type has its own. A sealed interface names its subtypes. A record component
- * is omitted while it has its default, so that older versions can read the value.
+ * Default Jackson annotations for types that have none of their own. The subtypes of a sealed interface are stored with their
+ * names. A record component is omitted while it has its default value, so that older versions can read the record.
  */
 final class JsonAnnotations extends NopAnnotationIntrospector {
   private static final long serialVersionUID = 1L;

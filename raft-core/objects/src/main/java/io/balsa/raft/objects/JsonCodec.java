@@ -84,7 +84,8 @@ final class JsonCodec implements FullCodec {
                 SerializationFeature.FAIL_ON_EMPTY_BEANS,
                 SerializationFeature.WRITE_DATES_AS_TIMESTAMPS,
                 SerializationFeature.WRITE_DURATIONS_AS_TIMESTAMPS);
-    // A state can outgrow Jackson's limits for texts, numbers and names with the same hash.
+    // Relaxes Jackson's limits for texts, numbers and names with the same hash, because a state can
+    // outgrow them.
     mapper
         .getFactory()
         .disable(JsonParser.Feature.AUTO_CLOSE_SOURCE)
@@ -109,7 +110,7 @@ final class JsonCodec implements FullCodec {
         .setVisibility(PropertyAccessor.FIELD, Visibility.ANY);
   }
 
-  /** Resolving a generic type takes about as long as decoding a small value. */
+  /** Returns Jackson's form of a type from a cache, because resolving a generic type takes about as long as decoding a small value. */
   private JavaType resolve(Type type) {
     return resolved.computeIfAbsent(type, mapper::constructType);
   }
@@ -124,7 +125,7 @@ final class JsonCodec implements FullCodec {
     return mapper.readValue(text(bytes), resolve(type));
   }
 
-  /** Jackson's parser of bytes refuses some strings as the keys of a map. */
+  /** Decodes UTF-8 before Jackson parses it, because Jackson's parser of bytes refuses some strings as the keys of a map. */
   private static String text(Bytes bytes) throws IOException {
     ByteBuffer buffer = bytes.readWith(ByteBuffer::wrap);
     return StandardCharsets.UTF_8.newDecoder().decode(buffer).toString();
@@ -148,7 +149,8 @@ final class JsonCodec implements FullCodec {
               String name)
               throws IOException {
             in.skipChildren();
-            // The class of a builder says nothing about the value's class.
+            // Skips an unknown field only if the caller can't write its class back. That is unknown
+            // for a deserializer that uses a builder, because it reports the builder's class.
             return reader instanceof BeanDeserializer && !writable.mayContain(reader.handledType());
           }
         };

@@ -82,7 +82,10 @@ final class JsonRoundTrip {
         });
   }
 
-  /** Copies a value with placeholders, or else whole: a deserializer of the application doesn't understand them. */
+  /**
+   * Copies a value in pieces, with placeholders for its collections. If that fails, copies it whole, because an application's
+   * deserializer doesn't understand placeholders.
+   */
   private Object inPieces(Copier copier) throws IOException {
     Map<String, Deferred> outer = deferred;
     Map<String, Deferred> own = new HashMap<>();

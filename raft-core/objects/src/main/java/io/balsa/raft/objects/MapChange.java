@@ -33,7 +33,10 @@ record MapChange<K, V>(K key, Optional<V> value) {
         }
       };
 
-  /** The map's {@link ValueType.Factory} resolves the type variables by their names. */
+  /**
+   * Returns the topic of a map's changes. The map's {@link ValueType.Factory} later resolves {@code K} and {@code V} by their
+   * names.
+   */
   static <K, V> Topic<MapChange<K, V>> topic() {
     return new Topic<>("", new TypeReference<MapChange<K, V>>() {}.getType(), 0);
   }
@@ -53,7 +56,8 @@ record MapChange<K, V>(K key, Optional<V> value) {
     } else if (key instanceof Bytes bytes) {
       return HexFormat.of().formatHex(bytes.toByteArray());
     } else if (key != null && key.getClass().isRecord()) {
-      // A release may reorder the fields, or add some, which are empty or 0 in old keys.
+      // Sorts the fields' texts, and omits those that are empty or 0. The result then stays the
+      // same if a release reorders or adds fields.
       return COMPARED.get(key.getClass()).stream()
           .map(field -> eventKey(Values.read(field, key)))
           .filter(text -> !text.isEmpty() && !text.equals("0"))

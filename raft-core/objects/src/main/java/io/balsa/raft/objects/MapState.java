@@ -34,7 +34,7 @@ final class MapState<K, V> implements MapOperations<K, V>, Savable<List<Entry<K,
     return Optional.ofNullable(entries.remove(key));
   }
 
-  /** Precedes the change, so that a failure leaves no change without an event. */
+  /** Publishes the event of a change. Call it before changing the map, so that the map stays unchanged if publishing fails. */
   private void publish(K key, Optional<V> value) {
     context.publish(changes, MapChange.eventKey(key), new MapChange<>(key, value));
   }

@@ -37,10 +37,10 @@ final class ObjectState {
   private final Supplier<?> factory;
   private final ValueType type;
 
-  /** What the new object has saved; null if it can't save anything yet. */
+  /** The saved state of a newly created object; null if its {@code save} fails before the first command. */
   private final @Nullable Object initial;
 
-  /** Null after an {@link OutOfMemoryError} in a change, or if a failed reload has damaged it. */
+  /** The application's object. Null after an {@link OutOfMemoryError} during a change, or if a failed reload has damaged it. */
   private @Nullable Savable<Object> object;
 
   private Release release;
@@ -90,7 +90,7 @@ final class ObjectState {
     return object;
   }
 
-  /** Makes the present state the group's first one. The source of an import may have been filled with commands. */
+  /** Marks the present state as the group's initial state, even if commands have built it, as in the source of an import. */
   void onAttached() {
     isNew = true;
   }
@@ -99,7 +99,10 @@ final class ObjectState {
     return release;
   }
 
-  /** Runs something that changes the object. If the heap is exhausted, the replica stops, so its memory is freed for the other groups. */
+  /**
+   * Runs a task that changes the object. After an {@link OutOfMemoryError}, the replica stops, so the object is dropped to free
+   * its memory for the other groups.
+   */
   <V> V apply(Supplier<V> task) {
     isNew = false;
     try {
@@ -152,7 +155,10 @@ final class ObjectState {
     return new ValueDigest(type.type(), version, false).of(saved);
   }
 
-  /** Returns the failure that only skips a snapshot. Any other would stop all replicas, also after a restart. */
+  /**
+   * Wraps a failure to save the state in the exception for which the node only skips the snapshot. Any other exception would stop
+   * all replicas, also after a restart.
+   */
   private InvalidConfigException unstorable(Throwable cause) {
     var failure = new InvalidConfigException(type.use() + " can't be stored whole");
     failure.initCause(cause);
@@ -167,7 +173,8 @@ final class ObjectState {
       load(streams.watch(snapshot), release.finalized());
     } catch (IllegalArgumentException e) {
       streams.rethrowFailure();
-      // A checksum at the end may show damage.
+      // Reads the rest of the snapshot, so that its final checksum can reveal whether damage is the
+      // real cause.
       snapshot.transferTo(OutputStream.nullOutputStream());
       throw e;
     }
@@ -189,7 +196,7 @@ final class ObjectState {
     return version < release.own() ? withInitialValues(saved, version) : saved;
   }
 
-  /** Drops the present state, so that the heap needn't hold both. */
+  /** Loads the initial state to free the present one, so that the heap needn't hold it together with the snapshot's state. */
   private void empty() {
     try {
       initialCopy().ifPresent(object()::load);
@@ -198,7 +205,10 @@ final class ObjectState {
     }
   }
 
-  /** A state that hasn't changed becomes the whole initial one, as on a replica that has never loaded anything. */
+  /**
+   * Gives the fields above the version their initial values. If the saved state otherwise equals the initial state, returns the
+   * whole initial state, as a replica that has never loaded a snapshot would have it.
+   */
   private Object withInitialValues(Object saved, int version) {
     Object first = initialCopy().orElse(null);
     if (first == null) {
@@ -227,7 +237,10 @@ final class ObjectState {
     }
   }
 
-  /** Reloads the state at once. Before the finalization, that has the same effect as a restart from a snapshot. */
+  /**
+   * Tests the reload that the finalization will need, by reloading the state now. That has the same effect as a restart from a
+   * snapshot.
+   */
   void rehearseFinalization() {
     if (needsReload(release.finalized(), release.own())) {
       try {
@@ -240,14 +253,18 @@ final class ObjectState {
   }
 
   private boolean needsReload(int former, int version) {
-    // A new group keeps its whole initial state. A map holds only arguments, which the gate checks.
+    // Two cases need no reload. A new group keeps its whole initial state. A map holds only
+    // arguments of commands, whose versions were checked before they were accepted.
     boolean isExempt = (isNew && former == 0) || object instanceof MapState;
     return version > former
         && !isExempt
         && new TypeGraph(List.of(type.type()), version).mayContainFieldsAbove(former);
   }
 
-  /** The application's code fails on all replicas alike, so they continue. A lack of memory is local, so it must not change the outcome. */
+  /**
+   * Reloads the state at a finalization. If the application's code fails, keeps the present object, because all replicas fail
+   * alike. A lack of memory affects only this replica, so it must not lead to that outcome.
+   */
   private void reloadOrKeep(int former) {
     try {
       long digest = captureDigest(former).getAsLong();
@@ -299,7 +316,10 @@ final class ObjectState {
     }
   }
 
-  /** The last resort if the heap has filled up since the rehearsal: the replica would otherwise stop at this entry after each start. */
+  /**
+   * Reloads with little memory: compresses the state, drops the object, and loads a new one. This is the last resort if the heap
+   * has filled up since the rehearsal: the replica would otherwise stop at this entry after each start.
+   */
   private void dropAndReload(int version, long digest) throws IOException {
     try (InputStream in = new InflaterInputStream(compress(version).newInput())) {
       object = null;

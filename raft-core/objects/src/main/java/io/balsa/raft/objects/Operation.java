@@ -39,7 +39,7 @@ final class Operation {
   private final int since;
   private final TypeGraph writable;
 
-  /** Null for {@code void}. */
+  /** The type of the method's result; null for {@code void}. */
   private final @Nullable ValueType result;
 
   /** @param digest of a command's value, or of its exception without the message, which can differ between JVMs */
@@ -73,7 +73,10 @@ final class Operation {
     method.setAccessible(true);
   }
 
-  /** The application's exceptions have their simple names in results, so that they can move to another package. */
+  /**
+   * Registers an exception type that callers can receive. Results identify the application's exceptions by their simple names, so
+   * that these classes can move to another package.
+   */
   private void declare(Class<?> exception, ValueType.Factory types) {
     String name =
         exception.getName().startsWith("java.") ? exception.getName() : exception.getSimpleName();
@@ -138,16 +141,22 @@ final class Operation {
     int required = since;
     for (int i = 0; i < parameters.size(); i++) {
       ValueType.Encoded usual = parameters.get(i).encodeArgument(arguments.get(i));
-      // Another encoder may have named a new field although it is empty, which older code refuses.
+      // An argument that isn't encoded as this codec would encode it requires this host's version.
+      // Another encoder may have written a new field although it is empty, which older code
+      // refuses.
       boolean isUsual = Envelopes.field(usual.bytes()).equals(call.getArguments(i));
       required = Math.max(required, Math.max(usual.version(), isUsual ? 0 : own));
     }
     return required;
   }
 
-  /** Calls the method, and encodes its result or exception. Throws refusals, and errors, whose cause may be local. */
+  /**
+   * Calls the method, and encodes its result or exception. A refusal of the command is rethrown instead, and so is an {@link
+   * Error}, which may affect only this replica.
+   */
   Reply invoke(Object target, List<Object> arguments, Release replica) {
-    // A new query can run before the finalization, but no older code calls it.
+    // The result may use all fields of the method's own version. A new query can run before the
+    // finalization, but no older code calls it.
     Release release = replica.withFinalized(Math.max(since, replica.finalized()));
     Object returned;
     try {

@@ -66,7 +66,7 @@ final class ProtobufCodec implements FullCodec {
         : others.decodeReply(bytes, type, writable);
   }
 
-  /** Doesn't copy a message, but looks for all that its parser would refuse or change. */
+  /** Returns a message itself instead of a copy, after checking that protobuf's parser would neither refuse nor change it. */
   @Override
   public Object roundTrip(Object value, Type type, Sharing sharing) throws IOException {
     if (!isMessage(type)) {
@@ -81,7 +81,10 @@ final class ProtobufCodec implements FullCodec {
     return message;
   }
 
-  /** Checks that UTF-8 keeps all strings. Returns the least size of strings and bytes, whose sum protobuf lets overflow. */
+  /**
+   * Checks that all strings survive the encoding as UTF-8. Returns a lower bound of the encoded size, because protobuf's own
+   * computation can overflow.
+   */
   private static long requireEncodable(Object value) throws IOException {
     if (value instanceof Message message) {
       return requireEncodable(message.getAllFields().values());
@@ -135,7 +138,10 @@ final class ProtobufCodec implements FullCodec {
     return message;
   }
 
-  /** Protobuf keeps unknown fields, but code that copies the known ones would drop them, and only on the older replicas. */
+  /**
+   * Rejects a message with unknown fields or enum values. Protobuf keeps unknown fields, but code that copies the known fields
+   * would drop them, and only on the older replicas.
+   */
   private static void requireKnown(Object value, @Nullable TypeGraph writable, int depth)
       throws IOException {
     if (value instanceof Message message) {

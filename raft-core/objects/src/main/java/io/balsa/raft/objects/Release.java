@@ -7,7 +7,7 @@ package io.balsa.raft.objects;
  * @param finalized the group's version. Code of this version must be able to read the snapshots, results and events
  */
 record Release(int own, int finalized) {
-  /** Restricts nothing. */
+  /** The release that allows the fields of all versions. */
   static final Release ANY = new Release(Additions.ALL, Additions.ALL);
 
   Release withFinalized(int version) {

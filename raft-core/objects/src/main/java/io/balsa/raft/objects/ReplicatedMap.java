@@ -74,7 +74,7 @@ public final class ReplicatedMap<K, V> {
     return map.async(on -> on.put(findable(key), value));
   }
 
-  /** Adds the key if it is absent. Returns whether it was. */
+  /** Adds the entry if the key is absent. Returns whether it was added. */
   public CompletableFuture<Boolean> putIfAbsent(K key, V value) {
     return map.async(on -> on.putIfAbsent(findable(key), value));
   }

@@ -246,7 +246,10 @@ public final class ReplicatedObject<T> {
                 : block(call, () -> session.propose(call)));
   }
 
-  /** Returns the command's own future, so that the session notices if the caller gives up. */
+  /**
+   * Sends a call. For a command, returns the session's own future and not a dependent one, so that the session notices a
+   * cancellation.
+   */
   private <V> CompletableFuture<V> start(
       Encoded call, ReadMode mode, Function<@Nullable Object, V> mapper) {
     TypedMachine.requireOutsideOfMethods(call.operation());
@@ -256,7 +259,7 @@ public final class ReplicatedObject<T> {
         : group.propose(call.bytes(), group.client().timeout(), decoder);
   }
 
-  /** The result of a query can be large, so the calling thread decodes it. */
+  /** Sends a call, and blocks until its result arrives. The result of a query can be large, so the calling thread decodes it. */
   private @Nullable Object callAndWait(Encoded call, ReadMode mode, Duration timeout)
       throws Throwable {
     Operation operation = call.operation();
@@ -289,7 +292,10 @@ public final class ReplicatedObject<T> {
     }
   }
 
-  /** Makes a failure of another thread show the line that made the call. The calls of a session can share its exception. */
+  /**
+   * Gives an exception from another thread the caller's stack trace. Copies a {@link SessionException}, because several calls can
+   * share it.
+   */
   private static Throwable withOwnStack(Throwable failure) {
     return failure instanceof SessionException shared
         ? shared.copy().initCause(shared.getCause())

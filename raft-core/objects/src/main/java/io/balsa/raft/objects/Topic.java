@@ -50,7 +50,7 @@ public final class Topic<E> {
     return firstVersion;
   }
 
-  /** Returns the key, or the prefix, among the events of all topics. */
+  /** Prepends the topic's name to an event key or prefix, because all topics of a group share one space of keys. */
   Bytes encodeKey(String key) {
     return Bytes.utf8(name + SEPARATOR + Objects.requireNonNull(key));
   }

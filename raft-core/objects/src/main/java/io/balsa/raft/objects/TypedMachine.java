@@ -131,8 +131,8 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
       throw new CommandRefusedException(
           e.getMessage() + ". If the caller is newer, upgrade the hosts first");
     }
-    // The gate can't explain that the version wasn't raised, and ignores applications with version
-    // 0.
+    // Checks the version here, because the library's general version check ignores applications
+    // with version 0, and can't explain that the version wasn't raised.
     if (required > version) {
       throw new CommandRefusedException(
           "the command requires version %d, but this host's object has version %d: raise it in ReplicatedObject.hosting"

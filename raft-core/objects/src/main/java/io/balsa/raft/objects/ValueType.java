@@ -118,7 +118,10 @@ final class ValueType {
         oldest.bytes(), Math.max(oldest.version(), written.newestVariant().version()));
   }
 
-  /** Leaves out the fields above the limit, and then those of one version after the other, as long as decoding restores them. */
+  /**
+   * Encodes the value for the oldest possible version. Omits the fields above the limit, and then those of each lower version, as
+   * long as decoding still restores the value.
+   */
   private Encoded encodeOldest(Object value, Additions additions, int limit) {
     Values comparison = Values.CALL.asOf(limit);
     FullCodec newest = additions.versionOfFields(Additions.ALL) > limit ? asOf(limit) : codec;
@@ -127,7 +130,8 @@ final class ValueType {
     int version = additions.versionOfFields(limit);
     while (version > 0) {
       Optional<Bytes> older = tryEncode(value, version - 1, comparison);
-      // A codec or serializer of the application writes the same in all versions.
+      // Also stops if omitting a used field doesn't change the bytes: an application's own codec or
+      // serializer writes the same in all versions.
       if (older.isEmpty()
           || (older.get().equals(bytes) && additions.newest().version() >= version)) {
         break;

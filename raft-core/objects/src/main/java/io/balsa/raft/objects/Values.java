@@ -34,7 +34,10 @@ record Values(boolean isState, int version) {
   /** Compares arguments and results, whose receivers all get the same copy. */
   static final Values CALL = new Values(false, Additions.ALL);
 
-  /** Compares states. A restarted replica continues with the copy, so its collections must also treat new elements alike. */
+  /**
+   * Compares states. A restarted replica continues with the decoded copy, so the copy's collections must also behave like the
+   * originals when elements are added.
+   */
   static final Values STATE = new Values(true, Additions.ALL);
 
   /** The names of the collections that have no data besides their elements. */

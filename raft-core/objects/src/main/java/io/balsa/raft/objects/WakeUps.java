@@ -14,17 +14,20 @@ import java.util.Optional;
  * hosts that suppress their reports in IGMP. No worker depends on another, so a dead one delays no job.
  */
 final class WakeUps {
-  /** The longest delay for one waiting job. Several jobs divide it. */
+  /** The longest random delay before a worker reacts to a waiting job. The delay is divided by the number of waiting jobs. */
   private static final long DELAY_NANOS_MAX = Duration.ofSeconds(1).toNanos();
 
   private final RaftRuntime runtime;
   private final RaftRuntime.Lane lane;
   private final Runnable attempt;
 
-  /** The positive numbers by the keys of their events. The empty key stands for jobs whose events were missed. */
+  /**
+   * The latest reported numbers of waiting jobs by event key, without zeros. The empty key stands for jobs whose events were
+   * missed.
+   */
   private final Map<Optional<String>, Report> reports = new HashMap<>();
 
-  /** The sum of the reports. */
+  /** The total number of waiting jobs in {@link #reports}. */
   private long waiting;
 
   private long attempts;
@@ -37,12 +40,12 @@ final class WakeUps {
   private boolean isIdle = true;
   private boolean isEager = true;
 
-  /** Whether the present attempt follows a report, and not directly another attempt. */
+  /** Whether a report of waiting jobs has woken the worker for its present attempt. False if the attempt directly follows another. */
   private boolean wasWoken;
 
   private RaftRuntime.Timer timer = () -> {};
 
-  /** A number of jobs, which arrived after this many attempts had begun. */
+  /** A reported number of waiting jobs, and how many attempts to take a job had begun when the report arrived. */
   private record Report(int count, long attempts) {}
 
   /** @param attempt runs on the lane, and not again before {@link #onIdle} */
@@ -77,7 +80,8 @@ final class WakeUps {
       isEager = hasJob;
     }
     if (!hasJob) {
-      // A report that has arrived during this attempt may be newer than its result.
+      // No job was waiting, so the earlier reports are outdated. A report that has arrived during
+      // this attempt stays, because it may be newer than the attempt's result.
       reports.values().removeIf(report -> report.attempts() < attempts);
       waiting = reports.values().stream().mapToLong(Report::count).sum();
     }

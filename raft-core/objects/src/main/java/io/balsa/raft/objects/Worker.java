@@ -11,16 +11,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One {@link ReplicatedObject#work}. It takes its jobs in a session of its own, and gives a job back in only one way: by ending
+ * A worker that {@link ReplicatedObject#work} has started. It takes its jobs in a session of its own, and gives a job back in
+ * only one way: by ending
  * that session. Thread-safe.
  */
 final class Worker<T, J> implements Subscription {
   private static final Logger log = LoggerFactory.getLogger(Worker.class);
 
-  /** The pause after a failure. Doesn't grow, because the next job may have another cause to fail, or none. */
+  /** The pause after a failed job. It has no backoff, because one job's failure says nothing about the next job. */
   private static final Duration PAUSE = Duration.ofSeconds(1);
 
-  /** An idle session would keep the group awake, and occupy one of its limited places. */
+  /**
+   * The idle time after which a worker ends its session. An open session prevents the group's quiescence, and counts towards its
+   * session limit.
+   */
   private static final Duration IDLE_MAX = Duration.ofSeconds(5);
 
   private final ReplicatedObject<T> object;
@@ -123,7 +127,7 @@ final class Worker<T, J> implements Subscription {
     return hasJob;
   }
 
-  /** Also clears an interrupt that arrived too late for the job. */
+  /** Unregisters the current thread after a job, and clears an interrupt that arrived too late for the job. */
   private synchronized void leave() {
     thread = null;
     hasJob = false;

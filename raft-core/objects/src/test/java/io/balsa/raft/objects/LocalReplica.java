@@ -25,7 +25,7 @@ final class LocalReplica implements CommandContext {
   final StateMachine<Bytes> machine;
   final List<Bytes> events = new ArrayList<>();
 
-  /** Of all results and events. */
+  /** The digests of all results and events, in order. */
   final List<Long> digests = new ArrayList<>();
 
   private int finalized;

@@ -101,7 +101,7 @@ final class ReloadMemoryTest {
     assertThat(copies.remove(0)).isSameAs(notes.get(0));
   }
 
-  /** A real error, before which the collector clears all soft references. */
+  /** Causes a real {@link OutOfMemoryError}, before which the garbage collector clears all soft references. */
   private static void exhaustHeap() {
     assertThat(new long[(int) (Runtime.getRuntime().maxMemory() / Long.BYTES)]).isEmpty();
   }

@@ -320,7 +320,7 @@ final class ReplicatedObjectTest {
     assertThat(banks.get(0).account.sync(ReadMode.LOCAL).balance()).isNotNegative();
   }
 
-  /** The function runs before the call, so its other results would be lost. */
+  /** The function runs before the call is sent, so anything that it computes from the result would be lost. */
   @Test
   void functionMustReturnTheResultUnchanged() {
     ReplicatedObject<Account> account = banks.get(0).account;

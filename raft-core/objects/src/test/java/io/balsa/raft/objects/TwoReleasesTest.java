@@ -145,7 +145,7 @@ final class TwoReleasesTest {
     assertThat(order(older().restoredFrom(newer)).id()).isEqualTo(2);
   }
 
-  /** One replica is new from the start, and the other goes back and forth at random. */
+  /** One replica runs the new release from the start. The other switches between the old and the new release at random. */
   @Test
   void newFieldsBeginAtTheFinalizationWhateverAReplicaHasRunBefore() throws IOException {
     SplittableRandom random = new SplittableRandom(1);
@@ -234,7 +234,10 @@ final class TwoReleasesTest {
 
   record Plan(String name, @Since(2) int limit) {}
 
-  /** Computes one new field, and accepts the other one only for few plans. */
+  /**
+   * A state whose constructor computes the new field {@code count}, and refuses the new field {@code isShort} with more than two
+   * plans.
+   */
   record Plans(List<Plan> all, @Since(2) int count, @Since(2) boolean isShort) {
     Plans {
       count = count == 0 ? all.size() : count;

@@ -31,7 +31,7 @@ final class LazyClient {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
   private static final Duration READ_TIMEOUT = Duration.ofSeconds(15);
 
-  /** Includes the retries. It also ends a stalled upload, because sockets have no timeout for writes. */
+  /** The timeout of one S3 call, including its retries. It also ends a stalled upload, because sockets have no timeout for writes. */
   private static final Duration CALL_TIMEOUT = Duration.ofMinutes(2);
 
   private final S3Location location;
@@ -64,7 +64,8 @@ final class LazyClient {
             .socketTimeout(READ_TIMEOUT);
     variable("AWS_CA_BUNDLE")
         .ifPresent(file -> http.tlsTrustManagersProvider(() -> trusting(Path.of(file))));
-    // Objects have their own checksums, and not all servers support those of the SDK.
+    // Turns off the SDK's optional checksums. Objects have their own, and not all servers support
+    // those of the SDK.
     S3ClientBuilder client =
         S3Client.builder()
             .httpClientBuilder(http)
@@ -79,7 +80,7 @@ final class LazyClient {
     return client.build();
   }
 
-  /** Without a variable, the JVM's properties for the target's scheme apply. */
+  /** Chooses the proxy from the environment variables. Without such a variable, the JVM's properties for the target's scheme apply. */
   private static ProxyConfiguration proxy(URI target) {
     ProxyConfiguration.Builder proxy =
         ProxyConfiguration.builder()

@@ -59,8 +59,8 @@ public final class S3ObjectStore implements ObjectStore {
             () -> content.readWith(ByteArrayInputStream::new),
             content.size(),
             "application/octet-stream");
-    // Buckets with Object Lock require this header. It also keeps a damaged upload from being
-    // stored.
+    // Sends Content-MD5, which buckets with Object Lock require. It also keeps a damaged upload
+    // from being stored.
     InputStream bytes = content.readWith(ByteArrayInputStream::new);
     String md5 = Md5Utils.md5AsBase64(bytes);
     var unused =

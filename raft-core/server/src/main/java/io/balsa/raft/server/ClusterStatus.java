@@ -26,13 +26,13 @@ public final class ClusterStatus {
 
   /** Whether a group serves. Later releases may add constants. */
   public enum Health {
-    /** It has a leader, and the replicas at all its places have caught up. */
+    /** The group has a leader, and the replicas on all its assigned hosts have caught up. */
     HEALTHY,
-    /** It serves, but a replica is silent, has stopped or diverged, or is still being filled. */
+    /** The group serves, but a replica doesn't answer, has stopped or diverged, or is still receiving its data. */
     DEGRADED,
-    /** It has no leader that answers and agrees with the group, or is deleted. */
+    /** The group is deleted, or has no leader that answers and hasn't diverged. */
     UNAVAILABLE,
-    /** Its state machine has stopped on so many hosts that the others are no majority. */
+    /** The group's state machine has stopped on so many hosts that the remaining replicas are no majority. */
     FAILED
   }
 
@@ -160,7 +160,7 @@ public final class ClusterStatus {
       return places;
     }
 
-    /** Returns the hosts whose replicas have caught up. All hosts have one of the metadata. */
+    /** Returns the hosts whose replicas have caught up. The metadata group has a replica on every host. */
     public List<String> ready() {
       return ready;
     }
@@ -283,8 +283,9 @@ public final class ClusterStatus {
   }
 
   /**
-   * Returns whether all hosts have joined, and all groups have caught up at their places. A {@linkplain Health#FAILED failed} group
-   * counts only if replicas that had just been started have cost its majority, as after a faulty upgrade.
+   * Returns whether all hosts have joined, and all groups have caught up on their assigned hosts. A {@linkplain Health#FAILED
+   * failed} group makes the cluster unready only if it has lost its majority through replicas that stopped just after their
+   * start, as after a faulty upgrade.
    */
   public boolean isReady() {
     return pending.isEmpty();

@@ -5,11 +5,11 @@ import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.stream.Collectors;
 
-/** Writes one JSON object, which isn't worth a dependency of every server. Not thread-safe. */
+/** Writes one JSON object, so that the server needn't depend on a JSON library. Not thread-safe. */
 final class JsonObject {
   private final StringJoiner members = new StringJoiner(",", "{", "}");
 
-  /** Adds a member. An empty optional becomes null, and a value of no JSON type its text. */
+  /** Adds a property. An empty optional is written as null, and a value without a JSON type as its {@code toString}. */
   JsonObject put(String name, Object value) {
     members.add(encode(name) + ":" + encode(value));
     return this;

@@ -15,7 +15,10 @@ public final class LeaderElection implements AutoCloseable {
     return candidate.isLeader();
   }
 
-  /** Withdraws the candidate. A leadership is {@link LockHold#lost} on this thread, and then released. Idempotent. */
+  /**
+   * Withdraws the candidate. If it leads, {@link LockHold#lost} completes on this thread, and the leadership is then released.
+   * Idempotent.
+   */
   @Override
   public void close() {
     candidate.close();

@@ -22,7 +22,10 @@ public final class LockHold implements AutoCloseable {
     return hold.token();
   }
 
-  /** Returns whether the lease is still certain. Reads the clock, so the answer is also right after a pause. */
+  /**
+   * Returns whether the lease has certainly not expired. Reads the clock, so the answer is also right after a pause of the
+   * process.
+   */
   public boolean isValid() {
     return hold.isValid();
   }

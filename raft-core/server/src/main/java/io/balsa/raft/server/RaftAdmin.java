@@ -188,7 +188,10 @@ public final class RaftAdmin {
                     .setReplicas(count == 0 ? 0 : Metadata.checkReplicas(count))));
   }
 
-  /** Reserves a free name for the data of a host. Returns the group with this name, once the host knows a version of the metadata that has it. */
+  /**
+   * Reserves an unused group name for an import by the host {@code importer}. Returns the group's record once that host's copy of
+   * the metadata contains it.
+   */
   GroupRecord reserve(String name, String importer, LongPredicate importerKnows) {
     calls.execute(AdminRequest.newBuilder().setCreateGroup(create(name).setImporter(importer)));
     Metadata metadata = calls.current();
@@ -216,7 +219,8 @@ public final class RaftAdmin {
   }
 
   /**
-   * Like {@link #restoreGroup(String, Instant)}, if that has named several timelines. Each recovery and restore begins a timeline,
+   * Like {@link #restoreGroup(String, Instant)}, after that method has failed because several timelines contain the moment. Each
+   * recovery and restore begins a timeline,
    * and the former one continues if its group is undeleted, or still runs on lost hosts.
    *
    * @param timeline an id from the error's message; empty for the only one that contains the moment
@@ -340,7 +344,7 @@ public final class RaftAdmin {
     return recovered;
   }
 
-  /** The metadata comes first, because it lists the other groups. */
+  /** Takes one step of the recovery. The metadata group is recovered first, because it lists the other groups. */
   private String recoverOnce(Recovery recovery, Set<String> recovered) {
     String obstacle =
         recovery

@@ -23,7 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Uses a cluster from a process that stores nothing. It keeps to the cluster that it meets first. Thread-safe: share one client
+ * Uses a cluster from a process that stores nothing. It remembers the id of the first cluster that answers, and never uses
+ * another. Thread-safe: share one client
  * in a process.
  *
  * <pre>{@code
@@ -109,7 +110,7 @@ public final class RaftClient implements RaftService {
     closingTasks.push(task);
   }
 
-  /** Returns this client's only instance of a class of another module. */
+  /** Returns this client's singleton of a class from another module. The factory creates it at the first call. */
   @Internal
   public <T> T shared(Class<T> type, Function<RaftClient, T> factory) {
     return type.cast(shared.computeIfAbsent(type, first -> factory.apply(this)));

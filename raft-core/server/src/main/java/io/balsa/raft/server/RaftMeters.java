@@ -93,7 +93,7 @@ public final class RaftMeters implements MeterBinder {
         () -> removeGauges(registry)); // They would hide those of the group's next replica.
   }
 
-  /** The status of a stopped node is its last one. */
+  /** Returns whether the node still runs. Its status can't tell, because a stopped node keeps its last status. */
   private boolean isRunning() {
     return !stopped.isDone();
   }

@@ -135,8 +135,9 @@ public final class RaftServer implements RaftService {
     }
 
     boolean isArriving = host.isConfined() && settings.wantedHosts().containsKey(settings.self());
-    // Only the leader's list counts: a rolling update that adds this host must go on, and one that
-    // removes it must wait for its voters.
+    // A server that the cluster doesn't list as a host is ready. The cluster's list counts, not
+    // this server's own: a rolling update that adds this host must go on, and one that removes it
+    // must wait until its voters have moved.
     if (!settings.wantedHosts().isEmpty()
         && !isArriving
         && cluster.hosts().isOutside(settings.endpoint())) {
@@ -370,7 +371,7 @@ public final class RaftServer implements RaftService {
       return this;
     }
 
-    /** Makes this host a {@linkplain io.balsa.raft.RaftWitness witness}, which gets places only while data hosts are missing. */
+    /** Makes this host a {@linkplain io.balsa.raft.RaftWitness witness}, which joins groups only while there are too few data hosts. */
     public Builder witness() {
       isWitness = true;
       return this;
