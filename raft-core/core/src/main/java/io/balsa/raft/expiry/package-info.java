@@ -1,5 +1,5 @@
 /**
- * The one mechanism by which sessions, locks and job leases expire (decision 95). Internal. The package depends on the API
+ * The common mechanism by which sessions, locks and job leases expire (decision 95). Internal. The package depends on the API
  * package, {@code spi} and {@code model}, and runs on a lane of the node's runtime.
  */
 @NullMarked

@@ -59,7 +59,7 @@ final class EntryLayout {
     return read(in, group, index, false);
   }
 
-  /** Returns how much of an entry a {@link SegmentSummary} keeps. */
+  /** Returns the number of bytes that a {@link SegmentSummary} keeps of an entry: its header, and the payload of a membership. */
   static int summaryBytes(ByteBuffer in, int at) {
     return HEADER_BYTES
         + (in.get(at + KIND_AT) == Entry.Kind.MEMBERSHIP.code() ? payloadBytes(in, at) : 0);

@@ -336,7 +336,10 @@ public final class FileLogStore implements LogStore {
     }
   }
 
-  /** Makes the next start read all segments, so that it refuses the log instead of running into the same damage or unreadable sector. */
+  /**
+   * Deletes the segment summaries after a failed read. The next start must then read all segments, and refuses the log instead of
+   * running into the same damage or unreadable sector later.
+   */
   private void distrustSummaries(StorageException damage) {
     try {
       SegmentSummary.retainOnly(directory, List.of());

@@ -234,7 +234,8 @@ public final class FileSnapshotStore implements SnapshotStore {
         keepBetterPartial(group);
       }
       if (!disk.exists(file)) {
-        // Unpacked files are readable only during a transfer, but must expire without one.
+        // Reports leftover unpacked files as an empty partial snapshot, so that they are eventually
+        // deleted. They can be read only during a transfer.
         return disk.exists(filesOf(group).root())
             ? Optional.of(InputStream.nullInputStream())
             : Optional.empty();
@@ -251,7 +252,7 @@ public final class FileSnapshotStore implements SnapshotStore {
     }
   }
 
-  /** Keeps the newer of two partial snapshots, unless its transfer was interrupted while it copied the older one. */
+  /** Keeps the newer of two partial snapshots, unless it is a shorter part of the same snapshot as the older one. */
   private void keepBetterPartial(GroupId group) throws IOException {
     boolean isCopy;
     try (Disk.File older = disk.open(partialFile(group), Disk.Access.READ);
@@ -491,7 +492,10 @@ public final class FileSnapshotStore implements SnapshotStore {
           group);
     }
 
-    /** Damaged bytes from a peer say nothing about this node's disk, so they end only the transfer. */
+    /**
+     * Wraps a failure. Corrupt bytes from a peer yield a retryable exception, which ends only the transfer, because they don't
+     * indicate a fault of this node's disk.
+     */
     private StorageException failed(IOException cause) {
       return cause instanceof StreamCorruptedException
           ? new StorageException.Retryable(String.valueOf(cause.getMessage()), cause)
@@ -564,7 +568,8 @@ public final class FileSnapshotStore implements SnapshotStore {
         Failpoints.at(RaftFailpoint.SNAPSHOT_FILE_AFTER_RENAME);
         disk.force(directory);
       } catch (IOException e) {
-        // Never retryable: it is unknown which of the two snapshots a restart would find.
+        // Never retryable: it is unknown whether a restart would find the old snapshot or the new
+        // one.
         throw new StorageException(path + " " + e.getMessage(), e);
       }
       output = null;

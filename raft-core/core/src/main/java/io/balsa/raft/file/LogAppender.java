@@ -212,7 +212,8 @@ final class LogAppender {
 
   /** Creates a segment whose head contains the state of all groups, and renames the file once the head is durable. */
   private Segment makeSegment(long number, long bodyBytesMax) {
-    // With very many groups, the head alone could fill each segment.
+    // Reserves twice the size of the head, which could otherwise fill each segment on a host with
+    // very many groups.
     long bytesMin = 2 * overheadBytes() + RecordFrame.sizeOf(bodyBytesMax);
     SegmentPreallocator.PreparedFile ready = spare.take(bytesMin);
     Path path = Segment.pathOf(directory.path(), number);

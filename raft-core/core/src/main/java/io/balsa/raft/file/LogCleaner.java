@@ -23,7 +23,7 @@ final class LogCleaner {
   private final SegmentPreallocator spare;
   private final Lock indexLock;
 
-  /** The last segment at the time when nothing was left to clean, or 0 while something is left. */
+  /** The number of the segment that was being written when the cleaner last finished all its work; 0 while work remains. */
   private long cleanAt;
 
   LogCleaner(
@@ -46,7 +46,10 @@ final class LogCleaner {
     return cleanAt != appender.currentSegment();
   }
 
-  /** Cleans a part of the log. Copies up to twice the bytes of the next write, so that the groups can't outrun it. */
+  /**
+   * Cleans a part of the log. The amount that it may copy grows with twice the size of the next write, so that cleaning keeps up
+   * with writing.
+   */
   void step(long nextWriteBytes) {
     cleanAt = 0;
     long budget = STEP_BYTES + 2 * nextWriteBytes;
@@ -66,13 +69,20 @@ final class LogCleaner {
     cleanAt = appender.currentSegment();
   }
 
-  /** Deletes the segments that the reset of a group's log has freed. Needs no space: the next write does the copying. */
+  /**
+   * Deletes the segments that the reset of a group's log has freed. Needs no disk space, because it leaves the copying of live
+   * entries to the next write.
+   */
   void onReset() {
     cleanAt = 0;
     deleteUnused();
   }
 
-  /** Copying can't free the heads of segments, so a third of the rest must be unused. Otherwise, each new segment could cause a copy of the whole log. */
+  /**
+   * Returns whether the log needs cleaning: apart from two segments, it exceeds twice its live entries. At least a third of the
+   * space after the segment heads must also be unused, because copying can't free the heads. Otherwise, each new segment could
+   * cause a copy of the whole log.
+   */
   private boolean isTooLarge() {
     if (segments.size() <= 2) {
       return false; // The sums visit each group.
@@ -106,7 +116,8 @@ final class LogCleaner {
     EntryReader reader = new EntryReader(group.group(), from);
     reader.locate(group, to, segments);
     try {
-      // Large records would leave the ends of segments unused.
+      // Copies at most an eighth of a segment per record. Larger records would leave the ends of
+      // segments unused.
       return reader.read(Math.min(STEP_BYTES, spare.segmentBytes() / 8));
     } finally {
       reader.releaseSegments();

@@ -90,7 +90,7 @@ final class LogDirectory implements AutoCloseable {
     return path;
   }
 
-  /** Opens all segments, or none if the log must still be created (rows K and L of {@link StoreFormatFile}). */
+  /** Opens all segments, or none if the log must still be created (rows K and L of the table in {@link StoreFormatFile}). */
   ConcurrentNavigableMap<Long, Segment> openSegments() {
     ConcurrentNavigableMap<Long, Segment> segments = new ConcurrentSkipListMap<>();
     if (isNew()) {

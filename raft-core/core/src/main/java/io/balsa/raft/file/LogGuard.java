@@ -9,8 +9,8 @@ import java.util.Objects;
 final class LogGuard {
   private final Map<Long, Segment> segments;
 
-  // The end of the log at the previous check, and the bytes before it. They reveal an older copy
-  // that was written into the same file, as `cp` does.
+  // The end of the log at the previous check, and the bytes before it. If these bytes change,
+  // another program, such as `cp`, has overwritten the file in place with an older copy.
   private TailMark.Point sampledAt = new TailMark.Point(0, 0);
   private ByteBuffer sample = ByteBuffer.allocate(0);
 

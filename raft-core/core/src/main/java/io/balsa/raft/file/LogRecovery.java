@@ -67,7 +67,7 @@ final class LogRecovery {
 
   private boolean sealed;
 
-  /** Whether a torn write follows the end of the log (row C). */
+  /** Whether a torn write follows the end of the log (row C of the table above). */
   private boolean torn;
 
   /** The last two scanned segments. After a crash, only these two can contain data that wasn't flushed. */
@@ -77,8 +77,8 @@ final class LogRecovery {
   private String lastRead = "the start of the log";
 
   /**
-   * Whether recovery may make the repairs of rows C, E and S. Otherwise, it only describes the repairs in
-   * {@link #notes}.
+   * Whether recovery may repair the remains of a crash (rows C, E and S of the table above). Otherwise, it only describes the
+   * repairs in {@link #notes}.
    */
   private final boolean mayRepair;
 
@@ -100,7 +100,7 @@ final class LogRecovery {
     this.mayRepair = mayRepair;
   }
 
-  /** Creates a recovery that changes no file, and uses no summary. In row E, it keeps the file of the unused segment. */
+  /** Creates a recovery that changes no file, and uses no summary. It also keeps a last segment that was never used (row E above). */
   static LogRecovery readOnly(
       Disk disk, ConcurrentNavigableMap<Long, Segment> segments, TailMark.Point durable) {
     return new LogRecovery(disk, segments, durable, false);
@@ -111,7 +111,7 @@ final class LogRecovery {
     return notes;
   }
 
-  /** Returns the segments of row T, oldest first. */
+  /** Returns the segments of which recovery has read only the summary (row T of the table above), oldest first. */
   List<Segment> unverified() {
     return unverified;
   }
@@ -278,7 +278,7 @@ final class LogRecovery {
     return scan.segment().path() + " is damaged at offset " + scan.offset() + ", after " + lastRead;
   }
 
-  /** Row C: overwrites a torn write with zeros. A later recovery could otherwise mistake it for durable data. */
+  /** Overwrites a torn write with zeros (row C of the table above). A later recovery could otherwise mistake it for durable data. */
   private static void overwriteWithZeros(Segment segment, long fromOffset) {
     long end = segment.size();
     ByteBuffer zeros = ByteBuffer.allocate((int) Math.min(BLOCK_BYTES, end - fromOffset));
@@ -290,8 +290,8 @@ final class LogRecovery {
   }
 
   /**
-   * Row S: rewrites frames that may exist only in the page cache, because the previous process crashed before its flush
-   * or the flush failed. A new flush alone isn't enough: after a failed flush, the next one can succeed without writing
+   * Rewrites frames that may exist only in the page cache (row S of the table above), because the previous process crashed before
+   * its flush or the flush failed. A new flush alone isn't enough: after a failed flush, the next one can succeed without writing
    * the data (trap D4). The frames must be durable, because later records depend on them.
    */
   private static void rewrite(SegmentScan scan) {

@@ -60,7 +60,10 @@ final class ReceivedFiles {
     return root.resolve(Long.toString(meta.index()));
   }
 
-  /** Deletes the files of an interrupted transfer that the new one doesn't have. Returns the others, as a partial snapshot. */
+  /**
+   * Prepares the directory for a new transfer. Deletes the files of an interrupted transfer that aren't part of the new snapshot,
+   * and returns the remaining files as a partial snapshot.
+   */
   FilePacker begin(FileTable table) throws IOException {
     disk.createDirectories(incoming);
     Set<String> stale = new TreeSet<>(disk.list(incoming));

@@ -92,7 +92,8 @@ final class SegmentPreallocator implements AutoCloseable {
   PreparedFile take(long bytesMin) {
     try {
       Optional<PreparedFile> ready = next.handle((file, e) -> Optional.ofNullable(file)).join();
-      // By name, because a job that cleans up temporary files may have deleted the file.
+      // Checks the file through its path instead of its open handle, because a job that cleans up
+      // temporary files may have deleted it.
       if (ready.isPresent()
           && disk.stat(ready.get().path())
               .filter(file -> file.sizeBytes() >= bytesMin)
@@ -161,7 +162,8 @@ final class SegmentPreallocator implements AutoCloseable {
       }
       remove(next.join());
     } catch (CompletionException | IOException e) {
-      // The files contain no live data, and the next start deletes or overwrites them.
+      // The failure is harmless: the files contain no live data, and the next start deletes or
+      // overwrites them.
       LoggerFactory.getLogger(SegmentPreallocator.class)
           .debug("can't delete the preallocated segments", e);
     }

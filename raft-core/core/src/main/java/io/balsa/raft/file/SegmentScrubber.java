@@ -24,7 +24,10 @@ final class SegmentScrubber {
     this.unverified = new ArrayDeque<>(unverified);
   }
 
-  /** Throws the failure of the previous segment, or starts the next one. The newest is first, because it is needed longest. */
+  /**
+   * Starts to verify the next segment once the previous verification has ended, or throws that verification's failure. Takes the
+   * newest segment first, because it stays in the log longest.
+   */
   void step() {
     if (!running.isDone()) {
       return;

@@ -35,7 +35,7 @@ final class SegmentSummary {
 
   private static final int BYTES_MAX = 4 << 20;
 
-  /** Room for a run of small records before the large ones. */
+  /** The size up to which a summary is never abandoned early, because large records may still follow a run of small ones. */
   private static final int TRIAL_BYTES = 64 << 10;
 
   private final Segment segment;
@@ -54,7 +54,8 @@ final class SegmentSummary {
 
   /** Adds the segment's next record, which must be valid. */
   void add(SegmentScan.Body body) {
-    // Gives up early on small entries, instead of filling the heap up to the limit first.
+    // Abandons the summary as soon as it grows too fast, as it does for small entries, instead of
+    // first filling the heap up to its size limit.
     if (out.position() > TRIAL_BYTES + 2 * body.offset() / SIZE_DIVISOR) {
       isTooLarge = true;
       out = ByteBuffer.allocate(0);

@@ -48,7 +48,10 @@ final class SnapshotInput extends InputStream {
     return input;
   }
 
-  /** Doesn't read the chunks of a partial snapshot that it skips entirely. All chunks but the last are full. */
+  /**
+   * Skips bytes. In a partial snapshot, skips whole chunks without reading them. Their positions are known, because all chunks
+   * but the last are full.
+   */
   @Override
   public long skip(long count) throws IOException {
     long whole = (count - available()) / chunk.length;

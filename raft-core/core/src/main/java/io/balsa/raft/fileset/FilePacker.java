@@ -111,7 +111,10 @@ public final class FilePacker {
       }
     }
 
-    /** Reads as little as possible: a receiver jumps back and forth for each repeated chunk, and verifies what it reuses. */
+    /**
+     * Skips bytes, if possible without reading or verifying them. The receiver of a snapshot seeks for each repeated chunk, and
+     * itself verifies the chunks that it reuses.
+     */
     @Override
     public long skip(long count) throws IOException {
       hasSkipped = true;

@@ -76,7 +76,8 @@ public record FileTable(List<Part> parts) {
   }
 
   /**
-   * Returns the table of a stream, if its head contains all of the table, and nothing follows the files.
+   * Parses the table from the first bytes of a snapshot. Returns empty unless {@code head} contains a whole table, and the
+   * snapshot ends with the listed files.
    *
    * @throws StorageException.Retryable if the table is damaged. Restoring such a snapshot would stop its healthy receiver
    */

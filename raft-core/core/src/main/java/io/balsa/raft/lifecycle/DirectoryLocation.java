@@ -18,9 +18,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The endpoint at which a data directory runs (decision 86). A copy has the ids of its original, and its logs name the original's
- * peers, so only the operator can tell a move from a copy. A crash at any step is safe. Blocks. Used by one thread at a time, which
- * must hold the directory's lock.
+ * Records the network endpoint at which a data directory is used, to detect that it was moved or copied (decision 86). A copy has
+ * the ids of its original, and its logs name the original's peers, so only the operator can tell a move from a copy. A crash at
+ * any step is safe. Blocks. Used by one thread at a time, which must hold the directory's lock.
  *
  * <pre>
  *          another endpoint, a move                            settle
@@ -44,8 +44,9 @@ public final class DirectoryLocation {
   private record Content(State state, long fork, String endpoint) {}
 
   /**
-   * What the operator has declared. It concerns only blank directories and those from the former endpoints, so a declaration that stays in a
-   * configuration doesn't apply to a later copy.
+   * The operator's declaration that directories were moved or copied from the former endpoints. It applies only to blank
+   * directories and to directories that last ran at one of these endpoints, so it can stay in a configuration without affecting a
+   * later copy.
    *
    * @param fork the name of the separate cluster that copies become; empty for a move
    */
@@ -60,15 +61,16 @@ public final class DirectoryLocation {
   private final Disk disk;
   private final Path directory;
 
-  /** Keeps its file {@code location} in this directory. */
+  /** Creates an instance that stores its state in the file {@code location} of this directory. */
   public DirectoryLocation(Disk disk, Path directory) {
     this.disk = disk;
     this.directory = directory;
   }
 
   /**
-   * Records the endpoint, and gives a fork its cluster id. Call it at each start, before a host uses the log. A directory that belongs
-   * to no cluster yet may run anywhere, but is confined if a relocation is declared.
+   * Records the endpoint, and gives a fork its cluster id. Call it at each start, before a host uses the log. A directory that
+   * belongs to no cluster yet may run anywhere, but is {@linkplain #isConfined restricted to the configured endpoints} if a
+   * relocation is declared.
    *
    * @throws InvalidConfigException if the directory has run at another endpoint, which the relocation doesn't name
    */
@@ -96,7 +98,10 @@ public final class DirectoryLocation {
     }
   }
 
-  /** A blank directory among copies would learn the endpoints of their originals, and pass them on. */
+  /**
+   * Returns the state of a directory that belongs to no cluster yet. During a relocation, it is also restricted to the configured
+   * endpoints: it would otherwise learn the original hosts' endpoints from the copies, and pass them on.
+   */
   private static State stateOfBlank(
       @Nullable Content before, String endpoint, Relocation declared) {
     boolean isAmongCopies =
@@ -131,7 +136,7 @@ public final class DirectoryLocation {
         .orElse(new Content(State.CONFINED, 0, endpoint));
   }
 
-  /** All copies compute the same positive id, without a message. */
+  /** Derives a fork's positive cluster id from the original id and the fork's name, so that all copies agree without communicating. */
   private static long forkId(long cluster, String name) {
     UUID hash = UUID.nameUUIDFromBytes(Bytes.utf8(cluster + " " + name).toByteArray());
     return Math.max(1, hash.getMostSignificantBits() >>> 1);
@@ -147,17 +152,23 @@ public final class DirectoryLocation {
     return read().map(Content::endpoint);
   }
 
-  /** Records a move. For an owner that has other evidence than {@link #arrive}, and forks in its own way. */
+  /**
+   * Records a move to this endpoint, after which {@link #isConfined} returns true. For programs that verify moves and create
+   * forks themselves, instead of calling {@link #arrive}.
+   */
   public void confine(String endpoint) throws IOException {
     write(new Content(State.CONFINED, 0, endpoint));
   }
 
-  /** Returns whether stored endpoints may be those of an original, so that the host must use only configured ones. */
+  /**
+   * Returns whether the host must contact only configured endpoints. After a move or a copy, the endpoints in its logs may be
+   * those of the original hosts.
+   */
   public boolean isConfined() throws IOException {
     return read().filter(content -> content.state() != State.SETTLED).isPresent();
   }
 
-  /** Ends the confinement. Call it once the cluster has replaced all former endpoints in this directory. */
+  /** Allows the host to use the endpoints in its logs again. Call it once the cluster has replaced all former endpoints there. */
   public void settle(String endpoint) throws IOException {
     write(new Content(State.SETTLED, 0, endpoint));
   }

@@ -37,7 +37,7 @@ public final class DirectoryRepair {
   private static final Pattern TEXT =
       Pattern.compile("(USABLE|DAMAGED|CLEARING)\n([^\n]*)\nrepairs:((?: \\d{1,18})*)\n");
 
-  /** More repairs within {@link #PERIOD} indicate a failing disk. */
+  /** The maximum number of repairs within {@link #PERIOD}. More repairs indicate a failing disk. */
   private static final int REPAIRS_MAX = 2;
 
   private static final Duration PERIOD = Duration.ofMinutes(10);
@@ -52,7 +52,7 @@ public final class DirectoryRepair {
     CLEARING
   }
 
-  /** The parts of a repair that depend on the directory's owner. Both are repeated after a crash. */
+  /** The steps of a repair that the program that owns the directory implements. Both are repeated after a crash. */
   public interface Steps {
     /**
      * Blocks until a {@link QuorumProbe} has confirmed all groups of the directory, or throws an exception.
@@ -65,13 +65,13 @@ public final class DirectoryRepair {
     void clear() throws IOException;
   }
 
-  /** @param repairs in milliseconds since 1970 */
+  /** @param repairs the times of recent repairs, in milliseconds since 1970 */
   private record Content(State state, String damage, List<Long> repairs) {}
 
   private final Disk disk;
   private final Path directory;
 
-  /** Keeps its files {@code repair} and {@code cluster} in this directory. */
+  /** Creates an instance that stores its state in the files {@code repair} and {@code cluster} of this directory. */
   public DirectoryRepair(Disk disk, Path directory) {
     this.disk = disk;
     this.directory = directory;
@@ -108,8 +108,9 @@ public final class DirectoryRepair {
   }
 
   /**
-   * Records the cluster whose quorum may replace the data. Call it only once all replicas are open: a new log in place of a lost
-   * one can have joined another cluster. May run concurrently with {@link #recordDamage}.
+   * Records the directory's cluster id, so that only a quorum of this cluster can later confirm a repair. Call it only once all
+   * replicas are open: a new log in place of a lost one can have joined another cluster. May run concurrently with {@link
+   * #recordDamage}.
    */
   public void recordCluster(long cluster) throws IOException {
     disk.replace(
@@ -134,7 +135,8 @@ public final class DirectoryRepair {
       }
       repairs.add(nowMillis);
     }
-    // Also when resuming: the quorum may be gone by now, or this directory may be a copy.
+    // Confirms the quorum again when an interrupted repair resumes: the quorum may be gone by now,
+    // or this directory may be a copy.
     steps.confirmQuorum(cluster());
     write(new Content(State.CLEARING, damage, repairs));
     steps.clear();

@@ -18,7 +18,7 @@ import java.util.concurrent.ConcurrentSkipListSet;
  * probe in place of the node's host. Thread-safe.
  *
  * <p>The probe answers each heartbeat as a node with a blank disk does, but stores nothing. The leader makes the node a promotable
- * learner, and responds once the other voters have committed this. The probe never speaks first, so a copy of a directory at
+ * learner, and responds once the other voters have committed this. The probe only responds to messages, so a copy of a directory at
  * another address confirms nothing.
  */
 public final class QuorumProbe implements Transport.Inbound {
@@ -26,12 +26,18 @@ public final class QuorumProbe implements Transport.Inbound {
   private final HostIdentity identity;
   private final Set<GroupId> unconfirmed;
 
-  /** The groups whose leader has called this node a learner. A leader also responds to a node that it has just removed. */
+  /**
+   * The groups whose leader has listed this node as a learner in a heartbeat. A ReadIndex response alone is no confirmation,
+   * because a leader also responds to a node that it has just removed.
+   */
   private final Set<GroupId> demoted = new ConcurrentSkipListSet<>();
 
   private final CompletableFuture<Void> confirmed = new CompletableFuture<>();
 
-  /** Negative like that of each blank node, and unique to this probe, so that no earlier response counts. */
+  /**
+   * The id of the probe's ReadIndex requests. It is negative, which marks a blank node, and unique to this probe, so that
+   * responses to earlier requests don't count.
+   */
   private final long readId;
 
   /**
@@ -75,7 +81,8 @@ public final class QuorumProbe implements Transport.Inbound {
   private void onMessage(NodeId from, GroupMessage received) {
     Message message = received.message();
     if (message instanceof Message.HostHeartbeat) {
-      // A new start id wakes the quiescent groups.
+      // Responds with a new start id, which looks like a restart, and so wakes the peer's quiescent
+      // groups.
       reply(from, received, new Message.HostHeartbeat(identity.directory(), false));
     } else if (message instanceof Message.HeartbeatRequest heartbeat
         && unconfirmed.contains(received.group())) {

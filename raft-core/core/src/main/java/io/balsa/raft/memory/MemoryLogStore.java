@@ -34,7 +34,7 @@ public final class MemoryLogStore implements LogStore {
   private static final class Disk {
     private final Map<GroupId, Log> logs = new TreeMap<>();
 
-    /** The node that has claimed the log. */
+    /** The bytes of the last {@link MemoryLogStore#writeIdentity}, which name the node that owns the log. */
     private Optional<Bytes> identity = Optional.empty();
 
     /** The only store that may use this disk. */

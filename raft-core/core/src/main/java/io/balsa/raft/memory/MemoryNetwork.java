@@ -46,7 +46,7 @@ public final class MemoryNetwork implements Transport.Network {
     return new MemoryTransport(this, self, runtime);
   }
 
-  /** A host's endpoint must be its node id. */
+  /** Returns a new transport for a host. The endpoint must equal the host's node id. */
   @Override
   public Transport transport(NodeId self, String endpoint) {
     return transport(self);

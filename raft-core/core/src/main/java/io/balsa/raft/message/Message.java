@@ -87,7 +87,7 @@ public sealed interface Message {
    */
   record AbridgedAppend(AppendRequest append, List<Reference> references) implements Message {
     /**
-     * Stands for a command.
+     * A placeholder for a command that was omitted from the append.
      *
      * @param position the position of its entry in the append, from 0
      * @param proposalId its id in the receiver's {@link ProposeRequest}
@@ -171,13 +171,17 @@ public sealed interface Message {
   record Contradiction(long term) implements Message {}
 
   /**
-   * Tells a member whose history contradicts the leader's which members continue without it.
+   * Tells a member whose log contradicts the leader's that a quorum continues with the leader's log, and lists the members of
+   * this quorum.
    *
    * @param directory the receiver's directory that holds the other history, or {@link #WHOLE_QUORUM}
    * @param supporters the leader, and the voters in contact that store entries of its term
    */
   record Outvoted(long term, long directory, List<NodeId> supporters) implements Message {
-    /** Addresses all members of a history; a leader passes it on. The supporters are then the voters of the other history. */
+    /**
+     * A value of {@code directory} that tells all members with the receiver's history to give way; a leader forwards the message
+     * to them. {@code supporters} then lists the voters of the history that prevails.
+     */
     public static final long WHOLE_QUORUM = 0;
 
     public Outvoted {

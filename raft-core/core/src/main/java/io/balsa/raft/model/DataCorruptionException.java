@@ -26,7 +26,10 @@ public sealed class DataCorruptionException extends StorageException {
     return Optional.empty();
   }
 
-  /** Reports that a majority continues another history. This node's files are intact, and may be the only copy of its own. */
+  /**
+   * Reports that a majority continues with a log that contradicts this node's. This node's files are intact, and may be the only
+   * copy of its version of the history.
+   */
   @Internal
   public static final class Outvoted extends DataCorruptionException {
     private static final long serialVersionUID = 1L;

@@ -13,7 +13,10 @@ public record Entry(EntryId id, Kind kind, Bytes payload, long timeMillis) {
   /** The estimated size of an entry without its payload. Limits on the size of entries include this overhead. */
   public static final int OVERHEAD_BYTES = 32;
 
-  /** The largest difference between two leaders' clocks that the log hides. Beyond it, one of the clocks is wrong. */
+  /**
+   * The largest clock difference between two leaders for which entry times never decrease. Beyond it, one of the clocks is
+   * considered wrong, and new entries get the current leader's time.
+   */
   public static final long SKEW_MILLIS = 60_000;
 
   /** The kind of a log entry. */

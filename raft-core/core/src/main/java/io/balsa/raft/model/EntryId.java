@@ -29,8 +29,8 @@ public record EntryId(long term, long index) implements Comparable<EntryId> {
     return term / TERMS_PER_EPOCH;
   }
 
-  // Ids are compared for every entry. The methods that a record generates are slower, above all in
-  // a cold JVM.
+  // Written by hand, because ids are compared for every entry. The methods that a record generates
+  // are slower, above all in a cold JVM.
 
   @Override
   public boolean equals(Object other) {

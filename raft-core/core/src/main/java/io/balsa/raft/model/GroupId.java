@@ -18,7 +18,8 @@ public record GroupId(long value) implements Comparable<GroupId> {
     return new GroupId(value);
   }
 
-  // Each message looks its group up. The methods that a record generates are slower without C2.
+  // Written by hand, because the group is looked up for each message. The methods that a record
+  // generates are slower without the C2 compiler.
   @Override
   public boolean equals(Object other) {
     return other instanceof GroupId that && value == that.value;

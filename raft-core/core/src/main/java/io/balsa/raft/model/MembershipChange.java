@@ -150,7 +150,8 @@ public record MembershipChange(
       EntryId id, Membership current, NodeId node, String endpoint) {
     SortedSet<NodeId> learners = new TreeSet<>(current.learners());
     SortedSet<NodeId> promotable = new TreeSet<>(current.promotable());
-    // A voter that a joint configuration is removing must be added again.
+    // Ignores outgoingVoters, because a voter that a joint configuration is removing must be added
+    // again.
     if (!current.voters().contains(node) && !learners.contains(node)) {
       learners.add(node);
       promotable.add(node);

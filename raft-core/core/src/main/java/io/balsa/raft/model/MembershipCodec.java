@@ -17,7 +17,10 @@ import java.util.TreeSet;
 
 /** The format of memberships in the log, in snapshots and on the wire. */
 final class MembershipCodec {
-  /** Raise the formats of the stores with it. Otherwise, they report an older membership as damage. */
+  /**
+   * The version of the encoding. When you increase it, also increase the format numbers of the stores. Otherwise, they report a
+   * membership in the older encoding as corruption.
+   */
   private static final int VERSION = 6;
 
   private static final int MEMBERS_MAX = 10_000;

@@ -31,8 +31,8 @@ public record NodeId(String value) implements Comparable<NodeId> {
     return new NodeId(value);
   }
 
-  // Ids are compared for every message. The methods that a record generates are slower, above all
-  // in a cold JVM.
+  // Written by hand, because ids are compared for every message. The methods that a record
+  // generates are slower, above all in a cold JVM.
 
   @Override
   public boolean equals(Object other) {

@@ -418,7 +418,10 @@ public final class RaftConfig {
       return this;
     }
 
-    /** Keeps more than {@link #keepEntries}: as many as have this size, judging by the latest entries. Default: 0. */
+    /**
+     * Keeps about this many bytes of entries that a snapshot covers, if that is more than {@link #keepEntries}. The number of
+     * entries is estimated from the average size of the latest ones. Default: 0.
+     */
     public Builder keepBytes(long value) {
       keepBytes = value;
       return this;

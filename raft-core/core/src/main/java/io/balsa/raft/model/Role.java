@@ -25,7 +25,10 @@ public enum Role {
       LOG_READ("reading the log for a follower"),
       /** Commands, queries, and continuations of futures on the apply thread. */
       APPLY("applying commands"),
-      /** A stall after 20 election timeouts instead of one, because a flush or a capture is a single step. */
+      /**
+       * Work on snapshots. It counts as stalled only after 20 election timeouts instead of one, because a flush or a capture
+       * reports no progress until it ends.
+       */
       SNAPSHOT("flushing the state, or writing, reading or restoring a snapshot");
 
       private final String work;

@@ -73,7 +73,7 @@ final class BlankDiskGuard {
     return isPending;
   }
 
-  /** Admits this node if the first membership names its directory. */
+  /** Lets this blank node participate at once if the initial membership names its directory, which proves that it has lost no data. */
   void onIdentified() {
     boolean isOwnDirectory =
         state.directories().getOrDefault(state.self(), 0L) == state.host.directory();
@@ -123,7 +123,10 @@ final class BlankDiskGuard {
     }
   }
 
-  /** A leader responds only after a commit in its term, so the entry at the read index has the leader's term. */
+  /**
+   * Admits this node if the leader's response shows that the membership that makes it a learner is committed. A leader responds
+   * only after a commit in its term, so the entry at the read index has the leader's term.
+   */
   private void onReadIndex(NodeId leader, ReadIndexResponse response) {
     EntryId committed = new EntryId(response.term(), response.readIndex());
     boolean fromSponsor =

@@ -8,7 +8,7 @@ import java.util.function.ToLongFunction;
 
 /** Estimates how long a commit would take under each leader, from round trips and flushes (decision 94). */
 final class CommitTimes {
-  /** A smaller gain isn't worth an election. The zones of one region differ by less. */
+  /** The minimum gain in commit time that justifies a leadership transfer. The zones of one region differ by less. */
   private static final long GAIN_NANOS_MIN = Duration.ofMillis(5).toNanos();
 
   private final CoreState state;
@@ -27,7 +27,10 @@ final class CommitTimes {
     return isClearlyShorter(0, atLeast(voter, any -> 0));
   }
 
-  /** Returns whether the voter's round trip to a quorum is at most half of its rival's. Heavy jitter can feign a smaller gain. */
+  /**
+   * Returns whether the voter's round trip to a quorum is at most half of its rival's. A smaller difference could be caused by
+   * heavy jitter.
+   */
   boolean isClearlyNearer(NodeId voter, NodeId rival) {
     long nanos = atMost(voter, any -> 0);
     long rivalNanos = atLeast(rival, any -> 0);
@@ -67,13 +70,17 @@ final class CommitTimes {
           return (roundTrip < Distances.UNKNOWN ? roundTrip : assumedNanos)
               + flushNanos.applyAsLong(voter);
         };
-    // The highest negated time that a quorum reaches is the time by which a quorum has responded.
+    // Computes the time by which a quorum has responded. highestReached prefers high values, so the
+    // times are negated.
     long quorumNanos =
         -state.quorum().highestReached(voter -> -acknowledgedAfter.applyAsLong(voter));
     return Math.max(quorumNanos, flushNanos.applyAsLong(leader));
   }
 
-  /** A near witness speeds nothing up, because it receives an entry only after the other voters; see {@link WitnessReplication}. */
+  /**
+   * Returns whether the voter counts for the commit time: it is in contact, and isn't a witness. A witness receives an entry only
+   * after the other voters; see {@link WitnessReplication}.
+   */
   private boolean acknowledgesAtOnce(NodeId voter) {
     return (voter.equals(state.self()) || isActive.test(voter))
         && !state.membership().isWitness(voter);

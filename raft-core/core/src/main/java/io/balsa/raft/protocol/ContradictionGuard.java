@@ -28,7 +28,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Keeps two histories of one group apart, and stops the member that disagrees with the majority (decision 85). */
+/**
+ * Detects members whose committed entries contradict each other, which happens after a disk was rolled back. Prevents replication
+ * between the two histories, and stops the member that disagrees with the majority (decision 85).
+ */
 final class ContradictionGuard {
   /*
    * Raft assumes that no disk returns to an earlier state. If one does, its voter can help to elect a leader that lacks
@@ -47,7 +50,10 @@ final class ContradictionGuard {
    * history has committed since an earlier verdict, it therefore tells the smaller quorum to yield as a whole.
    */
 
-  /** The election timeouts for which a commit shows that a history has a quorum. */
+  /**
+   * The number of election timeouts after an {@link Outvoted} message in which a commit shows that this node's history still has
+   * a quorum.
+   */
   private static final int RECENT_TIMEOUTS = 10;
 
   private final CoreState state;
@@ -56,12 +62,12 @@ final class ContradictionGuard {
   /** The latest term whose leader this node refuses; negative if there is none. */
   private long refusedTerm = -1;
 
-  /** The term and the time of the first recent verdict that hasn't stopped this node. */
+  /** The term and the time of the first recent {@link Outvoted} message that hasn't stopped this node. */
   private long outvotedInTerm = Long.MAX_VALUE;
 
   private long outvotedAt;
 
-  /** The members that have excluded this node in another history, since it last committed an entry. */
+  /** The peers with a contradicting history that have told this node, since its last commit, that it isn't a member. */
   private final Set<NodeId> excluders = new TreeSet<>();
 
   ContradictionGuard(CoreState state, RoleTransitions roles) {
@@ -83,7 +89,7 @@ final class ContradictionGuard {
       return isForOtherRules;
     }
     if (isFromSecondLeader(from, message)) {
-      // The new term deposes both.
+      // This term has two leaders. Moving to the next term makes both step down.
       roles.becomeFollower(state.term() + 1, Optional.empty());
       return true;
     }
@@ -123,7 +129,10 @@ final class ContradictionGuard {
     return false;
   }
 
-  /** Compares each entry that a leader's message names. A leader grants reads only at entries of its own term. */
+  /**
+   * Returns whether any entry that a leader's message refers to contradicts this node's log. A read index also identifies an
+   * entry, because a leader grants reads only at entries of its own term.
+   */
   private boolean contradicts(Message message) {
     boolean isRefused = refusedTerm == state.term();
     if (message instanceof AppendRequest append) {
@@ -155,7 +164,10 @@ final class ContradictionGuard {
     return contradicts(snapshot.last(), Lineage.decode(snapshot.lineage()));
   }
 
-  /** Compares a history that is committed through {@code last}, also if that is far beyond this node's log. */
+  /**
+   * Returns whether another history, which is committed through {@code last}, contradicts this node's. Also works if {@code last}
+   * is far beyond this node's log.
+   */
   private boolean contradicts(EntryId last, Lineage other) {
     long common = Math.min(last.index(), state.positions.commitIndex());
     return contradicts(last, other.nonceAt(last.index()))
@@ -169,7 +181,10 @@ final class ContradictionGuard {
         || (id.term() > 0 && state.log.contradicts(id, commitIndex));
   }
 
-  /** Also counts for entries that aren't committed, because they would pass for the leader's (Log Matching). */
+  /**
+   * Returns whether this node's log has this term with another nonce, so that two leaders have used the term. Uncommitted entries
+   * count too, because they would be mistaken for the leader's (Log Matching).
+   */
   private boolean isUsedTwice(long term, long nonce) {
     return Lineage.differ(state.lineage.nonceOfTerm(term), nonce);
   }
@@ -181,7 +196,10 @@ final class ContradictionGuard {
     }
   }
 
-  /** Returns whether the message calls this node no member, but comes from another history. Only a recovery may do that. */
+  /**
+   * Returns whether the message tells this node that it was removed, but comes from a contradicting history. Such a removal is
+   * valid only after a recovery, which begins a new epoch.
+   */
   boolean excludesFromOtherHistory(NodeId from, Message message) {
     if (!(message instanceof PreVoteResponse response)
         || Epochs.of(message.term()) != Epochs.of(state.term())) {
@@ -204,7 +222,10 @@ final class ContradictionGuard {
     return true;
   }
 
-  /** A pre-vote continues, because the refused leader's heartbeats would otherwise end each one on a long link. */
+  /**
+   * Stops following the leader of the current term. Doesn't abort a running pre-vote: on a link with high latency, that leader's
+   * heartbeats would otherwise abort every pre-vote.
+   */
   private void refuseLeader() {
     refusedTerm = state.term();
     if (state.role instanceof FollowerState follower) {
@@ -235,7 +256,10 @@ final class ContradictionGuard {
     reportSplit(leader, supporters, own);
   }
 
-  /** Tells the smaller of two quorums to yield. This node's history wins a tie. */
+  /**
+   * Handles two contradicting histories that both have a quorum: tells the side with fewer voters to stop electing leaders. This
+   * node's side wins a tie.
+   */
   private void arbitrate(NodeId otherLeader, List<NodeId> supporters, Membership own) {
     if (supporters.size() > own.voters().size()) {
       tellMembers(new Outvoted(state.term(), Outvoted.WHOLE_QUORUM, supporters));
@@ -253,7 +277,10 @@ final class ContradictionGuard {
         .forEach(member -> state.outbox.send(member, verdict));
   }
 
-  /** If a follower misses the verdict and is elected, the member that hears both leaders repeats it. */
+  /**
+   * Gives way to the quorum of another history: steps down, and starts no more elections. A leader also tells its followers. If a
+   * follower misses the message and is elected, the member that is in contact with both leaders sends it again.
+   */
   private void onQuorumOutvoted(NodeId from, Outvoted verdict) {
     if (!state.membership().contains(from) || refusedTerm == state.term()) {
       return;
@@ -266,7 +293,10 @@ final class ContradictionGuard {
     reportSplit("another quorum", verdict.supporters(), state.membership());
   }
 
-  /** Keeps this node's quorum from serving a second history, also after a restart. */
+  /**
+   * Durably prevents this node from starting elections, by recording its log as incomplete. Its quorum then can't continue to
+   * serve a second history, even after a restart.
+   */
   private void stopCampaigning() {
     if (state.hasRecoveredLog()) {
       state.recordLostThrough(new EntryId(state.term(), state.log.lastIndex() + 1));

@@ -98,7 +98,7 @@ final class CoreState {
 
   private final SplittableRandom nonces;
 
-  /** See {@link RaftCore#problem}. It is solved when the commit index passes {@link #problemIndex}. */
+  /** The text for {@link RaftCore#problem}. The problem counts as solved when the commit index passes {@link #problemIndex}. */
   private String problem = "";
 
   private long problemIndex = -1;
@@ -222,7 +222,7 @@ final class CoreState {
     return quorum;
   }
 
-  /** Returns whether the replica has no record of votes and entries, and so may have lost it. */
+  /** Returns whether the replica has no stored votes or entries, so that it is either new or has lost its disk. */
   boolean isBlank() {
     // A replica that returns after its deletion has a term, but no leader has admitted it.
     boolean awaitsAdmission = membership().voters().isEmpty() && lostThrough.equals(EntryId.ZERO);
@@ -326,7 +326,10 @@ final class CoreState {
     return log.last().compareTo(lostThrough) >= 0;
   }
 
-  /** Returns whether a committed entry precedes this node's admission with a blank disk, and has yet to be copied again. */
+  /**
+   * Returns whether this node may lack a committed entry because it has lost its disk, and hasn't yet received its former log
+   * again.
+   */
   boolean mayHaveLost(EntryId committed) {
     return !hasRecoveredLog() && committed.index() <= lostThrough.index();
   }
@@ -408,8 +411,9 @@ final class CoreState {
   /** Appends the no-op with which a new leader begins its term. */
   void appendFirstOfTerm(EntryId id) {
     appendNew(Lineage.firstEntry(id, nonces.nextLong(1, Long.MAX_VALUE)));
-    // A member that joins later replays the log without the initial membership, so the log must
-    // state the version before its first command. The copy changes no quorum.
+    // Copies the initial membership into the log, which changes no quorum. A member that joins
+    // later replays the log without the initial membership, and must learn the group's version
+    // before the first command.
     if (memberships.current().id().index() == 0 && membership().version() > 0) {
       appendNew(Entry.membership(new EntryId(term, id.index() + 1), membership()));
     }

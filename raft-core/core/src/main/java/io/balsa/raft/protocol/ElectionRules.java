@@ -37,7 +37,8 @@ final class ElectionRules {
    */
   void onTimeout() {
     if (state.isWritingVote() && state.role.leader().isEmpty()) {
-      // The election can't have failed yet, and another would only queue a further write.
+      // Keeps waiting while this node's vote is being written. The election can't have failed yet,
+      // and a new one would only queue another write.
       state.electionTimer.postponeUntil(state.now + state.config.electionTimeoutNanos());
       return;
     }
@@ -171,8 +172,8 @@ final class ElectionRules {
   }
 
   /**
-   * Starts the wait for the election's result, because the vote or the requests for votes leave only now. A candidate
-   * also counts its own vote.
+   * Restarts the election timer once this node's vote is durable, because the vote or the vote requests are sent only now. A
+   * candidate also counts its own vote.
    */
   void onVoteDurable() {
     long allowanceNanos = state.health.allowanceNanos(VOTE_WRITES);

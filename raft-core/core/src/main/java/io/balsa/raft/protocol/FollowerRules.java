@@ -63,7 +63,8 @@ final class FollowerRules {
     }
     long commitIndex = state.positions.commitIndex();
     if (prev.index() < commitIndex) {
-      // The ContradictionGuard has compared the committed entries, as far as possible (trap L21).
+      // Skips the entries that are already committed here. The ContradictionGuard has compared them
+      // with this log, as far as possible (trap L21).
       long committedCount = Math.min(commitIndex - prev.index(), entries.size());
       entries = entries.subList((int) committedCount, entries.size());
       prev = state.log.idAt(commitIndex);
@@ -125,7 +126,8 @@ final class FollowerRules {
                   + " ends with %s: its disk was lost or restored from an older copy",
               state.self(), from, request.leaderCommit(), state.log.last()));
     } else if (request.learnerSince().isPresent()) {
-      // A rolled-back learner must ask: in an idle group, the leader sees nothing left to send.
+      // This learner lacks entries that it has acknowledged, so it requests them with a rejection.
+      // In an idle group, the leader would otherwise see nothing left to send.
       reject(from, request.leaderCommit().index(), state.log.lastAtMost(request.leaderCommit()));
     }
     state.mustRetainLog = request.retainLog();

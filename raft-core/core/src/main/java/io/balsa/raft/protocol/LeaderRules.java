@@ -27,7 +27,10 @@ final class LeaderRules {
   /** The number of election timeouts after which log compaction no longer waits for a silent follower. */
   private static final int SILENT_TIMEOUTS_MAX = 10;
 
-  /** A probe is repeated without proof of its loss only if so many of its size fit into one append. */
+  /**
+   * A probe of at most {@code appendBytesMax} divided by this number is simply resent. A larger one must first be known to be
+   * lost.
+   */
   private static final int SMALL_PROBES_PER_APPEND = 16;
 
   private final CoreState state;
@@ -117,7 +120,10 @@ final class LeaderRules {
         : Optional.of(RejectReason.OVERLOADED);
   }
 
-  /** A stalled leader also refuses forwarded proposals beyond the limit, so that a busy follower can catch up and take over. */
+  /**
+   * Returns whether this leader is stalled, and has too many unapplied entries. It then also rejects forwarded proposals, so that
+   * a busy follower can catch up and take over.
+   */
   private boolean isApplyBacklogFull() {
     return state.positions.commitIndex() - state.positions.appliedIndex()
             > state.config.unappliedEntriesMax()
@@ -157,7 +163,8 @@ final class LeaderRules {
         && mayAppendAfter(from, progress.acknowledged())) {
       progress.onSnapshotSent(progress.acknowledged()); // the follower no longer needs a snapshot
     }
-    // The postponed compaction follows at once, and must not remove entries that are still needed.
+    // The follower has caught up only if it also has all compactable entries, because the
+    // compaction that was postponed for it follows at once.
     if (progress.acknowledged() + state.config.appendEntriesMax() >= lastIndexFor(leader, from)
         && progress.acknowledged() >= state.compactableThrough) {
       progress.onCaughtUp();
@@ -207,7 +214,8 @@ final class LeaderRules {
     if (progress.directory() != 0
         && progress.directory() != directory
         && !state.membership().isVoter(from)) {
-      // Another directory has a log of its own, which an idle group would never check.
+      // The member now runs with another directory, and so has another log. Probes it again, which
+      // an idle group would otherwise never do.
       progress = progress.restarted(state.log.lastIndex() + 1);
       leader.progress.put(from, progress);
     }
@@ -235,7 +243,8 @@ final class LeaderRules {
   private void checkAppends(LeaderState leader, NodeId from, Progress progress) {
     if (progress.pendingProbeBytes() > state.config.appendBytesMax() / SMALL_PROBES_PER_APPEND
         && state.log.hasTermAt(progress.nextIndex() - 1)) {
-      // Heartbeats overtake a large probe, so a copy for each of them could fill the link.
+      // Sends an empty append instead of repeating a large probe. Heartbeats overtake such a probe,
+      // so repeating it for each heartbeat response could saturate the link.
       progress.onProbeChecked();
       sendEmptyAppend(leader, from, progress);
       return;
@@ -309,7 +318,7 @@ final class LeaderRules {
 
   /**
    * Returns whether the member can receive the entries after this index. They must not be compacted, and their
-   * memberships must not list the member as the other kind: its disk would then seem to belong to that kind (trap S14).
+   * memberships must not list a witness as a data member, or the reverse: its disk would then seem to belong to that kind (trap S14).
    */
   private boolean mayAppendAfter(NodeId member, long index) {
     return state.log.hasTermAt(index) && index >= state.memberships.removalAsOtherKind(member);
@@ -324,8 +333,9 @@ final class LeaderRules {
     if (isRemovedWitness(leader, to)) {
       return; // a witness accepts only snapshots whose membership lists it
     }
-    // The snapshot's membership must show the receiver's kind. It must not wait for any later
-    // membership, which the group may be unable to commit without the receiver (trap S13).
+    // The snapshot's membership must show whether the receiver is a witness. The snapshot must not
+    // wait for any later membership, which the group may be unable to commit without the receiver
+    // (trap S13).
     long kindSince =
         Math.max(state.memberships.witnessSince(to), state.memberships.removalAsOtherKind(to));
     EntryId atLeast = state.log.idAt(Math.max(state.log.base().index(), kindSince));
@@ -425,7 +435,8 @@ final class LeaderRules {
     if (request.isFromBlankNode()) {
       onBlankLearner(leader, from);
       if (state.membership().isVoter(from)) {
-        // A late heartbeat may have called it a learner, but its lost acknowledgements count.
+        // Doesn't admit a blank voter, whose lost acknowledgements still count. A delayed heartbeat
+        // may have told it that it is a learner.
         return;
       }
       if (!isMembershipCommitted()) {
@@ -514,7 +525,8 @@ final class LeaderRules {
     long overdue = state.now - leader.nextHeartbeatAt;
     if (overdue >= state.config.heartbeatIntervalNanos()
         && quorumContactAt(leader) >= leader.resumedAt) {
-      // This process was suspended, or got no CPU time. The others had no heartbeats to respond to.
+      // This process was suspended, or got no CPU time. Restarts the check-quorum timeout, because
+      // the followers had no heartbeats to respond to.
       leader.resumedAt = state.now;
     }
     if (state.now - quorumLostAt(leader) >= 0) {

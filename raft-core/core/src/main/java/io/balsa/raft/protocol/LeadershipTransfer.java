@@ -39,7 +39,8 @@ final class LeadershipTransfer {
     if (pins && target.equals(state.self())) {
       state.pin();
     } else if (leader.transfer.isEmpty() && new Successors(state, leader).isEligible(target)) {
-      // Proposals wait meanwhile, so a fast target gets no extra time for this node's slow disk.
+      // Limits the timeout by the speed of the target's disk. The transfer holds up proposals, so a
+      // fast target gets no extra time because of this node's slow disk.
       long targetWriteNanos = Objects.requireNonNull(leader.progress.get(target)).writeNanos();
       long timeout =
           Math.min(timeoutNanos(), state.config.electionTimeoutNanos() + WRITES * targetWriteNanos);
@@ -105,7 +106,7 @@ final class LeadershipTransfer {
     return state.isStalled() ? successors.ofStalledStateMachine() : preferredLeader.takeDue(leader);
   }
 
-  /** Tells an operator why the timers have just started a transfer. */
+  /** Returns the reason why {@link #onTimePassed} has just started a transfer, as a text for operators. */
   String explanation() {
     return preferredLeader
         .explanation()

@@ -134,7 +134,8 @@ record SystemDisk(boolean flushes) implements Disk {
       Files.createLink(link, existing);
       return true;
     } catch (UnsupportedOperationException | FileSystemException e) {
-      // The JDK hides the error's number. Any other problem also fails the caller's copy.
+      // Treats each such failure as "can't link", because the JDK hides the errno. The caller then
+      // copies the file, which reveals any other problem.
       return false;
     }
   }

@@ -11,7 +11,7 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.zip.CRC32C;
 
-/** The file {@code identity} in the directory of a log store: the bytes of the host, followed by their CRC-32C. */
+/** The file {@code identity} in the directory of a log store: the host's encoded identity, followed by their CRC-32C. */
 public final class IdentityFile {
   private static final String NAME = "identity";
   private static final int BYTES_MAX = 64 << 10;

@@ -86,8 +86,8 @@ public final class StoreFormatFile {
     }
     file.id = unfinishedId.isPresent() ? unfinishedId.get() : disk.newStoreId();
     file.isNew = true;
-    // Row L: an existing store.new may not be durable yet, so it is written again. It isn't
-    // truncated first, because a crash could then lose the id.
+    // After a crash during the creation (row L above), store.new may not be durable yet, so it is
+    // written again. It isn't truncated first, because a crash could then lose the id.
     file.write(unfinished, unfinishedId.isPresent() ? Disk.Access.WRITE : Disk.Access.TRUNCATE);
     disk.force(directory);
     return file;
