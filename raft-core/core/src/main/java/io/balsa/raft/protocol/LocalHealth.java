@@ -25,7 +25,7 @@ final class LocalHealth {
     this.recoveredAt = now;
   }
 
-  /** Records the stall of work that only the driver can observe, or its end. */
+  /** Records a stall that the driver has detected; empty if there is none, or it has ended. */
   void report(Optional<Stall.Kind> stall, long now) {
     if (reported.isPresent()) {
       recoveredAt = now + RECOVERY_TIMEOUTS * timeoutNanos;
@@ -39,7 +39,7 @@ final class LocalHealth {
     return logWriteStall(now).isPresent() ? Optional.of(Stall.Kind.LOG_WRITE) : reported;
   }
 
-  /** Returns for how long writes are pending and none has completed; empty unless this is an election timeout or more. */
+  /** Returns how long writes have been pending without any completing; empty if that is less than an election timeout. */
   Optional<Duration> logWriteStall(long now) {
     long nanos = pendingNanos(now);
     return nanos >= timeoutNanos ? Optional.of(Duration.ofNanos(nanos)) : Optional.empty();
@@ -49,7 +49,10 @@ final class LocalHealth {
     return now - writes.stalledSince().orElse(now);
   }
 
-  /** Returns for how long the current stall has lasted at least. The driver reports one after an election timeout. */
+  /**
+   * Returns a lower bound for the duration of the current stall. A stall has already lasted an election timeout when the driver
+   * reports it.
+   */
   long stalledNanos(long now) {
     return Math.max(pendingNanos(now), reported.isPresent() ? now - reportedAt + timeoutNanos : 0);
   }
@@ -71,12 +74,18 @@ final class LocalHealth {
     return pendingNanos(now) >= Math.max(timeoutNanos, allowanceNanos(LeadershipTransfer.WRITES));
   }
 
-  /** Returns whether this node would be a useless leader. A disk that is merely slow may be as good as any other. */
+  /**
+   * Returns whether the driver has reported a stall, or the log {@linkplain #isLogHung hangs}, so that this node couldn't serve
+   * as the leader. A disk that is merely slow doesn't count, because the other disks may be no faster.
+   */
   boolean isHung(long now) {
     return reported.isPresent() || isLogHung(now);
   }
 
-  /** Returns whether this node is stalled or has just recovered. Nodes that stall in turn must not trade the leadership. */
+  /**
+   * Returns whether this node is stalled or has just recovered. The grace period keeps nodes that stall in turn from passing the
+   * leadership back and forth.
+   */
   boolean isSuspect(long now) {
     return stall(now).isPresent() || now - recoveredAt < 0;
   }

@@ -95,8 +95,8 @@ final class MembershipChanger {
   }
 
   /**
-   * Returns whether the new majority may depend on a voter with a blank disk. Such a voter joins by another
-   * change, which would wait for this one forever.
+   * Returns whether the new majority may depend on a voter with a blank disk. Admitting such a voter takes another membership
+   * change, so the two changes would wait for each other forever.
    */
   private boolean mayNeedBlankVoter(LeaderState leader, MembershipChange change) {
     return !new JointQuorum(Membership.ofVoters(change.voters()))
@@ -163,8 +163,9 @@ final class MembershipChanger {
   }
 
   /**
-   * Makes a voter that runs without its data a promotable learner, so that it can be admitted and refilled. The voter's own
-   * directory must be silent. The remaining voters in contact must form a quorum, so that the demotion can't block the group.
+   * Makes a voter that runs without its data a promotable learner, so that it can be admitted and refilled. The voter must not
+   * have responded from its recorded directory for an election timeout. The remaining voters in contact must form a quorum, so
+   * that the demotion can't block the group.
    */
   void demoteLostVoter(LeaderState leader, NodeId node) {
     Membership current = state.membership();
@@ -187,7 +188,10 @@ final class MembershipChanger {
     }
   }
 
-  /** Returns whether the voter has responded well after the lost one. Otherwise, both may have failed together. */
+  /**
+   * Returns whether {@code voter} has responded at least half an election timeout later than {@code lost}. Otherwise, both may
+   * have failed together.
+   */
   private boolean hasOutlasted(LeaderState leader, NodeId voter, NodeId lost) {
     Progress own = leader.progress.get(voter);
     Progress other = leader.progress.get(lost);
@@ -260,8 +264,8 @@ final class MembershipChanger {
   }
 
   /**
-   * Returns the directories of the current voters. That of a new voter is known once it has stored its promotion: earlier
-   * acknowledgements may be those of a disk that it has lost as a learner.
+   * Returns the directories of the current voters. A new voter's directory is known only once the voter has stored its promotion:
+   * earlier acknowledgements may come from a disk that it has lost as a learner.
    */
   private Map<NodeId, Long> directories(LeaderState leader) {
     Map<NodeId, Long> directories = new TreeMap<>();

@@ -8,13 +8,16 @@ import java.util.Optional;
  * Decides when a working leader hands over to a better voter: one with a clearly faster disk, or else one with a higher
  * election priority, or else one that is clearly nearer to a quorum.
  *
- * <p>None of these influences who may win an election, so they never delay one. The leader hands over once the reason has
- * held for some election timeouts. If transfers keep failing, the pauses between them grow.
+ * <p>These criteria don't restrict which voter may win an election, so they never delay an election. The leader hands over once
+ * the reason has held for some election timeouts. If transfers keep failing, the pauses between them grow.
  */
 final class PreferredLeader {
   private static final int STABLE_TIMEOUTS = 5;
 
-  /** Long enough for about twenty pings in each direction, of which a single fast one refutes the distance. */
+  /**
+   * The number of election timeouts for which another voter must stay nearer to a quorum before the leader hands over. It allows
+   * about twenty pings in each direction, and a single fast one corrects an overestimated distance.
+   */
   private static final int FAR_TIMEOUTS = 10;
 
   private static final int PAUSE_TIMEOUTS_MIN = 10;
@@ -34,7 +37,7 @@ final class PreferredLeader {
   /** Since when {@link #reason} has held without interruption. */
   private long reasonSince;
 
-  /** The term in which a voter has been nearer than this leader since {@link #farSince}; -1 if none is. */
+  /** The term in which {@link #farSince} was set; -1 while no voter is clearly nearer to a quorum than this leader. */
   private long farInTerm = -1;
 
   private long farSince;
@@ -99,7 +102,8 @@ final class PreferredLeader {
     if (preferred.isEmpty() || state.now - reasonSince < stableNanos() || !mayTransfer(leader)) {
       return Optional.empty();
     }
-    // Only a write shows that the disk is still slow. A higher priority waits for this answer.
+    // Hands over only after a recent write has confirmed that the disk is still slow. Forces such a
+    // write if a transfer to a voter with a higher priority is held up meanwhile.
     if (faster.isPresent()
         && state.writes.times().lastCompletedAt() - reasonSince < stableNanos()) {
       if (state.prefersOtherLeader()) {
@@ -114,7 +118,10 @@ final class PreferredLeader {
     return preferred;
   }
 
-  /** Only the distance must be stable. Flushes are noisy, so a slow one postpones the transfer, but doesn't restart the wait. */
+  /**
+   * Returns whether another voter has been nearer to a quorum for {@link #FAR_TIMEOUTS} election timeouts. Ignores flush times,
+   * which are noisy: a slow flush postpones the transfer, but doesn't restart this wait.
+   */
   private boolean hasStayedFar(Successors successors) {
     if (!successors.hasNearerVoter()) {
       farInTerm = -1;

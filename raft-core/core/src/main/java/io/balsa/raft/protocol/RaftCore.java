@@ -49,7 +49,7 @@ public final class RaftCore {
   /** If the commit hint is this many entries behind, the next batch includes a new one. */
   private static final int COMMIT_HINT_LAG = 100;
 
-  /** A flush for the commit hint alone follows only a pause as long as this number of writes. */
+  /** Before a group flushes only for its commit hint, it must be idle for an election timeout plus the time of this many writes. */
   private static final int COMMIT_HINT_IDLE_WRITES = 10;
 
   private final CoreState state;
@@ -141,14 +141,18 @@ public final class RaftCore {
         + state.health.allowanceNanos(COMMIT_HINT_IDLE_WRITES);
   }
 
-  /** Sets what only the restored log's entries tell: the time of the last one, and the lineage. Call this before the first input. */
+  /**
+   * Sets the time of the last entry and the lineage, which the driver reads from the stored entries. Call this before the first
+   * input.
+   */
   public void restoreFromEntries(long lastTimeMillis, Lineage lineage) {
     state.lastTimeMillis = lastTimeMillis;
     state.lineage = lineage;
   }
 
   /**
-   * Learns the sizes of the restored entries, and returns that of the applied ones. Call this before the first input.
+   * Records the sizes of the restored entries, and returns the total size of the applied entries. Call this before the first
+   * input.
    *
    * @param sizeBytes returns the size of the entries from one index (inclusive) to another (exclusive)
    */
@@ -209,7 +213,8 @@ public final class RaftCore {
   /** Returns the effects of all inputs since the last call. The write of its batch is timed from {@code nowNanos}. */
   public Ready takeReady(long nowNanos) {
     setTime(nowNanos);
-    // In every role, so that a former leader knows its lag when the first heartbeat arrives.
+    // Measures the apply lag in every role, so that a former leader knows its lag when the first
+    // heartbeat arrives.
     var unused = state.applyLag.update(state.positions, state.now);
     followerRules.rejectLostProposals();
     if (state.role instanceof LeaderState leader) {
@@ -227,7 +232,10 @@ public final class RaftCore {
         persist, state.writes.latestId(), state.writes.isEmpty(), takeApplyRange());
   }
 
-  /** Committed entries must also be locally durable, so that the state machine is never ahead of its log (trap L9). */
+  /**
+   * Returns the next entries to apply. They must be committed and also locally durable, so that the state machine is never ahead
+   * of its log (trap L9).
+   */
   private Optional<ApplyRange> takeApplyRange() {
     long from = state.positions.applyingIndex() + 1;
     long through = Math.min(state.positions.commitIndex(), state.writes.persistedIndex());

@@ -113,7 +113,10 @@ sealed interface RoleState {
      */
     final Map<NodeId, Long> blankLearnerReads = new TreeMap<>();
 
-    /** The end of the log when the first request of each start with a blank disk arrived, by the id of the request. */
+    /**
+     * Maps the id of a blank node's admission request, which is unique to one start, to the log's last index when it first
+     * arrived.
+     */
     final Map<Long, Long> blankSince = new TreeMap<>();
 
     /** The directory of each member whose history contradicts this leader's. */
@@ -160,7 +163,10 @@ sealed interface RoleState {
   final class LeaderQuiescence {
     long lastActivityAt;
 
-    /** Whether a membership change has ended the last quiescence. It announces no requests, so a short idle period follows. */
+    /**
+     * Whether a membership change has ended the last quiescence. Client requests are then unlikely to follow, so the group may
+     * become quiescent again after an election timeout at most.
+     */
     boolean wasWokenByChange;
 
     /** The followers that have become quiescent since the last activity. */

@@ -30,7 +30,7 @@ public sealed interface Send {
       long leaderCommit,
       boolean toWitness)
       implements Send {
-    /** Returns the request for those of the entries that follow {@code after}. */
+    /** Returns an append request with these entries, whose preceding entry is {@code after}. */
     public Message.AppendRequest request(EntryId after, List<Entry> entries) {
       List<Entry> sent = toWitness ? entries.stream().map(Entry::forWitness).toList() : entries;
       return new Message.AppendRequest(

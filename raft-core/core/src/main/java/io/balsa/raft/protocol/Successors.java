@@ -70,7 +70,8 @@ final class Successors {
     if (!state.quorum().isMetBy(this::isActive)) {
       return Optional.empty();
     }
-    // Only half counts, because a write that starts a new file of the log takes several flushes.
+    // Counts only half of the stall's duration, because a write that starts a new log file takes
+    // several flushes even on a healthy disk.
     long stalledNanos = state.health.stalledNanos(state.now) / 2;
     boolean cannotWrite = state.isStalledIn(Stall.Kind.LOG_WRITE);
     return best(
@@ -137,14 +138,20 @@ final class Successors {
 
   // ---- Ranking
 
-  /** Returns no lagging candidate while another voter can serve, because that voter may soon be a candidate too. */
+  /**
+   * Returns the candidate with the longest log, and then the highest priority. Excludes lagging candidates while another voter
+   * could serve at once, because that voter may soon be a candidate too.
+   */
   private Optional<NodeId> best(Predicate<NodeId> isCandidate) {
     boolean hasChoice = leader.progress.keySet().stream().anyMatch(this::canServe);
     return shortlist(isCandidate.and(voter -> !(hasChoice && progress(voter).isLagging()))).stream()
         .max(byLogAndPriority());
   }
 
-  /** Returns the eligible candidates that no other outdoes. Even a slow or lagging one is better than no leader. */
+  /**
+   * Returns the eligible candidates. Omits a lagging or slow candidate only if a better one is ready, because any leader is
+   * better than none.
+   */
   private List<NodeId> shortlist(Predicate<NodeId> isCandidate) {
     List<NodeId> candidates =
         leader.progress.keySet().stream().filter(this::isEligible).filter(isCandidate).toList();
@@ -161,7 +168,10 @@ final class Successors {
     return canServe(rival) && (progress(voter).isLagging() || hasBetterDisk);
   }
 
-  /** A leader that stops still counts towards the quorums, because it usually returns. */
+  /**
+   * Removes the candidates that are clearly farther from a quorum than another ready candidate. A leader that is stopping still
+   * counts towards these quorums, because it usually returns.
+   */
   private List<NodeId> withoutFar(List<NodeId> candidates) {
     return candidates.stream()
         .filter(
@@ -175,7 +185,10 @@ final class Successors {
     return isEligible(follower) && isActive(follower) && isBetterPlaced(follower, state.self());
   }
 
-  /** A voter with a lower priority would hand the leadership back. */
+  /**
+   * Returns whether the voter is clearly nearer to a quorum than its rival, and has at least its priority. With a lower priority,
+   * it would hand the leadership back.
+   */
   private boolean isBetterPlaced(NodeId voter, NodeId rival) {
     return priority(voter) >= priority(rival) && times.isClearlyNearer(voter, rival);
   }
@@ -202,8 +215,8 @@ final class Successors {
   }
 
   /**
-   * Returns whether a whole transfer at the first speed takes less time than one wait at the second. The margin of half
-   * a heartbeat interval hides the differences between fast disks.
+   * Returns whether all writes of a leadership transfer, at {@code writeNanos} each, take less time than {@code thanNanos}. A
+   * margin of half a heartbeat interval hides the differences between fast disks.
    */
   private boolean isClearlyFaster(long writeNanos, long thanNanos) {
     long margin = state.config.heartbeatIntervalNanos() / 2;
@@ -236,8 +249,9 @@ final class Successors {
   }
 
   /**
-   * Returns whether the node has kept up for as long as a stall takes. One that has only just caught up has probably had
-   * the same slow step. One that has only just started may not know yet that it lags.
+   * Returns whether the node can serve, and has kept up with applying entries for an election timeout. A node that has only just
+   * caught up has probably stalled on the same slow step as the leader. A node that has only just started may not know yet that
+   * it lags.
    */
   private boolean isSteady(NodeId node) {
     return canServe(node)
@@ -259,7 +273,7 @@ final class Successors {
         && !progress.isLagging();
   }
 
-  /** Returns whether the node is a follower that has been in contact within an election timeout, or needn't be. */
+  /** Returns whether the node is a follower that has been in contact within an election timeout, or the group is quiescent. */
   private boolean isActive(NodeId node) {
     Progress progress = leader.progress.get(node);
     return progress != null

@@ -63,7 +63,7 @@ final class TaskQueue implements RaftRuntime.Lane {
       } catch (Throwable t) {
         report(t);
       }
-      // If the task has set the flag, it must neither affect another task nor prevent parking.
+      // Clears the interrupt flag, which must neither affect the next task nor prevent parking.
       var unused = Thread.interrupted();
     }
   }
@@ -72,7 +72,7 @@ final class TaskQueue implements RaftRuntime.Lane {
     try {
       log.error("a task of {} has failed", name, failure);
     } catch (OutOfMemoryError e) {
-      // The worker must survive, or this queue would never run another task.
+      // Ignored: the worker must survive, or this queue would never run another task.
     }
   }
 
@@ -141,7 +141,7 @@ final class TaskQueue implements RaftRuntime.Lane {
     }
   }
 
-  /** Active while it is in {@link #timers}. */
+  /** A delayed or periodic task. It is active while it is in {@link #timers}. */
   private final class ScheduledTask implements RaftRuntime.Timer, Runnable {
     private final Duration delay;
     private final Runnable task;
@@ -167,7 +167,10 @@ final class TaskQueue implements RaftRuntime.Lane {
       }
     }
 
-    /** Retries while memory is exhausted, because a periodic task would otherwise end unnoticed. */
+    /**
+     * Reschedules a periodic task, or removes a finished one. Retries while memory is exhausted, because a periodic task would
+     * otherwise end unnoticed.
+     */
     private void finishRun() {
       while (true) {
         try {

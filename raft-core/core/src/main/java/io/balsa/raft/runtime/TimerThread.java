@@ -13,8 +13,8 @@ import java.util.concurrent.locks.LockSupport;
 /** The thread "balsa-timer", which passes tasks to their lanes when they are due. Thread-safe. */
 final class TimerThread {
   /**
-   * How long after its due time a task can hold back the next one. Periodic tasks are often due together, and would
-   * otherwise keep a thread each alive.
+   * How long after a task's due time the timer thread waits for it to end before it submits the next task. Periodic tasks are
+   * often due together, and would otherwise each keep a thread alive.
    */
   private static final long PATIENCE_NANOS = Duration.ofMillis(3).toNanos();
 
@@ -48,7 +48,8 @@ final class TimerThread {
     long dueAt = System.nanoTime() + nanos;
     AtomicBoolean started = new AtomicBoolean();
     CountDownLatch ended = new CountDownLatch(1);
-    // A lane can fail after it has accepted a task, and then receives it twice.
+    // Runs the task only once. A lane can throw after it has accepted the task, and the retry then
+    // submits it again.
     Runnable once =
         () -> {
           if (!started.getAndSet(true)) {
@@ -59,7 +60,7 @@ final class TimerThread {
     return thread.schedule(() -> pass(lane, once, ended, dueAt), nanos, TimeUnit.NANOSECONDS);
   }
 
-  /** Retries while memory is exhausted, because nobody would notice the loss of a timer. */
+  /** Submits a due task to its lane. Retries while memory is exhausted, because a lost timer would go unnoticed. */
   private void pass(Executor lane, Runnable task, CountDownLatch ended, long dueAt) {
     while (!thread.isShutdown()) {
       try {

@@ -35,7 +35,8 @@ final class Workers {
   /** Returns the thread that must be woken, if any. */
   private synchronized @Nullable Worker assign(TaskQueue queue) {
     Worker chosen = null;
-    // No iterator: after an OutOfMemoryError, the queue would wait for its thread forever.
+    // Avoids allocating an iterator: after an OutOfMemoryError here, the queue would wait for its
+    // thread forever.
     for (int i = 0; i < workers.size(); i++) {
       Worker worker = workers.get(i);
       if (worker.queue == null && worker.hasJustServed(queue)) {
@@ -55,7 +56,8 @@ final class Workers {
 
   private void start(TaskQueue queue) {
     try {
-      // A failure after the thread's start would give a lane two threads.
+      // Grows the list first. An OutOfMemoryError after the thread's start would give a lane two
+      // threads.
       workers.ensureCapacity(workers.size() + 1);
       Worker worker = new Worker(queue);
       worker.start();

@@ -8,7 +8,7 @@ import java.io.IOException;
 /**
  * The outcome of a session's command, as the session table stores it.
  *
- * @param usesSession whether the command has asked for its session
+ * @param usesSession whether the command has called {@code CommandContext.session()}
  * @param content the encoded result, or the reason for the refusal
  */
 record CommandOutcome(Kind kind, boolean usesSession, Bytes content) {
@@ -26,7 +26,7 @@ record CommandOutcome(Kind kind, boolean usesSession, Bytes content) {
     return new CommandOutcome(Kind.REFUSAL, false, Bytes.utf8(reason));
   }
 
-  /** Returns the outcome without its content. A refusal remains one. */
+  /** Returns the outcome without its content. A refusal keeps its kind, and any other outcome is marked as evicted. */
   CommandOutcome evicted() {
     return new CommandOutcome(kind == Kind.REFUSAL ? kind : Kind.EVICTED, usesSession, Bytes.EMPTY);
   }

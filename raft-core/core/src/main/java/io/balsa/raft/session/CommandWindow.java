@@ -27,7 +27,7 @@ final class CommandWindow<R> {
   /** The approximate memory of a command apart from its content. */
   private static final int OVERHEAD_BYTES = 512;
 
-  /** A larger command is sent alone. */
+  /** The maximum size of the commands in one request. A larger command is sent alone. */
   private static final int BATCH_BYTES_MAX = 256 << 10;
 
   private final Set<Proposal<R, ?>> queued = new LinkedHashSet<>();
@@ -79,7 +79,10 @@ final class CommandWindow<R> {
     queuedBytes += sizeOf(proposal);
   }
 
-  /** Returns the commands for one request, which then count as in flight. Numbers commands up to this span. */
+  /**
+   * Returns the commands for one request, which then count as in flight. Assigns sequence numbers to queued commands, up to
+   * {@code commandsMax} beyond the last acknowledged number.
+   */
   List<Proposal<R, ?>> takeBatch(int commandsMax) {
     if (mustGoBack && inFlight == 0) {
       mustGoBack = false;
@@ -117,7 +120,7 @@ final class CommandWindow<R> {
     return next;
   }
 
-  /** Ends an attempt that has told what became of the command. */
+  /** Removes a command whose attempt has returned a final outcome. */
   void onDecided(Proposal<R, ?> proposal) {
     inFlight--;
     inFlightMax++;
@@ -148,7 +151,7 @@ final class CommandWindow<R> {
     proposal.command = Bytes.EMPTY;
   }
 
-  /** Returns the window for the next session. None of the commands with callers may have been applied. */
+  /** Returns a window for the next session with the commands whose callers still wait. These commands must not have been applied. */
   CommandWindow<R> successor() {
     CommandWindow<R> next = new CommandWindow<>();
     withCallers().forEach(next::add);

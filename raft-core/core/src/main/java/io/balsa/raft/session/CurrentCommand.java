@@ -24,7 +24,10 @@ final class CurrentCommand implements CommandContext {
   private int version;
   private EntryId applied = EntryId.ZERO;
 
-  /** Detects a call from another thread, whose effect would differ between the replicas. */
+  /**
+   * The thread that applies the current command. Calls from other threads are refused, because their effects would differ between
+   * the replicas.
+   */
   private @Nullable Thread thread;
 
   /** The events that the sink hasn't received. They wait here while the disk is too full for their batch. */
@@ -62,7 +65,7 @@ final class CurrentCommand implements CommandContext {
     return events.subList(firstEvent, events.size());
   }
 
-  /** Returns whether the command has asked for its session, which may therefore own a part of the state. */
+  /** Returns whether the command has called {@link #session}. The session may then own a part of the state, such as a lock. */
   boolean usesSession() {
     return usesSession;
   }

@@ -36,7 +36,10 @@ final class DurableSessions<R> extends SessionStateMachine<R>
     replaceTable(journal.load());
   }
 
-  /** If the disk is full, all commands already have their results, so the node repeats the call without them. */
+  /**
+   * Applies a batch, and stores its effects and the session table in one atomic write. If the disk is full, all commands already
+   * have their results, so the node repeats the call without them.
+   */
   @Override
   void applyBatch(
       List<Entry> commands,
@@ -76,7 +79,8 @@ final class DurableSessions<R> extends SessionStateMachine<R>
 
   @Override
   public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
-    // Only the restored rows tell whether the former state is still needed.
+    // Captures the current state first, because only the restored rows show whether the divergence
+    // check must preserve it.
     try (Snapshot former = captureBeforeRestore()) {
       isPartlyRestored = true;
       durable.restore(meta, snapshot);
@@ -90,7 +94,10 @@ final class DurableSessions<R> extends SessionStateMachine<R>
     current.onLoaded(meta.last());
   }
 
-  /** A failure must not prevent the restore, so it shows only when the result is written. */
+  /**
+   * Captures the state that a restore is about to replace. A failure must not prevent the restore, so it is thrown only when the
+   * returned snapshot is written.
+   */
   private Snapshot captureBeforeRestore() {
     try {
       return comparisonState().hasHistory() && !isPartlyRestored

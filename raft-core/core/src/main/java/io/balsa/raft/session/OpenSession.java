@@ -18,7 +18,10 @@ final class OpenSession {
   /** Whether the session stays open without commands, because it may own a part of the state. */
   boolean isKept;
 
-  /** Whether the session may own something that its caller hasn't received. It must then be closed. Also read without the monitor. */
+  /**
+   * Whether a caller has missed the result of a command by which the session may have acquired something, such as a lock. The
+   * session must then be closed. Also read without the monitor.
+   */
   volatile boolean hasLostResult;
 
   /** Whether the group has reported the end of the session. */
@@ -52,7 +55,10 @@ final class OpenSession {
     renewedAt = Math.max(renewedAt, sentAt);
   }
 
-  /** Concurrent keep-alives bypass a member that hangs. If none has helped within the TTL, they only add load. */
+  /**
+   * Returns whether a keep-alive is due. Several may be in flight, to bypass a member that hangs. After a whole TTL without
+   * success, only one is sent at a time, because more would only add load.
+   */
   boolean needsKeepAlive(long now) {
     return isOlderThan(3, now) && (keepAlivesInFlight == 0 || !mayHaveExpired(now));
   }

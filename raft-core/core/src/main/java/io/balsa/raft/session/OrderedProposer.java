@@ -43,12 +43,12 @@ public final class OrderedProposer<R> {
   private static final int REQUESTS_IN_FLIGHT_MAX = 8;
   private static final long FULL_TABLE_PAUSE_NANOS = Duration.ofSeconds(1).toNanos();
 
-  /** One timer serves all deadlines. Each run visits all commands, so runs are at least this far apart. */
+  /** The minimum interval between two checks for timeouts. One timer serves all deadlines, and each check visits all commands. */
   private static final long TIMEOUT_CHECK_NANOS_MIN = Duration.ofMillis(20).toNanos();
 
   private static final long TIMEOUT_CHECK_NANOS_MAX = Duration.ofMinutes(1).toNanos();
 
-  /** The way to a group. Thread-safe. */
+  /** Sends commands to a group, and returns their outcomes. Thread-safe. */
   public interface Channel<R> {
     /** Makes one attempt, and eventually returns the outcome of each command. If the future fails, the proposer stops. */
     CompletableFuture<List<Outcome<SessionResult<R>>>> send(List<Bytes> commands);
@@ -95,7 +95,7 @@ public final class OrderedProposer<R> {
   private CommandWindow<R> window = new CommandWindow<>();
   private @Nullable OpenSession session;
 
-  /** Counts a request until its results are delivered. Keep-alives don't count. */
+  /** The number of requests whose results haven't been delivered yet, without keep-alives. */
   private int requestsInFlight;
 
   /** Whether a call of {@link #sendNext} is scheduled or running. */
@@ -244,7 +244,10 @@ public final class OrderedProposer<R> {
     }
   }
 
-  /** Saves the timer's thread a wake-up when all commands are in flight or decided. */
+  /**
+   * Returns whether there may be anything to send. The check saves the timer's thread a wake-up when all commands are in flight
+   * or decided.
+   */
   private boolean hasWork() {
     return window.hasUnsent()
         || isClosing
@@ -311,7 +314,10 @@ public final class OrderedProposer<R> {
     return !mustClose && !open.isProbing && maybeSendCommands(open, effects);
   }
 
-  /** If only withdrawals remain and the group doesn't respond, they wait for the next command. The group may be deleted. */
+  /**
+   * Returns whether the session is worth further requests. If only withdrawals of abandoned commands remain, and the group hasn't
+   * responded for a TTL, they wait for the next command, because the group may have been deleted.
+   */
   private boolean isNeeded(OpenSession open) {
     return open.isKept
         || isClosing
@@ -428,7 +434,10 @@ public final class OrderedProposer<R> {
     return outcome instanceof Outcome.Rejected<?> rejected && rejected.reason() == reason;
   }
 
-  /** An attempt with an unknown outcome may have opened an unused session, which expires. */
+  /**
+   * Handles the outcome of an attempt to open a session. An unknown outcome is retried: at worst, the attempt has opened an
+   * unused session, which expires.
+   */
   private void onOpenOutcome(
       SessionCommand.Open request,
       long sentAt,
@@ -516,7 +525,8 @@ public final class OrderedProposer<R> {
         onResultLost(open);
       }
     } else if (result instanceof SessionResult.Refused<R> refused) {
-      // Unlike one node's refusal, this holds for all attempts.
+      // This refusal is in the log, so no attempt has taken effect. One node's Outcome.Refused
+      // wouldn't prove that.
       fail(proposal, () -> new SessionException(refused.reason(), false), effects);
     } else if (result instanceof SessionResult.ResultEvicted
         || result instanceof SessionResult.Skipped) {
@@ -537,7 +547,10 @@ public final class OrderedProposer<R> {
     backoff.succeeded();
   }
 
-  /** Called without the monitor. A caller must not start to use what a closing session has just taken. */
+  /**
+   * Passes a result to its caller. Fails the command instead if it has used a session that is being closed because of a lost
+   * result: the caller must not rely on a lock, for example, that is about to be released. Called without the monitor.
+   */
   private void deliver(
       OpenSession open, Proposal<R, ?> proposal, SessionResult.Applied<R> applied) {
     if (!applied.usesSession()) {
@@ -632,7 +645,8 @@ public final class OrderedProposer<R> {
     }
     long now = timer.nanoTime();
     if (open.isUnused(now) && window.isEmpty() && requestsInFlight == 0) {
-      // Keep-alives would wake the group forever. If this attempt fails, the session expires.
+      // Closes the unused session, whose keep-alives would keep the group awake forever. If this
+      // one attempt fails, the session expires.
       SessionCommand close = closing(open);
       effects.add(() -> transmit(List.of(close), (outcomes, then) -> {}));
       onSessionEnded(open, effects);

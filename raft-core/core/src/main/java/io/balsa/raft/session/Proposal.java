@@ -38,7 +38,10 @@ final class Proposal<R, T> {
     return isInFlight || hasUnknownAttempt;
   }
 
-  /** Runs the caller's code. Calls {@code onLost} if the caller can't receive the result. */
+  /**
+   * Decodes the result and completes the future, which runs the caller's code. Calls {@code onLost} if the caller can't receive
+   * the result.
+   */
   void deliver(R result, Runnable onLost) {
     boolean isReceived = true;
     try {
@@ -55,7 +58,7 @@ final class Proposal<R, T> {
     }
   }
 
-  /** Runs the caller's code. */
+  /** Fails the future, which runs the caller's continuations. */
   void fail(Throwable failure) {
     future.completeExceptionally(failure);
   }

@@ -102,7 +102,7 @@ public final class RaftSession<R> {
     return OrderedProposer.openSession(new SeparateProposals<>(proposer), limits, timer);
   }
 
-  /** Returns a timer that may end with the node, so a session must end then, too. */
+  /** Returns a timer on the node's runtime. It may stop firing when the node stops, so the session must end then, too. */
   private static Timer timerOf(RaftNode<?> node) {
     return Timer.on(node.runtime(), node.runtime().lane("balsa-session"));
   }

@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 final class ResultDigest {
   private static final Logger log = LoggerFactory.getLogger(ResultDigest.class);
 
-  /** The reason doesn't count, because releases reword it. */
+  /** The digest of every refusal. It omits the reason, because releases may reword it. */
   private static final long REFUSAL = -1;
 
   final ComparisonState state = new ComparisonState();
@@ -47,12 +47,18 @@ final class ResultDigest {
     add(command, REFUSAL);
   }
 
-  /** Also call it without a {@link SessionListener}, so that a release may add one. */
+  /**
+   * Adds the end of a session to the digest. Call it even without a {@link SessionListener}, so that the digest stays the same
+   * when a release adds a listener.
+   */
   void onSessionEnded(Entry cause, long session) {
     add(cause, session);
   }
 
-  /** An exception would stop all replicas, also in each replay. */
+  /**
+   * Calls one of the state machine's digest methods, and returns 0 if it throws. The exception would otherwise stop all replicas,
+   * again in each replay.
+   */
   private long digest(ToLongBiFunction<StateMachine<?>, Bytes> method, Bytes value) {
     try {
       return method.applyAsLong(machine, value);

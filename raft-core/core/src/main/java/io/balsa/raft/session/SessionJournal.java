@@ -31,7 +31,7 @@ final class SessionJournal {
   /** A row ends after the record that reaches this size, so that a large table is never copied on the heap at once. */
   private static final int ROW_BYTES_TARGET = 16 << 10;
 
-  /** What each row counts in addition to its size. Limits the number of rows. */
+  /** The overhead that is charged for each row in addition to its size, which limits the number of rows. */
   private static final int ROW_BYTES = 256;
 
   private final SessionRows rows;
@@ -49,7 +49,7 @@ final class SessionJournal {
     this.rows = rows;
   }
 
-  /** The session must not change until it is saved. */
+  /** Records a new session, which must not change until the next {@link #save}. */
   void onAdded(SessionState session) {
     add(ADDED, session.id(), session::writeTo);
   }
@@ -99,7 +99,7 @@ final class SessionJournal {
     remainingBytes = Math.max(CHANGE_BYTES_MIN, appendChanges());
   }
 
-  /** Returns the bytes that the new rows count. */
+  /** Writes the recorded changes as new rows, and returns their size including the overhead per row. */
   private long appendChanges() {
     long bytes = 0;
     for (Iterator<Writable> unwritten = changes.iterator(); unwritten.hasNext(); ) {

@@ -38,10 +38,10 @@ final class SessionTable {
   /** The sessions that ended since {@link #takeEnded}, in this order. Empty between two entries. */
   private List<Long> ended = List.of();
 
-  /** Null unless the state machine is durable. */
+  /** Records the changes of this table for storage. Null unless the state machine is durable. */
   private @Nullable SessionJournal journal;
 
-  /** Null in a copy, and while the table is being loaded. */
+  /** Measures how long each session has been silent. Null in a copy, and while the table is being loaded. */
   private @Nullable LeaseTimer<Long> timer;
 
   /** Returns a timer that proposes the reports of silent sessions. */
@@ -93,7 +93,8 @@ final class SessionTable {
     }
     Progress before = session.progress();
     if (header.acknowledged() > before.lastNumber()) {
-      // A recovery or restore has lost commands whose results the client relies on.
+      // Ends the session, because a recovery or restore has lost commands whose results the client
+      // has already received.
       remove(session.id());
       return DuplicateCheck.EXPIRED;
     }

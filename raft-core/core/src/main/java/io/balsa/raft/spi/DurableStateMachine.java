@@ -43,7 +43,7 @@ public interface DurableStateMachine<R> extends StateMachine<R> {
     return OptionalLong.empty();
   }
 
-  /** Returns the place for the session table. By default, returns empty: the state machine can't have sessions. */
+  /** Returns the storage for the session table. By default, returns empty: the state machine can't have sessions. */
   default Optional<SessionRows> sessionRows() {
     return Optional.empty();
   }

@@ -24,8 +24,9 @@ public final class NodeLog {
   }
 
   /**
-   * Returns the marker of the warning that a peer keeps refusing this node's configured cluster id. Installers of the store delete a member's
-   * data after it, so neither a stranger's connection has it, nor a recent refusal: restarted containers exchange their addresses.
+   * Returns the log marker for the warning that a peer keeps refusing this node's configured cluster id. Installers of the store
+   * delete a member's data when they see this warning. The marker is therefore omitted for connections from unknown hosts, and
+   * for refusals that have only just begun, which also occur when restarted containers swap their addresses.
    */
   public static Marker clusterIdMismatch() {
     return MarkerFactory.getMarker("CLUSTER_ID_MISMATCH");

@@ -6,10 +6,13 @@ import io.balsa.raft.model.Internal;
 @Internal
 @FunctionalInterface
 public interface NodeNames {
-  /** The ids are the names. */
+  /** Leaves all node ids unchanged. */
   NodeNames IDS = text -> text;
 
-  /** Replaces the ids in a text. Whole texts are translated, because some come from the protocol core or from a peer. */
+  /**
+   * Replaces the node ids in a text with their names. Whole texts are translated, because some come from the protocol core or
+   * from a peer.
+   */
   String inText(String text);
 
   /** Returns a log for lines that mention nodes. */

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 
 /**
  * Decides to which cluster a directory belongs. The first hosts agree on a new {@link Cluster} by single-decree Paxos
- * (Lamport, "Paxos Made Simple", §2). Every other directory joins the first cluster that tells it its decision.
+ * (Lamport, "Paxos Made Simple", §2). Every other directory joins the first cluster that announces itself as decided.
  * Deterministic; not thread-safe.
  */
 public final class Bootstrap {
@@ -41,7 +41,7 @@ public final class Bootstrap {
   /** The time at which a host last made its first contact. */
   private long lastArrivalAt;
 
-  /** The time at which this host replaces a ballot that could have succeeded, but hasn't. */
+  /** The time at which this host starts a new ballot, if the current one could have succeeded but is still undecided. */
   private long retryAt;
 
   public Bootstrap(RaftConfig config, RandomGenerator random, long now) {
@@ -59,7 +59,10 @@ public final class Bootstrap {
         : own.promising(next, own.proposal().isPresent() ? own.hosts() : hosts);
   }
 
-  /** Returns whether two directories may become a part of the same cluster. Restored data joins only the same data. */
+  /**
+   * Returns whether two directories may become a part of the same cluster. A restored directory joins only directories that began
+   * with the same data.
+   */
   public static boolean isCompatible(DirectoryState own, DirectoryState peer) {
     return own.origin() == peer.origin() || (own.origin() == 0 && peer.isDecided());
   }
@@ -163,7 +166,10 @@ public final class Bootstrap {
     return isQuorum(own, present.size()) && (present.size() == own.hosts().size() || hasWaited);
   }
 
-  /** A restore is a deliberate act on each directory, so a lost disk can't repeat it, and a majority is enough. */
+  /**
+   * Returns whether this many first hosts are enough for the bootstrap. For restored data, a majority is always enough: an
+   * operator restores each directory deliberately, so lost disks can't cause a second bootstrap.
+   */
   private boolean isQuorum(DirectoryState own, long count) {
     boolean needsAll = config.bootstrapQuorum() == BootstrapQuorum.ALL && own.origin() == 0;
     return 2 * count > own.hosts().size() && (!needsAll || count == own.hosts().size());

@@ -24,8 +24,8 @@ public record Cluster(long id, Bytes secret, SortedMap<NodeId, Long> founders) {
   }
 
   /**
-   * Returns the cluster of a copy. All copies derive the same secret without a message, and it doesn't reveal the original's.
-   * A repetition after a crash changes nothing.
+   * Returns the identity of a fork of this cluster. All hosts of the fork derive the same new secret without communicating, and
+   * it doesn't reveal the original secret. Repeating the call after a crash changes nothing.
    */
   Cluster forkedAs(long forkId) {
     if (forkId == id) {

@@ -28,7 +28,10 @@ final class MinRoundTrip {
     }
   }
 
-  /** Keeps the minimum for one more window, because a process that has just started responds slowly. */
+  /**
+   * Starts a new window, because the peer may have moved. The old minimum stays valid during this window, because a process that
+   * has just started responds slowly.
+   */
   void onPeerRestarted() {
     beginWindow(nanos());
     mayHaveMoved = true;

@@ -10,10 +10,13 @@ import java.util.function.LongSupplier;
 final class OwnTraffic {
   private static final long NANOS_PER_BYTE = 8_000;
 
-  /** Leaves room for the heartbeats and small commands that arrive together. */
+  /** The modelled queueing delay up to which the link counts as quiet. It allows for a burst of heartbeats and small commands. */
   private static final long QUIET_NANOS_MAX = Duration.ofMillis(100).toNanos();
 
-  /** Real links are faster, so the modelled queue must not outlast a load by much. */
+  /**
+   * The upper limit of the modelled queueing delay. Real links are faster than the model, so a link must not count as busy for
+   * long after the load has ended.
+   */
   private static final long QUEUE_NANOS_MAX = Duration.ofSeconds(10).toNanos();
 
   private final LongSupplier totalBytes;

@@ -18,7 +18,7 @@ import java.util.function.LongSupplier;
  * regardless of the number of groups. Hosts whose groups are quiescent send none, and keep their last results.
  */
 public final class RoundTrips implements Distances {
-  /** After this number of lost pings in a row, no commit is planned over the link. */
+  /** If more consecutive pings than this are unanswered, the round trip to the peer counts as unknown. */
   private static final int LOST_PINGS_MAX = 3;
 
   private static final class Peer {
@@ -45,7 +45,7 @@ public final class RoundTrips implements Distances {
   private final OwnTraffic traffic;
   private final Map<NodeId, Peer> peers = new TreeMap<>();
 
-  /** Begins at a random number, so that a response to an earlier process matches no ping. */
+  /** The id of the latest ping. Ids begin at a random number, so that responses to an earlier process match no ping. */
   private long lastPingId;
 
   /**
@@ -106,7 +106,7 @@ public final class RoundTrips implements Distances {
     peers.remove(peer);
   }
 
-  /** Returns the lower result of the two ends, so that all hosts use the same number for a link. */
+  /** Returns the lower of the two hosts' measurements, so that all hosts use the same round trip for a link. */
   @Override
   public long roundTripNanos(NodeId one, NodeId other) {
     return Math.min(measuredBy(one, other), measuredBy(other, one));

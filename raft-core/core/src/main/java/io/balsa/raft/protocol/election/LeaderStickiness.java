@@ -14,7 +14,7 @@ public final class LeaderStickiness {
 
   private Optional<NodeId> leader = Optional.empty();
 
-  /** Invariant: never decreases. */
+  /** The time at which the promise not to vote for other nodes ends. Invariant: never decreases. */
   private long expiresAt;
 
   /**

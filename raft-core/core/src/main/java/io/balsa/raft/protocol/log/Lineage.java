@@ -22,10 +22,10 @@ import org.jspecify.annotations.Nullable;
 public final class Lineage {
   public static final Lineage EMPTY = new Lineage(new long[0]);
 
-  /** The nonce of an entry that precedes all known terms. It agrees with each other nonce. */
+  /** The nonce of an entry that precedes all known terms. It matches every other nonce. */
   public static final long UNKNOWN = 0;
 
-  /** Older terms are forgotten, because each snapshot and each log's base repeats the lineage. */
+  /** The maximum number of terms in a lineage. Older terms are dropped, because each snapshot and each log's base stores a copy. */
   public static final int TERMS_MAX = 64;
 
   private static final int TERM = 0;
@@ -33,7 +33,7 @@ public final class Lineage {
   private static final int NONCE = 2;
   private static final int FIELDS = 3;
 
-  /** The fields of each term, oldest first. */
+  /** The term, the first index and the nonce of each term, oldest first. */
   private final long[] starts;
 
   private Lineage(long[] starts) {
@@ -135,7 +135,7 @@ public final class Lineage {
     return Bytes.wrap(out);
   }
 
-  /** Accepts any bytes, because transports and stores treat them as opaque: invalid ones say nothing about a history. */
+  /** Decodes a lineage. Treats invalid bytes as an unknown lineage, because transports and stores pass them on without validation. */
   public static Lineage decode(Bytes encoded) {
     int termBytes = FIELDS * Long.BYTES;
     if (encoded.size() % termBytes != 0 || encoded.size() > TERMS_MAX * termBytes) {

@@ -27,7 +27,10 @@ public final class LogSizes {
   private static final long GRANULE_BYTES = 16 << 10;
   private static final long MERGED_BYTES_MAX = 128 << 10;
 
-  /** The newest granules, which most followers need, aren't merged. */
+  /**
+   * The number of newest granules (ranges of entries with a recorded size) that are never merged, because most followers need
+   * them.
+   */
   private static final int RECENT_POINTS = 12;
 
   static final long RESTORED_ENTRY_BYTES = 1 << 10;

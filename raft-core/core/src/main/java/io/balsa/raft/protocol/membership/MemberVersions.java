@@ -46,7 +46,8 @@ public final class MemberVersions {
     }
     int lowest = versions.initialMax().getAsInt();
     for (NodeId member : current.members()) {
-      // Version 0 needs no reports, and gets none if all members have it.
+      // Stops at version 0, which needs no reports. None are recorded if all members have version
+      // 0.
       if (lowest > 0 && !current.isWitness(member)) {
         lowest = Math.min(lowest, versions.members().getOrDefault(member, -1));
       }

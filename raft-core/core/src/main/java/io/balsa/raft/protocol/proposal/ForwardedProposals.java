@@ -66,7 +66,7 @@ public final class ForwardedProposals {
 
   private final Map<Long, Matches> matchesByFingerprint = new LinkedHashMap<>();
 
-  /** The requests of all earlier terms have been compared with the committed entries. */
+  /** The latest term that {@link #takeLost} has handled. Requests of earlier terms have been compared with the committed entries. */
   private long committedTerm;
 
   public ForwardedProposals(long timeoutNanos) {
@@ -80,7 +80,7 @@ public final class ForwardedProposals {
     requests.put(range.firstProposalId(), new Request(range, term, matches, now + timeoutNanos));
   }
 
-  /** Two commands with the same fingerprint can cause an unknown outcome, but never a wrong one. */
+  /** Returns a hash of a term and a command. A collision can cause an unknown outcome, but never a wrong one. */
   private long fingerprint(long term, Bytes command) {
     crc.reset();
     command.update(crc);

@@ -88,7 +88,7 @@ public final class Progress {
   /** The version of the follower's state machine; negative until it has reported one. */
   private int version = -1;
 
-  /** The directory that has stored the last trusted acknowledgement; 0 if there is none. */
+  /** The id of the follower's data directory when it sent its last trusted acknowledgement; 0 if there is none. */
   private long directory;
 
   /** @param now the time that counts as the first contact; the follower then has an election timeout to respond */
@@ -145,7 +145,7 @@ public final class Progress {
     }
   }
 
-  /** Returns the directory that has stored the last trusted acknowledgement; 0 if there is none. */
+  /** Returns the id of the follower's data directory when it sent its last trusted acknowledgement; 0 if there is none. */
   public long directory() {
     return directory;
   }
