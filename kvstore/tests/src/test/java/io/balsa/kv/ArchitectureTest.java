@@ -195,7 +195,7 @@ final class ArchitectureTest {
         .toArray(String[]::new);
   }
 
-  /** The library says what the store may use: its API, and what it has marked as shared between modules. */
+  /** The store may use only the library's API, and the types that the library marks as shared between modules. */
   @Test
   void onlyExportedTypesOfTheLibraryAreUsed() throws IOException {
     List<String> api = new ArrayList<>();

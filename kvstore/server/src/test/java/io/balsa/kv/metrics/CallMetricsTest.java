@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 final class CallMetricsTest {
 
-  /** Alert rules contain these names. */
+  /** The labels must spell status codes as Go does, because existing alert rules match them. */
   @Test
   void statusCodesHaveGoSpelling() {
     assertThat(Arrays.stream(Code.values()).map(Code::goName))

@@ -58,7 +58,7 @@ final class Workloads {
           always("compactions", CompactionOracle::new),
           always("watch-events", WatchOracle::new),
           always("memory", MemoryOracle::new),
-          // Clients that exclude others.
+          // Client workloads that turn other workloads off.
           sometimes("auth", 18, AuthWorkload::new).alone().excluding("space", "greedy", "rates"),
           sometimes("space", 10, SpaceWorkload::new).alone().excluding("greedy", "prefixes"),
           sometimes("greedy", 7, GreedyWorkload::new).alone().excluding("archive"),
@@ -90,7 +90,8 @@ final class Workloads {
           sometimes("slow-disks", 15, ProgressWorkload::withSlowDisks),
           sometimes("late-followers", 8, ProgressWorkload::withLateFollowers),
           sometimes("overload", 8, ProgressWorkload::withOverload),
-          // Before the faults, because their oracle can exclude drifting clocks.
+          // These two precede "faults", because the lease oracle that they create can turn off
+          // clock drift.
           sometimes("long-stall", 15, LongStall::new),
           sometimes("short-terms", 15, ShortTerms::new),
           sometimes("faults", 97, Faults::new),
@@ -133,7 +134,7 @@ final class Workloads {
 
   private Workloads() {}
 
-  /** Has no switch, so the shrinker keeps it. */
+  /** Returns a workload that every run has. It can't be turned off, so the shrinker keeps it. */
   private static Choice always(String name, Function<StoreRun, Workload> factory) {
     return new Choice(name, OptionalInt.empty(), factory, List.of());
   }

@@ -34,7 +34,7 @@ final class LimitSeedsTest {
     }
   }
 
-  /** The report of a full member can reach the leader after the member's removal. */
+  /** The NOSPACE alarm of a member can reach the leader after that member's removal. */
   @Test
   void lateAlarmOfRemovedMemberIsCleared() {
     try (World world = new World(1)) {

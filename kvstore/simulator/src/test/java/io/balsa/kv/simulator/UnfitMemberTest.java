@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What clients get from a follower in trouble. */
+/** Tests what clients get from a follower that is unfit to serve. */
 @Tag("slow")
 final class UnfitMemberTest {
   private static final Duration PATIENT = Duration.ofMinutes(1);

@@ -55,7 +55,7 @@ final class StoreClientTest {
   @AutoClose private final EmbeddedStore store = EmbeddedStore.start();
   private final String up = store.endpoints().get(0).toString();
 
-  /** Receives requests, and doesn't tell what became of them. */
+  /** Fails requests with UNAVAILABLE after receiving them, so that their outcome is unknown. */
   private static final class FailingMember extends KVGrpc.KVImplBase {
     @Override
     public void put(PutRequest request, StreamObserver<PutResponse> response) {

@@ -80,7 +80,8 @@ class AuditCommandTest {
       awaitArchived(cluster);
       cluster.stopAll();
 
-      // A member that finds no complete snapshot takes a second one.
+      // Delete a part of the archived snapshot, so that the restarted member uploads a second
+      // snapshot.
       ObjectStore objects = ObjectStore.directory(archive);
       String name = objects.list("parts/", "", "").names().get(0);
       Trees.copy(archive, dir.resolve("first"));

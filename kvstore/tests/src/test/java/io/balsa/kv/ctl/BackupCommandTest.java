@@ -117,10 +117,12 @@ final class BackupCommandTest {
               server,
               KvCommand.newBuilder()
                   .setLeaseExpire(LeaseExpire.newBuilder().setTerm(term).addAllLeases(leases)));
-      // The segment with the expiry must end before the last snapshot, which makes it unnecessary.
+      // Wait until the expiry is archived, so that its segment ends before the last snapshot. A
+      // restore of the latest state then doesn't need that segment.
       cluster.await(() -> isArchived(expiry));
       commit(server, put(0));
-      // A snapshot is only due after a further entry.
+      // Commit empty commands until revision 6 has a snapshot, which is only due after a further
+      // entry.
       cluster.await(
           () -> {
             commit(server, KvCommand.newBuilder().setLeaseExpire(LeaseExpire.getDefaultInstance()));
@@ -196,7 +198,8 @@ final class BackupCommandTest {
   void secondRestoreExceedsAbandonedTimeline() {
     branch("second", 1_000_000_006, (cluster, server) -> {});
     assertThat(restore("a", "--revision=2").get("revision").getAsLong()).isEqualTo(2_000_000_002L);
-    // A snapshot can overtake the log during the stop, and is then a period of its own.
+    // Count only distinct values: a snapshot can overtake the archived log during the stop, and
+    // then gets a row of its own.
     Ctl status = Ctl.expectSuccess(backup("status"));
     assertThat(column(status, "timeline").stream().distinct()).hasSize(2);
     assertThat(column(status, "lastRevision").stream().distinct())
@@ -395,7 +398,7 @@ final class BackupCommandTest {
       TimelineReader timeline = timeline(archive());
       ArchiveReplay replay = new ArchiveReplay(timeline, state, position -> {});
       replay.restore(Moment.index(deadlineIndex));
-      // Another state with an earlier index stands for a replay that has skipped commands.
+      // Reset the state to the first snapshot, to simulate a replay that has skipped commands.
       timeline.restoreSnapshot(state, timeline.snapshots().get(0));
       assertThatThrownBy(() -> replay.advance(Moment.LATEST))
           .isInstanceOf(ArchiveReplay.DivergedException.class)

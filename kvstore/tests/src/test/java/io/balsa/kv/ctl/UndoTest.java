@@ -156,7 +156,7 @@ final class UndoTest {
   @Test
   void eachKeyGetsItsOwnRevisionInOrderOfCreation() {
     List<String> created = IntStream.range(0, 300).mapToObj(i -> "/" + (999 - i)).toList();
-    // Small requests overtake large ones.
+    // Make some values large, so that smaller requests could overtake them.
     created.forEach(key -> put("x".repeat(key.endsWith("0") ? 50_000 : 1), key));
     long deleted = keys().get(0).getModRevision() + 1;
     store.deletePrefix("/").join();

@@ -84,7 +84,7 @@ final class JsonTransport implements Transport {
   @Override
   public WatchStream watch(StreamObserver<WatchResponse> responses) {
     HttpSocket socket = new HttpSocket(port, 0);
-    // Without the expectation, etcd withholds its responses until the request ends.
+    // Without the Expect header, etcd withholds its responses until the request ends.
     socket.beginPost("/v3/watch", "Transfer-Encoding: chunked\r\nExpect: 100-continue");
     new Thread(() -> readResponses(socket, responses), "json-watch").start();
     return new WatchStream() {

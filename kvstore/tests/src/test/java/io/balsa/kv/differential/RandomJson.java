@@ -35,7 +35,10 @@ final class RandomJson {
   private final RandomFields random;
   private final Fault fault;
 
-  /** False if {@link KnownDifference#TEXT_AFTER_NUMBER} could make only etcd execute a write. */
+  /**
+   * Whether numbers may be quoted. Not in a write with a syntax fault, which {@link KnownDifference#TEXT_AFTER_NUMBER} could make
+   * only etcd execute.
+   */
   private final boolean quotesNumbers;
 
   private RandomJson(Message request, Spelling spelling) {

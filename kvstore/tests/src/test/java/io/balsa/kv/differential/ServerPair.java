@@ -222,7 +222,8 @@ final class ServerPair implements AutoCloseable {
       return difference;
     }
     activeWatches.get(operation.stream()).put(etcds.created().get(before), start);
-    // etcd detects the compacted start revision later; until then, the id is in use.
+    // If the start revision is compacted, wait for the cancellation. etcd detects that late, and
+    // keeps the watch id in use until then.
     return start > 0 && start < compacted ? compareStreams(step) : Optional.empty();
   }
 
@@ -231,7 +232,10 @@ final class ServerPair implements AutoCloseable {
     balsa.watch(operation, newest, compacted);
   }
 
-  /** etcd ignores the request if the stream has no watch, or one with a future start revision. */
+  /**
+   * Requests progress from both servers, and waits for the responses. Expects none if the stream has no watch, or one with a
+   * future start revision, because etcd then ignores the request.
+   */
   private Optional<Difference> progress(int step, Operation operation) {
     Map<Long, Long> active = activeWatches.get(operation.stream());
     boolean isIgnored =

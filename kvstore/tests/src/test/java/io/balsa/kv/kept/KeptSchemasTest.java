@@ -75,7 +75,7 @@ final class KeptSchemasTest {
         .isEmpty();
   }
 
-  /** A name with another number reveals that its former number has a new meaning. */
+  /** A field or enum value must keep its number. If its name has moved, the former number may have a new meaning. */
   @Test
   void noNameMovesToAnotherNumber() throws IOException {
     Map<String, String> numbers = numbersByName(current);
@@ -93,7 +93,10 @@ final class KeptSchemasTest {
                 words -> words.get(0) + "." + words.get(words.size() - 1), words -> words.get(1)));
   }
 
-  /** The release would ignore the new part, and its state would diverge. */
+  /**
+   * A new field of a command needs a newer store version. Otherwise, an older release would ignore it, and its state would
+   * diverge.
+   */
   @Test
   void newPartOfACommandRequiresANewerStoreVersion() throws IOException {
     int version = Integer.parseInt(kept.read("store-version").get(0));

@@ -41,7 +41,7 @@ final class LibraryRecorder {
   private void recordServer(Kept kept, Path scratch, Application.Log log) throws IOException {
     Path dir = scratch.resolve(log.server());
     Path archive = scratch.resolve("archive-" + log);
-    // Only the configuration makes the metadata group take a snapshot.
+    // Configure frequent snapshots, which is the only way to make the metadata group take one.
     RaftConfig eager = RaftConfig.builder().snapshotEveryEntries(4).keepEntries(1).build();
     try (RaftServer server = application.server(dir, log).config(eager).archive(archive).start()) {
       server.admin().bootstrap();
@@ -49,7 +49,7 @@ final class LibraryRecorder {
       runRound(1);
       application.takeSnapshots();
     }
-    // At its start, RocksDB moves its write-ahead log into a table file.
+    // Restart the server, so that RocksDB moves its write-ahead log into a table file.
     try (RaftServer server = application.server(dir, log).archive(archive).start()) {
       server.admin().awaitReady(Application.PATIENCE);
       runRound(2);

@@ -23,7 +23,7 @@ import java.util.stream.IntStream;
 
 /**
  * The protobuf schemas of this build as lines, such as {@code balsa.kv.Caller 1 singular STRING # user}. The part before the
- * {@code #} is a promise; the name after it may change.
+ * {@code #} must never change; the name after it may change.
  */
 final class Schemas {
   /** The present and the first name of each message or enum that was renamed after a release. */

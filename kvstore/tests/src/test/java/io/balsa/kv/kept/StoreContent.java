@@ -154,7 +154,7 @@ final class StoreContent {
         add("timeline", "id=" + each.getDetails().getBackup().getTimeline());
       }
     }
-    // The alarms in the status can be half a second old.
+    // Request the alarms directly, because those in the status can be half a second old.
     client
         .maintenance()
         .alarm(AlarmRequest.getDefaultInstance())

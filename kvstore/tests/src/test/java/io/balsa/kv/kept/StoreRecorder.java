@@ -78,7 +78,8 @@ final class StoreRecorder {
                   Long.toUnsignedString(member.client.status().getHeader().getClusterId())));
       member.commit("alarm { action: DEACTIVATE memberID: 1 alarm: NOSPACE } " + member.asRoot());
       member.commit("auth_disable {} " + member.asRoot());
-      // The result depends on the claims in the table files.
+      // This command's result depends on the lock claims that the first round has left in the table
+      // files.
       member.commit("txn {} ticket_claim { key: '1/lock' lease: 11 id: 1 action: WITHDRAW }");
       new CommandRound(member, 2).run();
       keep("member", member, dir);
@@ -152,7 +153,8 @@ final class StoreRecorder {
 
   private void keep(String name, StoreMember running, Path dir) throws Exception {
     kept.write(name, StoreContent.of(running));
-    // Copying isn't atomic, and even an idle member writes its commit hint.
+    // Repeat the copy until the log hasn't changed during it. Copying isn't atomic, and even an
+    // idle member writes its commit hint.
     Path mark = DataDirectory.findLog(Disk.ofSystem(), dir).resolve("tail");
     byte[] before;
     do {
@@ -160,7 +162,8 @@ final class StoreRecorder {
       kept.zip(name, dir);
     } while (!Arrays.equals(before, Files.readAllBytes(mark)));
     try (StoreMember restarted = new StoreMember(copy(name))) {
-      // The running leader doesn't know the deadlines that it hasn't proposed itself.
+      // Record the content after a restart, because the running leader doesn't know the lease
+      // deadlines that it hasn't proposed itself.
       List<String> content = StoreContent.of(restarted);
       kept.assertObserved(name, content, "deadline");
       kept.write(name, content);

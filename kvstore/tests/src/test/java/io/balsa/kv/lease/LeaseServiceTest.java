@@ -149,7 +149,8 @@ class LeaseServiceTest {
     void setLeader(boolean isLeader) {
       replica.setLeader(isLeader);
       lessor.onStatus(replica.status());
-      // Waits for the promotion, which extends each lease that it finds by an election timeout.
+      // Wait until the lessor has taken over as leader, which extends each existing lease by an
+      // election timeout.
       CompletableFuture.runAsync(() -> {}, lane).join();
       service.onLeaderChange();
     }

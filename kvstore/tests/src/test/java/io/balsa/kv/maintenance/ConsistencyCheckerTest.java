@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class ConsistencyCheckerTest {
   private static final int COMMANDS = 3;
 
-  /** Too long for the version cache, so that each put reads the store, which returns wrong data. */
+  /** A key that is too long for the version cache, so that each put reads the store, which returns wrong data. */
   private static final String COUNTER = "counter".repeat(50);
 
   private static final String QUICK = "--corrupt-check-time=50ms";

@@ -42,7 +42,8 @@ class EtcdLogReplayTest {
   @Test
   void oldDatabaseAndLaterLogEqualLaterDatabase() throws IOException {
     Prerequisite.ETCD.assume(Programs.onPath("etcd").isPresent());
-    // Unlike a simple token, a JWT keeps the auth revision at which it was issued.
+    // Use JWTs, so that requests can be outdated: unlike a simple token, a JWT keeps the auth
+    // revision at which it was issued.
     String jwt =
         "--auth-token=jwt,sign-method=HS256,priv-key="
             + Files.writeString(dir.resolve("key"), "k".repeat(32));
@@ -101,7 +102,7 @@ class EtcdLogReplayTest {
 
   private static List<Object> contents(KvStateMachine state) {
     FollowedAuth.Builder auth = state.auth().toFollowed().toBuilder();
-    // etcd 3.4 doesn't log the salt.
+    // Compare only the prefix of each password hash, because etcd 3.4 doesn't log the salt.
     auth.getUsersBuilderList()
         .forEach(
             row ->

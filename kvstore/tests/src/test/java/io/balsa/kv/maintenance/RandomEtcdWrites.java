@@ -53,7 +53,10 @@ final class RandomEtcdWrites extends RandomRequests {
   private final Map<String, StoreClient> sessions = new HashMap<>();
   private long revision = 1;
 
-  /** During an alarm, only root sends requests, because the translation refuses some of the others'. */
+  /**
+   * Whether an alarm is active. Only root sends requests then, because the translation of etcd's log refuses some requests of
+   * other users.
+   */
   private boolean hasAlarm;
 
   RandomEtcdWrites(RandomGenerator random, Channel etcd) {
@@ -152,7 +155,7 @@ final class RandomEtcdWrites extends RandomRequests {
     };
   }
 
-  /** With a put at its top level, all releases refuse a transaction during a NOSPACE alarm. */
+  /** Adds a put at the top level, so that all etcd releases refuse the transaction during a NOSPACE alarm. */
   private TxnRequest withPut(TxnRequest txn) {
     return txn.toBuilder()
         .addSuccess(RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(key())))

@@ -329,7 +329,8 @@ final class AccessTableTest {
     for (RawCall download : downloads) {
       assertRefused(download.end());
     }
-    // At most two snapshots can be open.
+    // At most two snapshots can be open, so a new one succeeds only once a refused download has
+    // been released.
     Status next = snapshot(root()).end();
     while (KvError.TOO_MANY_REQUESTS.text().equals(next.getDescription())) {
       next = snapshot(root()).end();

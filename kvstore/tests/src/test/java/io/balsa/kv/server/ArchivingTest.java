@@ -60,7 +60,8 @@ final class ArchivingTest {
   @Test
   void stoppedClusterHasArchivedItsLastWrite() throws IOException {
     try (Cluster cluster = TestClusters.stopped(dir.resolve("cluster"), 2)) {
-      // The successor archives nothing, like one that stops at the same time.
+      // Only the leader gets the backup flag. Its successor archives nothing, as if it were
+      // stopping at the same time.
       ClusterMember leader = cluster.member(0);
       leader.addFlags(List.of(flag()));
       cluster.startAll();
@@ -158,7 +159,10 @@ final class ArchivingTest {
     }
   }
 
-  /** With the same URL, the location is the directory below a missing mount. */
+  /**
+   * The member restarts with another backup URL, or with the same one, which then leads to an empty directory as after a missing
+   * mount.
+   */
   @ParameterizedTest
   @ValueSource(strings = {"archive", "other"})
   void timelineWithUnrecordedUploadsMovesOnlyByAClaim(String location) throws IOException {
@@ -231,7 +235,10 @@ final class ArchivingTest {
     }
   }
 
-  /** A restored log begins at index 1 and term 1, so the former log seems to be ahead of it. */
+  /**
+   * {@code --force-new-cluster} must refuse a directory from before a restore, although its log seems to be ahead: a restored log
+   * begins again at index 1 and term 1.
+   */
   @Test
   void survivorOfAFormerTimelineIsNotForced() throws IOException {
     try (Cluster cluster = TestClusters.start(dir.resolve("cluster"), 1, flag())) {

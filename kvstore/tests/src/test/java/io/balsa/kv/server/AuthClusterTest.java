@@ -310,7 +310,7 @@ final class AuthClusterTest {
       join(root.getKVClient().put(bytes("secret"), bytes("1")));
       WatchResponse first = null;
       while (first == null) {
-        // The watch may be created after the first puts.
+        // Put until an event arrives, because the watch may be created after the first puts.
         join(ada.getKVClient().put(bytes("ada/x"), bytes("1")));
         first = seen.poll(1, TimeUnit.SECONDS);
       }

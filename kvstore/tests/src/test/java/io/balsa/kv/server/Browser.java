@@ -220,7 +220,8 @@ final class Browser implements AutoCloseable {
     if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
       process.destroyForcibly();
     }
-    // Until all have ended, they may write to the profile, which the test is about to delete.
+    // End all child processes, because they may write to the profile, which the test is about to
+    // delete.
     for (ProcessHandle child : children) {
       child.destroyForcibly();
       child.onExit().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);

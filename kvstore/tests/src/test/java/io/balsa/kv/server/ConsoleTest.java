@@ -359,7 +359,8 @@ final class ConsoleTest {
     cluster.member(0).start();
     token = tokenOf("root");
     page.await("!document.querySelector('.outage')");
-    // A member that was stopped cleanly doesn't know its former tokens.
+    // Also accept an ended session: a member that was stopped cleanly doesn't know its former
+    // tokens.
     page.await("/ leads|session has ended/.test(document.body.innerText)");
   }
 }

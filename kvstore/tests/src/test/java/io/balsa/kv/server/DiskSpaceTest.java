@@ -241,7 +241,10 @@ final class DiskSpaceTest {
     }
   }
 
-  /** Otherwise, a deletion could wait for a new file of the log, for which only that deletion can make room. */
+  /**
+   * The disk reserve must have room for new log files. Otherwise, a deletion could wait for a file for which only that deletion
+   * can make room.
+   */
   @Test
   void reserveOfASmallVolumeHoldsNewFilesOfTheLog() {
     start(1, 64 * MIB);

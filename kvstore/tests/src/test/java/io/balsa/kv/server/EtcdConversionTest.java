@@ -254,7 +254,7 @@ final class EtcdConversionTest {
     }
   }
 
-  /** For a member whose log is in the directory {@code wal}. */
+  /** Replaces a member's etcd files by those of {@code source}. The member's log must be in the directory {@code wal}. */
   private void replaceEtcdFiles(String name, String source) throws IOException {
     Trees.delete(dir.resolve(name + "/member/snap"));
     Files.move(dir.resolve(source + "/member/snap"), dir.resolve(name + "/member/snap"));

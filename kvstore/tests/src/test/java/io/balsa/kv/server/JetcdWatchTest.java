@@ -219,7 +219,8 @@ final class JetcdWatchTest {
     long first = put("compacted/k", "1");
     long last = put("compacted/k", "2");
     join(client.getKVClient().compact(last));
-    // A member that has yet to apply the compaction would still send the events.
+    // Wait with a linearizable read until each member has applied the compaction. Before that, it
+    // would still send the events.
     for (var member : cluster.members()) {
       try (MemberClient reader = new MemberClient(cluster, member.number())) {
         reader.get("compacted/k");

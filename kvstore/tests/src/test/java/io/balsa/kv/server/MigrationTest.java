@@ -104,7 +104,7 @@ final class MigrationTest {
     }
   }
 
-  /** A block ends neither following nor a promotion, and no limit keeps an operator from lifting the write block. */
+  /** A rate limit of 0 only pauses following and promotion. No rate limit keeps an operator from unblocking the source's writes. */
   @Test
   void migrationWaitsAtRateLimits() throws Exception {
     try (Cluster source = TestClusters.start(dir.resolve("source"), 1);

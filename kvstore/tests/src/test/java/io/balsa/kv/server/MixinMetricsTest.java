@@ -29,7 +29,7 @@ final class MixinMetricsTest {
       Pattern.compile("\\b(balsa|etcd|grpc_server|jvm|process)_[a-z_]+");
   private static final String RTT = "etcd_network_peer_round_trip_time_seconds";
 
-  /** Members measure round trips when they compare their states. */
+  /** Makes the members compare their states often, which is when they measure round-trip times. */
   private static final String FREQUENT_CHECKS = "--corrupt-check-time=50ms";
 
   @Test

@@ -45,7 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 final class QuotaTest {
 
-  /** With one call per second, this many calls pass only if each of them takes a second. */
+  /** The number of calls within which a limit of one call per second must refuse one. All pass only if each takes a second. */
   private static final int CALLS_MAX = 60;
 
   @TempDir private Path dir;
@@ -216,7 +216,7 @@ final class QuotaTest {
     assertThat(root.kv().txn(put).getSucceeded()).isTrue();
     assertThat(watch.read().getEventsCount()).isOne();
 
-    // Calls within half a second share one status, also with a scrape of the metrics.
+    // Poll, because the status is cached for half a second, also after a scrape of the metrics.
     LoadReport load =
         Await.present(
             "the status includes the event",

@@ -159,7 +159,7 @@ final class SelfRepairTest {
   @Test
   void corruptLogIsRepairedFromPeers() throws Exception {
     try (MemberClient client = new MemberClient(cluster, 1)) {
-      // The leader must ask at each URL.
+      // Give the member an unreachable first URL, so that the leader must try each one.
       List<String> urls = List.of("http://127.0.0.1:1", cluster.member(DAMAGED).peerUrl());
       var unused =
           client

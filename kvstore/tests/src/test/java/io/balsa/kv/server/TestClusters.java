@@ -133,7 +133,8 @@ public final class TestClusters {
             System.getProperty("java.class.path"),
             BalsaMain.class.getName());
     Cluster cluster = processes(java, dir, size, flags);
-    // A member is healthy a moment before it has published its URLs.
+    // Also wait for the ready line, because a member is healthy a moment before it has published
+    // its URLs.
     cluster.await(() -> cluster.logs().contains("ready to serve client requests"));
     return cluster;
   }
@@ -154,7 +155,8 @@ public final class TestClusters {
 
   /** Stops all members, and resets their directories to the moment before. The cluster must be idle. */
   static void cutPower(Cluster cluster) throws IOException {
-    // Copying isn't atomic, and even idle members write their commit hints.
+    // Repeat the copy until no log has changed during it. Copying isn't atomic, and even idle
+    // members write their commit hints.
     do {
       for (ClusterMember member : cluster.allMembers()) {
         Trees.delete(member.dir().resolve("crashed"));

@@ -202,7 +202,7 @@ final class TlsClusterTest {
       // As in etcd, the JSON gateway ignores the certificate.
       assertThat(curl(0, ada, "/v3/kv/range", "-d", "{\"key\":\"YWRhLzE=\"}"))
           .contains(KvError.USER_EMPTY.text());
-      // A certificate outlives its user, but its calls don't.
+      // Deleting a user denies its open calls, although its certificate stays valid.
       RawCall held = new RawCall(user, "etcdserverpb.Maintenance/Status");
       assertThat(user.kv().range(get("ada/1")).hasHeader()).isTrue();
       user.as("root").auth().userDelete(AuthUserDeleteRequest.newBuilder().setName("ada").build());

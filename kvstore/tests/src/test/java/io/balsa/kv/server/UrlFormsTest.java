@@ -256,7 +256,8 @@ final class UrlFormsTest {
 
   /** Returns all that the server sends until it closes the connection. */
   private String get(String url, String path, SslContextBuilder tls) throws Exception {
-    // First, because the peer port closes a connection that stays silent on a busy machine.
+    // Build the TLS context before connecting. That is slow on a busy machine, and the peer port
+    // closes a connection that stays silent.
     SslContext context = tls.trustManager(authority.certificate().toFile()).build();
     Response response = new Response();
     Channel channel =

@@ -25,7 +25,7 @@ import java.util.List;
  */
 @Sharable
 final class MessagePieces extends ChannelOutboundHandlerAdapter {
-  /** Sending a piece takes a fraction of a millisecond, during which other calls may have to wait. */
+  /** The maximum size of a piece. Sending one takes a fraction of a millisecond, during which other calls may have to wait. */
   static final int PIECE_BYTES = 256 << 10;
 
   /** The compression flag and the length of a message. */
@@ -54,7 +54,10 @@ final class MessagePieces extends ChannelOutboundHandlerAdapter {
     return pieces;
   }
 
-  /** gRPC's flow control isn't disturbed: it has counted the original size, and releases the same after the write. */
+  /**
+   * Strips the header and the {@link #MARK} from each piece. gRPC's flow control stays correct: it has counted the original size,
+   * and releases the same amount after the write.
+   */
   @Override
   public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
     if (message instanceof ByteBufHolder frame && isPiece(frame.content())) {

@@ -30,7 +30,7 @@ final class PacedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   /** Shorter responses are never delayed. With the default limits, this includes all reads of single keys. */
   private static final int UNPACED_BYTES = 2 << 20;
 
-  /** Smaller messages don't wait. Larger ones fill gRPC's buffer, so gRPC calls {@code onReady} after each of them. */
+  /** The smallest message that is paced. Such a message fills gRPC's buffer, so gRPC calls {@code onReady} after it. */
   private static final int MESSAGE_BYTES_MIN = 128 << 10;
 
   private final MethodDescriptor<Q, R> method;

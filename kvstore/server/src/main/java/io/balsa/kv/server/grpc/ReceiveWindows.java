@@ -17,13 +17,19 @@ final class ReceiveWindows {
   /** A window is resized after each such amount, so small calls hardly ever take the lock. */
   private static final int STEP_BYTES = FLOW_CONTROL_WINDOW_BYTES / 4;
 
-  /** The window for each recent byte. TCP doubles its rate in a round trip, and Netty refills only a half-empty window. */
+  /**
+   * The size of a window, as a multiple of the recently received bytes. TCP doubles its rate in a round trip, and Netty refills
+   * only a half-empty window.
+   */
   private static final int GROWTH = 4;
 
   private final int budgetBytes;
   private final LongSupplier nanoClock;
 
-  /** The connections that have received a step. Guarded by {@code this}. */
+  /**
+   * Counts the connections that have recently received at least {@link #STEP_BYTES}; they share the budget. Guarded by {@code
+   * this}.
+   */
   private final RecentCount senders = new RecentCount();
 
   ReceiveWindows(long budgetBytes, LongSupplier nanoClock) {

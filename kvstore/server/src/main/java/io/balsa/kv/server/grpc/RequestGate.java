@@ -135,7 +135,10 @@ final class RequestGate {
     /** Whether the call has failed, so that its further data is dropped. */
     private boolean isRefused;
 
-    /** Whether few enough requests were waiting when this one began to wait. */
+    /**
+     * Whether this request may buffer a whole flow-control window while it waits for memory. False if too many others were
+     * already waiting.
+     */
     private boolean mayFillWindow;
 
     // The input since the last time that no message was incomplete or held.
@@ -182,7 +185,10 @@ final class RequestGate {
       ctx.executor().execute(() -> cancel(reason));
     }
 
-    /** A stream without a call has an unknown method, and gRPC has already answered it. */
+    /**
+     * Returns whether the client may send a large request. On an anonymous connection, the call decides. If the stream has no
+     * call, its method is unknown, and gRPC has already answered it.
+     */
     private boolean acceptsLargeInput() {
       CallTransport.Listener call = stream.getProperty(callKey);
       return !ClientSession.of(ctx.channel()).isAnonymous()
@@ -223,7 +229,8 @@ final class RequestGate {
       if (memory.tryExtend(needed)) {
         return true;
       }
-      // A waiting request gives up its reservation, which still covers an unread earlier message.
+      // Refuse the request if much earlier input is still unread. To wait for memory, it would have
+      // to give up the reservation that covers this input.
       if (unreadBytes() > ClientLimits.FLOW_CONTROL_WINDOW_BYTES) {
         refuse(Reason.TOO_MANY_LARGE_REQUESTS);
         return false;

@@ -24,7 +24,10 @@ import java.util.Objects;
 record RequestMarshaller(Message prototype) implements Marshaller<Object> {
   /** A request that is still in gRPC's buffers. */
   record Unread(Message prototype, InputStream stream) {
-    /** Throws nothing: gRPC would log a stack trace and respond with UNKNOWN. */
+    /**
+     * Reads the request, and passes it to the call. An error fails the call instead of being thrown, because gRPC would log a
+     * stack trace and respond with UNKNOWN.
+     */
     void deliverTo(CallTransport.Listener call) {
       try {
         if (stream instanceof KnownLength) {
@@ -44,7 +47,7 @@ record RequestMarshaller(Message prototype) implements Marshaller<Object> {
       }
     }
 
-    /** The stream fails as soon as it exceeds the maximum size of a message. */
+    /** Reads a compressed request. Its size is bounded, because gRPC's stream fails as soon as it exceeds the maximum message size. */
     private void decompressTo(CallTransport.Listener call) throws IOException {
       byte[] bytes = stream.readNBytes(EncodedRequest.UNCOUNTED_BYTES + 1);
       if (bytes.length > EncodedRequest.UNCOUNTED_BYTES) {

@@ -37,7 +37,10 @@ final class SocketInitializer extends ChannelHandlerAdapter {
     pipeline.replace(this, null, next);
   }
 
-  /** A fixed send buffer would stop the kernel from fitting it to a TCP connection's path (decision 91). */
+  /**
+   * Limits the socket's unsent bytes, and enables TCP keep-alives. Only a Unix socket gets a fixed send buffer: for TCP, that
+   * would turn off the kernel's autotuning (decision 91).
+   */
   private void setOptions(Channel socket) {
     ChannelConfig config = socket.config();
     if (socket instanceof SocketChannel) {

@@ -15,7 +15,7 @@ import java.util.Optional;
 
 /** Reads from Linux's control groups, version 1 or 2, how much a CPU limit suspends this process. Not thread-safe. */
 final class CpuThrottling {
-  /** Covers ten seconds at the interval of {@link Surroundings}. */
+  /** The number of samples in the sliding window, which covers ten seconds at the interval of {@link Surroundings}. */
   private static final int SAMPLES = 3;
 
   private record Limit(Path group, long quotaMicros, long periodMicros) {
@@ -48,7 +48,8 @@ final class CpuThrottling {
     samples.add(last);
     Sample first = samples.size() < SAMPLES ? samples.getFirst() : samples.removeFirst();
     if (nowNanos != first.nanos()) {
-      // The kernel adds up the time of all processors, which can exceed that of the periods.
+      // Cap the throttled time at the length of the throttled periods, because the kernel adds up
+      // the time of all processors.
       long micros =
           Math.min(
               last.micros() - first.micros(),

@@ -38,7 +38,8 @@ public final class ProcessProbe implements Supplier<ProcessObservation> {
   }
 
   private void addOpenFiles(ProcessObservation.Builder report) {
-    // Since Linux 6.2, the size is the count. Unlike a listing, it needs no free descriptor.
+    // Since Linux 6.2, this directory's size is the number of open files. Unlike a listing, reading
+    // it needs no free descriptor.
     File directory = new File("/proc/self/fd");
     long count = directory.length();
     if (count == 0) {
@@ -52,7 +53,7 @@ public final class ProcessProbe implements Supplier<ProcessObservation> {
 
   private static void addHeap(ProcessObservation.Builder report) {
     for (MemoryPoolMXBean pool : ManagementFactory.getMemoryPoolMXBeans()) {
-      // Eden and the survivor spaces have no threshold.
+      // Select the old generation: Eden and the survivor spaces support no usage threshold.
       if (pool.getType() == MemoryType.HEAP && pool.isUsageThresholdSupported()) {
         MemoryUsage collected = pool.getCollectionUsage();
         if (collected != null

@@ -31,7 +31,8 @@ public final class PeerHttp implements HttpResponder {
   public CompletableFuture<Bytes> respond(String method, String target) {
     String path = target.replaceFirst("^https?://[^/]*", "").replaceFirst("[?].*", "");
     if (path.equals("/raft") || path.startsWith("/raft/")) {
-      // No response, because etcd takes some status codes as news of its own removal.
+      // Send no response to etcd's Raft requests, because etcd concludes from some status codes
+      // that it was removed from its cluster.
       return CompletableFuture.failedFuture(
           new IllegalStateException("the peer runs etcd, but " + ETCD_ADVICE));
     }

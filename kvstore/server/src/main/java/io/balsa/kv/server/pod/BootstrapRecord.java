@@ -60,7 +60,7 @@ final class BootstrapRecord {
     }
   }
 
-  /** Explains why only a recovery can start. */
+  /** Returns the error for a cluster that the record marks as lost: only a restore or a recovery can start. */
   String describeMark() {
     return "the ConfigMap %s says that the cluster is lost. Replace the cluster with backup.restore, or with --force-new-cluster on one surviving volume"
         .formatted(name);

@@ -31,7 +31,10 @@ public final class PodReconciler {
   private static final Duration PERIOD = Duration.ofSeconds(2);
   private static final Duration RECORD_PERIOD = Duration.ofMinutes(1);
 
-  /** Shorter problems are usual: for example, a new member must be stable before the next one is added. */
+  /**
+   * How long a problem must last before it is logged. Shorter ones are normal: for example, a new member must be stable before
+   * the next one is added.
+   */
   private static final Duration WARN_AFTER = Duration.ofSeconds(30);
 
   private final PodNames pods;

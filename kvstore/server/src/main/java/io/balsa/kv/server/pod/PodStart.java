@@ -37,7 +37,10 @@ public final class PodStart {
   private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(10);
 
-  /** Short, because every start with data waits for this query, and doesn't depend on it. */
+  /**
+   * The timeout for asking the other pods whether this member was removed. Short, because every start with data waits for this
+   * query, and can continue without an answer.
+   */
   private static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(2);
 
   /** After this time with a problem, the process exits, so that the pod's status shows it. */
@@ -74,7 +77,10 @@ public final class PodStart {
     return awaitIdentity(Optional.empty());
   }
 
-  /** Gives the volume of a removed member to its successor. Keeps the data until a quorum of the same cluster lists this successor. */
+  /**
+   * If the volume belongs to a removed member, empties it for the pod's new member. Keeps the data until a quorum of the same
+   * cluster lists that new member.
+   */
   public void reuseIfRemoved(Disk disk) {
     Optional<MemberIdentity> former =
         DataDirectory.findOwner(disk, config.dataDir())
@@ -131,7 +137,10 @@ public final class PodStart {
     };
   }
 
-  /** A rollback of the release can bring {@code --force-new-cluster} back. The record would refuse the new id only after the change. */
+  /**
+   * Refuses {@code --force-new-cluster} while the bootstrap record names a cluster, as when a Helm rollback brings the flag back.
+   * {@link #claim} would refuse the new cluster id only after the flag has changed the data.
+   */
   public void rejectForcingRecordedCluster(MemberIdentity self) {
     BootstrapInfo.Kind origin = self.origin().kind();
     if (!config.forceNewCluster()
@@ -150,7 +159,10 @@ public final class PodStart {
     }
   }
 
-  /** Running members restore a deleted record only after a while. */
+  /**
+   * Fails if other pods run a different cluster. A missing bootstrap record doesn't rule that out, because running members
+   * restore a deleted one only after a while.
+   */
   private void rejectOtherRunningCluster(MemberIdentity self) {
     for (MembersResponse answer : query(false, QUERY_TIMEOUT)) {
       if (answer.getClusterId() != self.clusterId()) {
@@ -201,7 +213,8 @@ public final class PodStart {
       pause("other pods run a cluster, and will restore its bootstrap record");
       return Optional.empty();
     }
-    // The ids must differ from those of any earlier cluster at these addresses.
+    // Add a random part to the token, so that the ids differ from those of any earlier cluster at
+    // these addresses.
     String token = config.initialCluster().token() + runtime.secureRandom().nextLong();
     InitialCluster alone = InitialCluster.parse(config.name() + "=" + pods.ownUrl(), token);
     return Optional.of(

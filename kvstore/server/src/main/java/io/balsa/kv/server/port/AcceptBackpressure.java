@@ -7,7 +7,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Lets a listening socket accept connections only as fast as the event loops set them up. A crowd that reconnects then waits in the
+ * Lets a listening socket accept connections only as fast as the event loops set them up. Many clients that reconnect at once then wait in the
  * kernel's backlog, instead of delaying the calls and lease renewals of the connected clients. Confined to the listener's event loop.
  */
 final class AcceptBackpressure extends ChannelInboundHandlerAdapter {
@@ -16,7 +16,7 @@ final class AcceptBackpressure extends ChannelInboundHandlerAdapter {
 
   private final Channel listener;
 
-  /** The accepted connections whose event loops haven't served their other connections since. */
+  /** The number of accepted connections that are still being set up: their event loop hasn't begun its next iteration. */
   private int pending;
 
   /** The connections that must be closed before another one is accepted. */
@@ -29,7 +29,8 @@ final class AcceptBackpressure extends ChannelInboundHandlerAdapter {
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
     ctx.fireChannelRead(message); // Assigns the event loop.
-    // Unlike a plain task, a scheduled one waits for the loop's next iteration.
+    // The connection is pending until its event loop's next iteration. A scheduled task waits for
+    // that, unlike a plain one.
     Runnable onSetUp = () -> updateLater(() -> pending--);
     var unused = ((Channel) message).eventLoop().schedule(onSetUp, 0, TimeUnit.NANOSECONDS);
     update(() -> pending++);

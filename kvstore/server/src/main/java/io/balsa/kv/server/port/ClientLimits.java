@@ -42,8 +42,8 @@ public record ClientLimits(
 
   private static final int CANCELLATIONS_MAX = 20_000;
 
-  // The bounds of each of three groups: connections for monitoring, and spare ones for both kinds
-  // of port.
+  // The bounds for each of three connection limits: that of the monitoring ports, and the spare
+  // connections for probes on the client ports and on the monitoring ports.
   private static final int PROBES_MIN = 8;
   private static final int PROBES_MAX = 64;
 
@@ -58,7 +58,8 @@ public record ClientLimits(
       Scheduler scheduler,
       int messageBytesMax) {
     int sockets = descriptors - WORKERS * EVENT_LOOP_DESCRIPTORS;
-    // The last quarter of the memory for monitoring is for its calls.
+    // Each of the three limits for probes gets a quarter of the memory for monitoring. The last
+    // quarter is for their calls.
     long affordable = Math.min(plan.bytes(Part.MONITORING) / CONNECTION_BYTES / 4, sockets / 32);
     int probes = (int) Math.max(PROBES_MIN, Math.min(PROBES_MAX, affordable));
     return new ClientLimits(

@@ -28,7 +28,7 @@ import java.util.concurrent.TimeUnit;
  */
 @Sharable
 public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
-  /** Longer than the default request timeout, for which a health check may wait. */
+  /** The lifetime of a spare connection. It exceeds the default request timeout, for which a health check may wait. */
   private static final long SPARE_SECONDS = 10;
 
   private final int socketsMax;
@@ -129,8 +129,9 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
   }
 
   /**
-   * Leaves the newest connections alone, so that a probe has as much time here as on a spare connection. A dominant address also
-   * skips a few connections of others, because its flood would otherwise close each of them before its login ends.
+   * Returns the oldest unauthenticated connection that a new one from this address may replace. Spares the newest connections, so
+   * that a probe has as much time here as on a spare connection. If the address has far more connections than others, also spares
+   * a few of theirs, because its flood would otherwise close each of them before its login ends.
    */
   private Optional<Arrival> oldestAnonymous(String newcomer) {
     int skipped = 0;
@@ -150,7 +151,10 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     return Optional.empty();
   }
 
-  /** The oldest gRPC client gives way, or else the oldest connection. So neither a crowd nor silent clients keep a probe out. */
+  /**
+   * Admits a connection beyond the limit for a short time. If all spare slots are taken, closes the oldest gRPC client among
+   * them, or else the oldest connection. So neither many gRPC clients nor silent ones can keep a probe out.
+   */
   private void addSpare(Channel listener, Channel connection) {
     if (spares.size() >= sparesMax) {
       Channel oldest =

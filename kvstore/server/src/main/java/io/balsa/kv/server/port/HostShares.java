@@ -9,9 +9,12 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeSet;
 
-/** The connections of each client address, which decide whose connection gives way at the limit. Not thread-safe. */
+/** Tracks the connections of each client address, to choose the connection to close at the limit. Not thread-safe. */
 final class HostShares {
-  /** With equal shares, a flood could close half of a proxy's connections. This ratio leaves the proxy eight ninths of the limit. */
+  /**
+   * An address loses connections to another only if it has this many times as many. With equal shares, a flood could close half
+   * of a proxy's connections; this ratio leaves the proxy eight ninths of the limit.
+   */
   private static final int DOMINANCE = 8;
 
   /** @param position grows with each accepted connection */

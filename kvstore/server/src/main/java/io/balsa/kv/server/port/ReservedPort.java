@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * written to the disk. Until the server is ready, connections wait in the kernel's queue.
  */
 public final class ReservedPort implements AutoCloseable {
-  /** The system's maximum, because a crowd that reconnects waits here. */
+  /** The system's maximum backlog, because clients wait in it when many reconnect at once. */
   private static final int BACKLOG = Math.max(1024, NetUtil.SOMAXCONN);
 
   private final SocketAddress address;

@@ -106,7 +106,7 @@ final class FlagTableTest {
         .hasMessage("--max-txn-ops must be a number, not 'x' (from ETCD_MAX_TXN_OPS)");
   }
 
-  /** Rewritten like the scenarios, by {@code ./mvnw -Pfix verify}. */
+  /** Checks that docs/reference/flags.md matches the flag table. {@code ./mvnw -Pfix verify} regenerates the page. */
   @Test
   void pageListsEveryFlag() throws IOException {
     Path page = Path.of("../../docs/reference/flags.md");

@@ -194,7 +194,8 @@ final class DataDirectoryTest {
         .as("reading on request")
         .startsWith(wal.get());
 
-    // Another name of the original is no copy.
+    // A symbolic link to the original directory, or a rename of it, must not be mistaken for a
+    // copy.
     DataDirectory.open(
             Disk.ofSystem(), Files.createSymbolicLink(parent.resolve("link"), original), SELF, wal)
         .close();

@@ -248,7 +248,8 @@ final class ClientLimitsTest {
         Closer crowd = Closer.create()) {
       for (int i = 0; i < 5; i++) {
         crowd.register(new RawHttp2Client(other.address())::close);
-        // Each ping takes an iteration of the loop, which meanwhile reads the new client's preface.
+        // Let the server read the new client's preface: each ping takes one iteration of its event
+        // loop.
         ping(admitted, 10);
       }
 

@@ -85,7 +85,8 @@ final class HttpOverHttp2Test {
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "clients", false);
     ClientPort.Settings settings =
         new ClientPort.Settings(1 << 20, 100, Duration.ofNanos(1), hour, hour);
-    // Such requests need no member that is fit, because probes are among them.
+    // Close the gate. Plain HTTP requests must reach even an unfit member, because they include
+    // probes.
     ConnectionGate gate = new ConnectionGate();
     gate.onChange(Fitness.State.BEHIND);
     port = ClientPort.serve(List.of(socket), settings, List.of(), exchanges::add, limits, gate);

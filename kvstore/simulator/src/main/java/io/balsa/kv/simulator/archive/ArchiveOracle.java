@@ -32,7 +32,10 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
-/** Compares what the archive offers with what the clusters have applied, and with what it has offered before. */
+/**
+ * Checks that the restorable moments of the archive match what the clusters have applied, and that none disappears before it
+ * expires.
+ */
 final class ArchiveOracle {
   static final String RESTORES = "RestoreEqualsHistory";
   static final String URL = "file:///archive";
@@ -53,7 +56,7 @@ final class ArchiveOracle {
 
   private boolean hasBeenContested;
 
-  /** By the fastest clock, the moments before this time have expired. */
+  /** The retention cutoff according to the fastest clock of any process. Earlier moments may have been deleted. */
   private long cutoffMillis;
 
   ArchiveOracle(StoreRun run, long retentionMillis) {
@@ -65,7 +68,7 @@ final class ArchiveOracle {
     this.config = run.machines().archiverConfig();
   }
 
-  /** Returns whether the seed has made the archiver's minutes so short that a run can wait for several of them. */
+  /** Returns whether the seed has shortened the archiver's intervals so much that a run can wait for several of them. */
   boolean isQuick() {
     return config.uploadInterval().toMillis() <= 100;
   }
@@ -93,13 +96,16 @@ final class ArchiveOracle {
     }
   }
 
-  /** Blocks until the cluster's present state is offered. */
+  /** Blocks until the cluster's current state can be restored from the archive. */
   void awaitArchived(Site site) {
     long index = site.recording().lastIndex();
     run.awaitNone(() -> lag(site.recording(), index).map(lag -> lag + "; " + site.error()));
   }
 
-  /** Returns whether a successor has taken a late put of its predecessor for a sign of life, and says so (decision 78). */
+  /**
+   * Returns whether the site asks the operator to claim the archive, after a delayed upload has made the previous owner look
+   * alive (decision 78).
+   */
   boolean isMisled(Site site) {
     return bucket.hasLateHeartbeat() && site.asksForClaim();
   }
@@ -122,7 +128,8 @@ final class ArchiveOracle {
     String timeline = member.state().timeline().getId();
     long compacted = node.firstIndex() - 1;
     try {
-      // The archiver may then skip as far as its current state.
+      // If the log was compacted beyond the archived entries, the archiver may skip everything up
+      // to its current state.
       boolean isBehind =
           compacted > 0
               && !timeline.isEmpty()
@@ -156,7 +163,7 @@ final class ArchiveOracle {
         step);
   }
 
-  /** Returns the intervals as of the last check. */
+  /** Returns the restorable intervals of a timeline, as of the last check. */
   List<Interval> offered(String timeline) {
     return offered.getOrDefault(timeline, List.of());
   }
@@ -170,7 +177,10 @@ final class ArchiveOracle {
             "the cluster has no timeline of its own with entry " + index + ": " + offered(id));
   }
 
-  /** Returns whether the entries after this one may be missing for a good reason. */
+  /**
+   * Returns whether the archive may lack the entries after this index because of a storage fault, a log compaction or the
+   * retention.
+   */
   boolean mayLoseAfter(Recording cluster, long index) {
     Step step = cluster.at(index);
     return bucket.wasDisturbed()
@@ -184,7 +194,7 @@ final class ArchiveOracle {
       try {
         TimelineReader reader = archive.read(id);
         List<Interval> parts = new ArrayList<>(reader.intervals());
-        // A late put can revive a part of what has expired.
+        // Ignore expired intervals: a delayed upload can bring a part of one back.
         while (parts.size() > 1 && parts.get(1).first().timeMillis() <= cutoffMillis) {
           parts.remove(0);
         }
@@ -201,7 +211,10 @@ final class ArchiveOracle {
     }
   }
 
-  /** The owner deletes all of an expired rehearsal. */
+  /**
+   * Returns whether the timeline is that of a trial restore. The archive's owner deletes such a timeline completely once it has
+   * expired.
+   */
   private boolean isRehearsal(String id) throws IOException {
     return timelines.size() > 1 && archive.ownership().role(id) == Ownership.Role.REHEARSAL;
   }
@@ -216,15 +229,16 @@ final class ArchiveOracle {
               .orElse(LogPoint.LATEST);
       if (start.index() > old.first().index()) {
         run.reach("archive expired");
-        // After a clock has stepped back, only the true age shows that earlier moments have
-        // expired.
+        // Also accept an expiry by the true age. After a clock has stepped back, the timestamps
+        // don't show it.
         long age = run.now() - Objects.requireNonNull(appliedNanos.get(cluster.at(start.index())));
         boolean isOld = !start.equals(LogPoint.LATEST) && age >= retentionMillis * World.MILLI;
         boolean hasExpired = isOld || start.timeMillis() <= cutoffMillis;
         run.check(hasExpired, "RetentionHolds", "%s has become %s", before, now);
       }
     }
-    // The segments before the newest snapshot may still be on their way.
+    // Each gap needs a cause. Skip a gap before an interval that is only a snapshot, because the
+    // segments before it may still be uploading.
     for (int i = 1; i < now.size(); i++) {
       if (now.get(i).last().index() > now.get(i).first().index()) {
         run.reach("archive with a gap");
@@ -270,7 +284,10 @@ final class ArchiveOracle {
         && step.timeMillis() < part.last().timeMillis();
   }
 
-  /** Restores the time of a step. Only a wrong clock is a reason to refuse it, and none to give another moment. */
+  /**
+   * Restores by the timestamp of a step, and checks the result. Returns false if the restore is refused, which only a wrong clock
+   * excuses. Nothing excuses restoring another moment.
+   */
   private boolean tryRestore(ArchiveReplay replay, Recording cluster, Step wanted)
       throws IOException {
     try {

@@ -26,7 +26,7 @@ public final class ArchiveWorkload implements Workload {
   private final PromiseOracle promise;
   private final SecondSite site;
 
-  /** The last command before the current phase. */
+  /** The index of the last command before the current phase, which the archive must reach. */
   private long dueIndex;
 
   public ArchiveWorkload(StoreRun run) {
@@ -95,7 +95,10 @@ public final class ArchiveWorkload implements Workload {
     }
   }
 
-  /** A cluster may ask for help only if its archive was disturbed. */
+  /**
+   * Once the faults have ended, claims the archive whenever the cluster asks for that, as an operator would. The cluster may ask
+   * only if its archive was disturbed.
+   */
   private void followAdvice() {
     while (run.phase() != Phase.CHECKS) {
       if (run.phase() != Phase.FAULTS && needsClaim()) {

@@ -9,8 +9,9 @@ import java.io.IOException;
 import java.util.Optional;
 
 /**
- * If a cluster says that an entry is archived, a restore without options gives this cluster's data through that entry, or refuses
- * to choose. Otherwise, a member says so within two minutes, or what the seed has scaled them to.
+ * Checks that the reported backup status is true. If a cluster reports an entry as archived, a restore without options must yield
+ * this cluster's data through that entry, or refuse to choose a timeline. Otherwise, a member must report an error within two
+ * minutes, as scaled by the seed.
  */
 final class PromiseOracle {
   static final String PROPERTY = "BackupDoesNotLie";
@@ -19,7 +20,7 @@ final class PromiseOracle {
   private final ArchiveOracle oracle;
   private final Site site;
 
-  /** The oldest statement that hasn't been found true or taken back. */
+  /** The oldest reported status that the archive hasn't confirmed and the cluster hasn't withdrawn. */
   private Optional<BackupStatus> promise = Optional.empty();
 
   private long promisedAt;
@@ -30,7 +31,7 @@ final class PromiseOracle {
     this.site = site;
   }
 
-  /** Returns whether a statement is still open. */
+  /** Returns whether a reported status is still unconfirmed. Fails the run if that has lasted too long. */
   boolean check() {
     Optional<BackupStatus> latest =
         site.statuses().stream().filter(status -> status.getArchivedIndex() > 0).findFirst();
@@ -51,7 +52,7 @@ final class PromiseOracle {
     return promise.isPresent();
   }
 
-  /** Blocks until the present statement is true or taken back. */
+  /** Blocks until the archive confirms the reported status, or the cluster withdraws it. */
   void await() {
     while (check()) {
       run.sleep(200 * MILLI);

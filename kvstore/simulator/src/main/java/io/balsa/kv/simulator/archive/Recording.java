@@ -29,10 +29,13 @@ final class Recording implements MemberListener {
   private final NavigableMap<Long, Step> steps = new TreeMap<>();
   private final Runnable onStep;
 
-  /** A stopping process no longer offers its engine, but still applies, compacts and uploads. */
+  /**
+   * The member in each process. Kept here because a stopping process no longer exposes its engine, but still applies, compacts
+   * and uploads.
+   */
   final Map<SimProcess, MemberContext> members = new HashMap<>();
 
-  /** The last entry that a compaction may have kept from the archive. */
+  /** The last entry that a log compaction may have removed before it was archived. */
   long compactedIndex;
 
   private long wrongClockIndex;
@@ -40,7 +43,7 @@ final class Recording implements MemberListener {
   /** @param isTimely whether the command's leader had the right time */
   record Step(long index, long timeMillis, boolean isTimely, long hash, Content content) {}
 
-  /** What a standby shares with its source. */
+  /** The part of the state that must be equal in a standby and its source. */
   record Content(
       long revision, long compacted, List<String> leases, FollowedAuth auth, LimitsRow limits) {
     static Content of(KvStateMachine state) {
@@ -97,7 +100,10 @@ final class Recording implements MemberListener {
             .anyMatch(status -> status.isLeader() && status.term() == entry.term());
   }
 
-  /** Distrusts the times of all entries so far. They may be applied after the correction. */
+  /**
+   * Marks the timestamps of all entries appended so far as unreliable, because some may be applied only after the clock's
+   * correction.
+   */
   void onClockCorrected() {
     var indexes = members.values().stream().mapToLong(member -> member.node().status().lastIndex());
     wrongClockIndex = indexes.max().orElse(0) + 1;
@@ -113,7 +119,7 @@ final class Recording implements MemberListener {
     return steps.values();
   }
 
-  /** Reads the rows, because a capture would write to the member's disk. */
+  /** Copies a state row by row, because taking a regular snapshot would write to the member's disk. */
   private static KvStateMachine copy(KvStateMachine initial) {
     StoreWrites writes = new StoreWrites();
     try (StoreSnapshot rows = initial.retain().snapshot();

@@ -116,7 +116,8 @@ final class SecondSite {
     for (int i = run.clients(random.nextInt(1, 3)); i > 0; i--) {
       run.world().newProcess("follower" + i).spawn(this::follow);
     }
-    // The source's last revisions then never arrive.
+    // Stop following at a random time, so that the standby may never get the source's last
+    // revisions.
     run.after(random.nextLong(20 * SECOND), () -> isFollowing = false);
   }
 
@@ -143,7 +144,8 @@ final class SecondSite {
       } catch (SimObjectStore.Unavailable e) {
         run.sleep(200 * MILLI);
       } catch (IOException e) {
-        // Without a later head, lost segments look like an archive that ends early.
+        // Accept this error after a storage fault: unless a later head record names them, lost
+        // segments look like an archive that ends early.
         boolean hasLostEnd =
             oracle.bucket.wasDisturbed() && String.valueOf(e.getMessage()).contains("ends before");
         run.check(hasLostEnd, FOLLOWS, "%s", e);
@@ -162,7 +164,7 @@ final class SecondSite {
     run.sleep(random.nextLong(SECOND));
   }
 
-  /** Blocks until the standby has the changes or is promoted. A copy arrives later. */
+  /** Blocks until the standby has the changes or is promoted. Sends a duplicate later. */
   private void send(FollowedChanges changes) {
     if (changes.getStagedCount() > 0) {
       run.reach("archived events staged");
@@ -272,7 +274,7 @@ final class SecondSite {
     run.reach("archive moved");
   }
 
-  /** The living cluster keeps its archive, and notices nothing. */
+  /** Runs this site as a trial restore. The production cluster must remain the archive's owner, and must not ask for a claim. */
   private void rehearse() {
     awaitComplaint(self, () -> oracle.isMisled(production));
     run.sleep(random.nextLong(2 * oracle.config.proofAgeMax().toNanos()));
@@ -284,7 +286,10 @@ final class SecondSite {
     run.reach("rehearsal");
   }
 
-  /** The site takes over without help, unless a late put misleads it. If the other cluster returns, both complain, and a restore refuses to choose. */
+  /**
+   * Checks that this site becomes the archive's owner by itself while production is cut off, unless a delayed upload makes
+   * production look alive. When production returns, both must report the conflict, and a restore must refuse to choose.
+   */
   private void succeedSilentCluster() {
     BooleanSupplier isOwner = () -> oracle.latest().equals(Optional.of(self.timeline()));
     run.awaitNone(

@@ -88,7 +88,10 @@ final class SimObjectStore implements ObjectStore {
     return hasLostObjects || !unmountedHost.isEmpty();
   }
 
-  /** Returns whether the put of a head has taken effect long after it failed, when its cluster may have had a successor. */
+  /**
+   * Returns whether the upload of a timeline's head record has taken effect long after it timed out, when another cluster may
+   * already have taken over the archive.
+   */
   boolean hasLateHeartbeat() {
     return hasLateHeartbeat;
   }
@@ -147,7 +150,7 @@ final class SimObjectStore implements ObjectStore {
       return new Page(
           List.of(), "0"); // An empty page, as after many deletions. No name precedes this token.
     }
-    // An odd listing repeats the name after which it should start.
+    // With hasOddListings, the page also contains the name after which it should start.
     List<String> names =
         visible()
             .tailMap(Collections.max(List.of(prefix, after, token)), hasOddListings)
@@ -159,7 +162,7 @@ final class SimObjectStore implements ObjectStore {
     return new Page(names, names.size() < pageNames ? "" : names.get(pageNames - 1));
   }
 
-  /** A request that is on its way outlives its sender. */
+  /** Applies a change to the bucket after a delay, even if the request has timed out or its sender has crashed meanwhile. */
   private void change(String request, Runnable effect) throws IOException {
     travel();
     String host = World.currentProcess().orElseThrow().host();

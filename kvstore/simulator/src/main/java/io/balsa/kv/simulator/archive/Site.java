@@ -42,7 +42,7 @@ record Site(
         .anyMatch(status -> status.getError().contains("balsactl backup claim"));
   }
 
-  /** Blocks until the cluster has begun a timeline that takes over. */
+  /** Claims the archive, and blocks until the cluster has begun a new timeline for that. */
   void claim() {
     for (int attempt = 0; ; attempt++) {
       Reply<Message> reply =

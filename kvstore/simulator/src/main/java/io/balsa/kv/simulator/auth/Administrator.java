@@ -38,7 +38,7 @@ import java.util.stream.Stream;
 
 /** Has root's certificate. Builds up users and roles, damages them at random, and switches authentication on and off. */
 final class Administrator {
-  /** A hash takes milliseconds of real time, even at the lowest cost. */
+  /** The maximum number of passwords in a run. Hashing one takes milliseconds of real time, even at the lowest bcrypt cost. */
   private static final int PASSWORDS_MAX = 5;
 
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
@@ -212,7 +212,7 @@ final class Administrator {
     client.call(Rpc.PUT, put, TIMEOUT, reply -> lease = reply.isOk() ? id : lease);
   }
 
-  /** Returns a lease that has its key, or doesn't exist. */
+  /** Returns the id of a lease that either has exactly its {@link Attempts#leasedKey} attached, or doesn't exist. */
   long lease() {
     return lease;
   }

@@ -12,13 +12,13 @@ import java.util.function.Predicate;
  */
 record Attempt(
     Rpc rpc, Message request, Checked checked, Predicate<Rights> needs, ByteString value) {
-  /** The oldest users and roles by which a member may serve the request. */
+  /** The oldest state of the users and roles against which a member may check the request. */
   enum Checked {
-    /** Those of the member when the request arrived, or those of the data that it has read. */
+    /** The member's users and roles when the request arrived, or those as of the data that it has read. */
     LOCALLY,
-    /** Those of the cluster when the request arrived, or those of the data that it has read. */
+    /** The cluster's users and roles when the request arrived, or those as of the data that it has read. */
     LINEARIZABLY,
-    /** Those of the member when it sends a response. */
+    /** The member's users and roles at the time of each response. */
     PER_RESPONSE
   }
 }

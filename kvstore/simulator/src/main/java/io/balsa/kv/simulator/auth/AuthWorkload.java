@@ -36,7 +36,7 @@ import java.util.SplittableRandom;
  * member that is starting. They hold calls open and stop reading while the administrator changes their rights.
  */
 public final class AuthWorkload implements Workload, MemberListener {
-  /** A login takes milliseconds of real time. */
+  /** The maximum number of logins in a run, because each takes milliseconds of real time. */
   private static final int LOGINS_MAX = 10;
 
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
@@ -81,7 +81,7 @@ public final class AuthWorkload implements Workload, MemberListener {
     run.every(500 * MILLI, this::logIn);
   }
 
-  /** Spends most calls while there are faults and authentication is on. */
+  /** Repeats a visitor's call periodically: five times as often while faults are active and authentication is enabled. */
   private void repeat(long nanos, Runnable visit) {
     boolean isHot = run.phase() == Phase.FAULTS && policies.latest().state().enabled();
     run.after(
@@ -99,7 +99,7 @@ public final class AuthWorkload implements Workload, MemberListener {
     }
   }
 
-  /** Calls that race with a change are the most likely to slip through. */
+  /** Sometimes starts a call while a member applies a change of users or roles. Such races are the most likely to bypass a check. */
   @Override
   public void onApplying(MemberProcess process, List<Entry> commands) {
     if (!policies.at(policies.indexOf(process)).equals(policies.latest())
@@ -150,7 +150,7 @@ public final class AuthWorkload implements Workload, MemberListener {
     };
   }
 
-  /** The client keeps root's certificate, which mustn't count beside a token. */
+  /** Returns a client with a token; age 0 is the newest. It also has root's certificate, which the member must then ignore. */
   private SimClient withToken(int age) {
     return newClient("token-" + (tokens.size() - 1 - age)).header("token", tokens.get(age));
   }
@@ -224,7 +224,7 @@ public final class AuthWorkload implements Workload, MemberListener {
   public void check() {
     SimClient root = newClient("root");
     for (var step = administrator.missing(); step.isPresent(); step = administrator.missing()) {
-      // A visitor's cancelled call may still add root.
+      // Accept USER_EXISTS, because a visitor's cancelled call may still add the user root.
       run.served(root, step.get().rpc(), step.get().request().build(), KvError.USER_EXISTS);
     }
     run.served(

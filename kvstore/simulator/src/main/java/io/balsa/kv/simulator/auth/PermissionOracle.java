@@ -209,20 +209,20 @@ final class PermissionOracle implements CallOracle {
         KvError.PREFIX_QUOTA_EXCEEDED);
   }
 
-  /** How far the member and the cluster had come when a request arrived. */
+  /** The log indexes that the member and the cluster had reached when a request arrived. */
   private record Arrival(long memberIndex, long clusterIndex, BooleanSupplier isTokenExpired) {}
 
   private final class Visit {
     final Attempt attempt;
 
-    /** Refers to the latest request. A stream sends another one only after a response. */
+    /** The arrival of the latest request. A stream sends another request only after a response. */
     @Nullable Arrival arrival;
 
     private final SimCall call;
     private final MemberProcess process;
     private final @Nullable Token token;
 
-    // How far the member and the cluster had come when the client opened the call.
+    // The log indexes that the member and the cluster had reached when the client opened the call.
     private final long memberStartIndex;
     private final long clusterStartIndex;
     private final long startNanos;
@@ -272,7 +272,8 @@ final class PermissionOracle implements CallOracle {
       } else if (call.rpc() != Rpc.LEASE_LEASES) { // It also needs the keys of all leases.
         checkRefusal(status.text());
       }
-      // A watch uses its token after a read barrier, which can outlast the call.
+      // The member is done with the token, except in a watch. That uses it after a read barrier,
+      // which can outlast the call.
       if (token != null && call.rpc() != Rpc.WATCH) {
         token.onLastUse(call, process);
       }
@@ -313,7 +314,10 @@ final class PermissionOracle implements CallOracle {
           && (token == null || token.mustBeAccepted(policy, process, policies.indexOf(process)));
     }
 
-    /** These calls must get an answer without a quorum, where only the member's own state is known. */
+    /**
+     * Returns whether a diagnostic call has waited so long that the member may check it against its own state. Such calls must be
+     * answered without a quorum.
+     */
     private boolean isOverdueDiagnosis() {
       return DIAGNOSES.contains(call.rpc())
           && process.runtime().nanoTime() - startNanos >= World.SECOND / 2;

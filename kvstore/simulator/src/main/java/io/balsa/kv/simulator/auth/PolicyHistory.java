@@ -70,7 +70,10 @@ final class PolicyHistory implements MemberListener {
         });
   }
 
-  /** Reads in an event of its own, because the member's lanes may find a damaged block. */
+  /**
+   * Checks the stored users and roles after each change. Reads them in a separate simulator event, because a read on the member's
+   * lanes may hit a damaged block.
+   */
   @Override
   public void onApplied(MemberProcess process, List<Entry> commands, EntryId through) {
     if (!stored.equals(latest())) {

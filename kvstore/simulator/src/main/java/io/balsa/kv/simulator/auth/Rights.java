@@ -14,7 +14,7 @@ record Rights(User user, AuthState state) {
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();
 
-  /** Follows all keys of the simulation. */
+  /** A key that sorts after all keys of the simulation. */
   private static final ByteString INFINITY = ByteString.copyFromUtf8("~");
 
   boolean isRoot() {
@@ -46,7 +46,10 @@ record Rights(User user, AuthState state) {
         .toList();
   }
 
-  /** A gap can only begin at the first key, or where a permission ends. */
+  /**
+   * Returns whether the granted ranges cover all the keys. It suffices to test the first key and the end of each granted range,
+   * because a gap can only begin there.
+   */
   private static boolean covers(List<KeySpan> granted, KeySpan keys) {
     return Stream.concat(Stream.of(keys.key()), granted.stream().map(Rights::end))
         .filter(key -> contains(keys, key))

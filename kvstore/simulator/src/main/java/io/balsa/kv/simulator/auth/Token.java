@@ -102,7 +102,10 @@ final class Token {
     }
   }
 
-  /** A member lacks the simple tokens that precede its start or its snapshot, but must wait for the later ones. */
+  /**
+   * Returns whether the member must accept this token. It may reject a simple token that was issued before its start or its
+   * snapshot, but must wait for one that it hasn't applied yet.
+   */
   boolean mustBeAccepted(Policy policy, MemberProcess process, long appliedIndex) {
     if (!epochs.equals(List.of(policy.epoch(user)))) {
       return false;

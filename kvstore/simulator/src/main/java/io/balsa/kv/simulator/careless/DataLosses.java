@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * answers must come from {@link OneHistory}, and all members must serve again, if necessary after {@link Remedies}.
  */
 final class DataLosses {
-  /** A member refuses a third repair within ten minutes. */
+  /** The number of operator mistakes in a run. Only two, because a member refuses a third repair within ten minutes. */
   private static final int MISTAKES = 2;
 
   private static final int[] SIZES = {1, 2, 3, 3, 3, 3, 3, 5};
@@ -68,7 +68,10 @@ final class DataLosses {
     supervisor.kill(members);
   }
 
-  /** Some clusters grow from fewer members, whose images then hold a quorum of their own. */
+  /**
+   * Bootstraps the cluster. Sometimes starts with fewer members and adds the rest, so that the early disk images form a quorum of
+   * their own.
+   */
   private void found(int size) {
     int founders = random.nextInt(5) == 0 ? Math.max(1, size - 2) : size;
     IntStream.range(0, founders).forEach(n -> newMember());
@@ -94,7 +97,10 @@ final class DataLosses {
     }
   }
 
-  /** If the cluster is stopped for its images, a rollback makes it use the next term a second time. */
+  /**
+   * Copies the disks of all members. Sometimes kills the members first, so that a rollback to these images uses the next term a
+   * second time.
+   */
   private void takeImages() {
     if (random.nextBoolean()) {
       supervisor.kill(members);
@@ -107,7 +113,10 @@ final class DataLosses {
     pause(2);
   }
 
-  /** The other members may be down meanwhile, so that the victims can commit another history. */
+  /**
+   * Empties, damages or rolls back some members' disks. The other members may be down meanwhile, so that the victims can commit a
+   * diverging history.
+   */
   private void makeMistake() {
     Map<SimMember, Loss> losses = chooseLosses();
     List<SimMember> victims = List.copyOf(losses.keySet());

@@ -39,7 +39,7 @@ final class Relocations implements MemberListener {
   private static final String FORK_ADVICE = "--force-new-cluster";
   private static final String EXISTING = "--initial-cluster-state=existing";
 
-  /** A member refuses a third repair within ten minutes. */
+  /** The number of operator mistakes in a run. Only two, because a member refuses a third repair within ten minutes. */
   private static final int MISTAKES = 2;
 
   private final StoreRun run;
@@ -130,7 +130,7 @@ final class Relocations implements MemberListener {
           listed);
     }
     awaitService();
-    // Afterwards, the members need none of the flags.
+    // Restart the members without the flags of the move, which they must no longer need.
     site.all().forEach(SimMember::losePower);
     members.forEach(
         (name, machine) ->
@@ -138,7 +138,10 @@ final class Relocations implements MemberListener {
     run.reach("members moved");
   }
 
-  /** The flags of the copies name only each other. Some operators wrongly declare a move. */
+  /**
+   * Starts copies of some members on new machines, with flags that name only the copies. Sometimes wrongly declares a copy as a
+   * move.
+   */
   private void copy() {
     Map<String, SimMember> copies = new TreeMap<>();
     for (String name : some()) {

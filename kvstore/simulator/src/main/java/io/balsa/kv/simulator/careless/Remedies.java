@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 
 /** Reads the complaints of members that don't serve, and does what they advise. It knows nothing about the mistakes. Blocks. */
 final class Remedies {
-  /** Longer than a repair waits for its quorum. */
+  /** How long the operator waits for the members to serve: longer than a repair waits for its quorum. */
   private static final long PATIENCE_NANOS = 25 * World.SECOND;
 
   private static final int ROUNDS_MAX = 8;

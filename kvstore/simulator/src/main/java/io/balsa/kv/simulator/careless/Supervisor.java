@@ -42,7 +42,7 @@ final class Supervisor implements MemberListener {
     site.addListener(this);
   }
 
-  /** Lets later starts use {@code --initial-cluster-state=existing}, with which empty members found no cluster. */
+  /** Lets later starts use {@code --initial-cluster-state=existing}, so that empty members don't bootstrap a new cluster. */
   void declareExisting() {
     isExisting = true;
   }

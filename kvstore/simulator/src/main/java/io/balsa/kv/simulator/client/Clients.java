@@ -87,7 +87,7 @@ public final class Clients implements MemberListener {
     world.check(() -> oracles.forEach(event));
   }
 
-  /** Returns the next endpoint in turn, or a random one if this member is none. */
+  /** Returns the endpoint after this member, or a random one if the member is null or isn't an endpoint. */
   SimMember endpointAfter(@Nullable SimMember member) {
     List<SimMember> all = endpoints.get();
     int index = member == null ? -1 : all.indexOf(member);

@@ -200,7 +200,7 @@ final class SimTransport implements CallTransport {
     }
   }
 
-  /** A response keeps its memory until it fits into the window. */
+  /** Sends the status. The call ends, and frees its memory, only when its responses fit into the flow-control window. */
   @Override
   public void close(CallStatus status) {
     markClosed(status);
@@ -210,7 +210,7 @@ final class SimTransport implements CallTransport {
     }
   }
 
-  /** Each call counts as the first one of its connection. */
+  /** Always true: each call is treated as the first one of a connection that hasn't authenticated yet. */
   @Override
   public boolean isAnonymous() {
     return true;

@@ -10,7 +10,7 @@ import io.grpc.Status;
 /** What a client may conclude from the status of a call. Stateless. */
 public final class Statuses {
 
-  /** A member that isn't ready sends the same text to etcd's Go client. */
+  /** The status of a call without a connection. A member that isn't ready sends the same text to etcd's Go client. */
   static final CallStatus NOT_CONNECTED =
       new CallStatus(Code.UNAVAILABLE, "there is no connection available");
 

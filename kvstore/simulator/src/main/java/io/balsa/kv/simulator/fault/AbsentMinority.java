@@ -56,7 +56,7 @@ public final class AbsentMinority implements Workload {
     }
   }
 
-  /** A change of members that is still in flight can change what a majority is. */
+  /** Brings the absent members back as soon as the others lack a quorum, which a membership change in flight can cause. */
   private void releaseWhenNeeded() {
     if (absent.isEmpty() || !cluster.ledger().hasQuorumWithout(absentIds)) {
       release();

@@ -118,7 +118,8 @@ final class DataFaults implements MemberListener {
     if (!tryImpair(victim)) {
       return;
     }
-    // A majority of empty founders can't know of their cluster, and would bootstrap another one.
+    // Use the flags for joining if a majority of the initial members may be empty. They couldn't
+    // know of their cluster, and would bootstrap another one.
     if (cluster.founders().size() == 1 || !damaged.isEmpty()) {
       cluster.supervise(victim, () -> cluster.joinFlags(victim));
     }
@@ -126,7 +127,7 @@ final class DataFaults implements MemberListener {
     victim.wipe();
   }
 
-  /** Someone tries a damaged backup with the original's flags on another host, which reaches the cluster. The original is often down. */
+  /** Starts a damaged copy of a member, with its flags, on another host that reaches the cluster. The original is often down. */
   private void startDamagedCopy(SimMember original) {
     if (!original.isReady() || !original.hasFlushedState() || copies.size() == 2) {
       return;

@@ -54,7 +54,7 @@ public final class Faults implements Workload, MemberListener {
     if (run.enables("deaf-follower", 40)) {
       run.cluster().history().addListener((revision, events) -> onRevision());
     }
-    // Most runs let the cluster form first.
+    // Delay the first fault, so that the cluster forms first in most runs.
     long calmNanos = dice.random().nextLong(4 * run.electionNanos());
     if (run.enables("early-damage", 30) && run.cluster().founders().size() > 1) {
       data.damageEarly(dice.victim());
@@ -123,7 +123,8 @@ public final class Faults implements Workload, MemberListener {
       run.machines().all().forEach(disks::heal);
       run.cluster().members().forEach(processes::heal);
     } else if (phase == Phase.HEALED) {
-      // Finding the damage stops a member, so it is a fault too.
+      // Hide the damaged blocks that no read has found yet. Finding one stops a member, which would
+      // be a new fault.
       run.machines().all().forEach(SimMember::hideDamagedBlock);
     }
   }

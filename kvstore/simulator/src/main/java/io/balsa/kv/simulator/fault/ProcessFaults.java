@@ -69,7 +69,10 @@ final class ProcessFaults {
     }
   }
 
-  /** The member misses several changes of members, and the log is compacted beyond its end. */
+  /**
+   * Keeps a member down for so long that it may miss several membership changes, and the others compact their logs beyond its
+   * last entry.
+   */
   private void keepDown(SimMember victim) {
     if (cluster.running().size() > 2) {
       cluster.startAfter(victim, 10 * dice.nanos());
@@ -91,7 +94,7 @@ final class ProcessFaults {
     victim.stop();
   }
 
-  /** All members wait for one command, and finish it at different times. */
+  /** Stalls the apply threads of all members for slightly different times, as one slow command would. */
   private void stallAllApplies() {
     long nanos = dice.nanos();
     for (SimMember member : cluster.members()) {

@@ -55,7 +55,8 @@ public final class History {
   /** Records and compares all that a member applies. Must be called before its node starts. */
   public void follow(String member, KvStateMachine state) {
     EventSource source = state.events();
-    // A crash may have come between a write and its notification.
+    // First catch up with the recovered state, because a crash may have come between a write and
+    // its notification.
     compacted = Math.max(compacted, source.compactedRevision());
     record(member, source, List.of());
     state.addListener(
@@ -84,7 +85,7 @@ public final class History {
     readThrough(source.currentRevision(), source);
   }
 
-  /** Listeners don't receive the events of large revisions. */
+  /** Reads the missing revisions from the store, because listeners don't receive the events of large revisions. */
   private void readThrough(long last, EventSource source) {
     while (revision() < last) {
       append(Revisions.read(source, revision() + 1, revision() + 1, false).get(0));

@@ -215,7 +215,8 @@ final class KeysClient {
       }
       default -> {
         op.getRequestDeleteRangeBuilder().setKey(put.getKey()).setRangeEnd(KeySpan.ZERO);
-        // Without its own lease, the put fails, and the store must roll the deletion back.
+        // With ignore_lease, the put of the deleted key fails, and the store must roll the deletion
+        // back.
         txn.addSuccessBuilder()
             .setRequestPut(put.clearLease().setIgnoreLease(random.nextInt(3) > 0));
       }
@@ -263,7 +264,10 @@ final class KeysClient {
     }
   }
 
-  /** Some calls are abandoned while they run, and some outlast the run unless the member ends them. */
+  /**
+   * Returns a random timeout. Short ones abandon a call while it runs, and long ones outlast the run unless the member ends the
+   * call.
+   */
   private Duration timeout() {
     return switch (random.nextInt(8)) {
       case 0 -> Duration.ofMillis(1 + random.nextInt(10));

@@ -107,7 +107,7 @@ public final class KeysOracle implements Workload, CallOracle {
         throw violation(operation, "has failed with " + error + " without a reason");
       }
     }
-    // A physical compaction reports a failure of the disk in this way.
+    // Only a physical compaction may fail with INTERNAL, which is how it reports a disk failure.
     if (status.code() == Code.INTERNAL && call.rpc() != Rpc.COMPACT) {
       throw violation(operation, "has failed with " + status.text());
     }
@@ -195,7 +195,7 @@ public final class KeysOracle implements Workload, CallOracle {
     return false;
   }
 
-  /** The oracles for leases check whether the other leases exist. */
+  /** Returns the model's outcome. Assumes that every lease except {@code MISSING_LEASE} exists; the lease oracles check that. */
   private RequestModel.Outcome evaluate(Operation operation, long revision, long compacted) {
     return RequestModel.evaluate(
         operation.request(),

@@ -94,7 +94,7 @@ final class RequestRules {
     return false;
   }
 
-  /** This rule overlooks ranges without an end. */
+  /** Returns whether a deletion conflicts with a put of this key. Like etcd's check, it ignores ranges without an end. */
   private static boolean covers(DeleteRangeRequest delete, ByteString key) {
     return !delete.getRangeEnd().equals(KeySpan.ZERO)
         && RequestModel.contains(key, delete.getKey(), delete.getRangeEnd());

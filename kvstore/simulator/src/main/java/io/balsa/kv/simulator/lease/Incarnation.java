@@ -20,10 +20,13 @@ final class Incarnation {
   /** Whether it has ended without a revocation. */
   boolean hasExpired;
 
-  /** The time before which it must not expire. */
+  /** The time before which the lease must not expire. */
   long promisedNanos;
 
-  /** The highest commit index at the latest promise. The state may lack the entry that has cleared its checkpoint. */
+  /**
+   * The highest commit index when {@link #promisedNanos} was last set. An older state may lack the entry that has cleared the
+   * lease's checkpoint.
+   */
   long promisedAtIndex;
 
   /** The latest time at which a renewal was received or answered. */

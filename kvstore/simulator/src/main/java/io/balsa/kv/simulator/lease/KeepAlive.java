@@ -43,7 +43,8 @@ public final class KeepAlive implements Receiver<LeaseKeepAliveResponse> {
     if (id == 0 || isFinished) {
       return;
     }
-    // In a healed cluster, leaving a silent member would hide that it never answers.
+    // Fail over from a member that doesn't answer, but not in a healed cluster, where that would
+    // hide a member that never answers.
     boolean isSilent = unanswered > 0 && run.now() - heardNanos > 2 * run.electionNanos();
     if (stream != null && isSilent && run.phase().compareTo(Phase.HEALED) < 0) {
       stream.cancel();

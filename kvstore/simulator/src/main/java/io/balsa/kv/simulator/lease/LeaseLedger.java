@@ -99,7 +99,8 @@ public final class LeaseLedger implements MemberListener {
   @Override
   public void onApplied(MemberProcess process, List<Entry> commands, EntryId through) {
     for (Incarnation lease : justEnded) {
-      // Otherwise, a full disk has interrupted its batch, whose commands aren't reported.
+      // Skip a lease that ended earlier: a full disk has interrupted its batch, whose commands
+      // aren't reported.
       if (lease.endNanos == world.now()) {
         lease.hasExpired = commands.stream().noneMatch(entry -> revokes(entry, lease));
         onEnded.accept(lease);

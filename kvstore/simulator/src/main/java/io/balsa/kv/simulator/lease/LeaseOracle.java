@@ -30,7 +30,7 @@ public final class LeaseOracle implements Workload, MemberListener {
 
   private static final String KEYS = "KeysEndWithTheirLease";
 
-  /** Covers the leader's tick, its pause after a failed expiry, and the commit. */
+  /** How late a lease may expire. Covers the leader's tick, its pause after a failed expiry, and the commit. */
   private static final long EXPIRY_DELAY_NANOS_MAX = 1_500 * MILLI;
 
   private final StoreRun run;
@@ -118,7 +118,10 @@ public final class LeaseOracle implements Workload, MemberListener {
         promisedNanos / MILLI);
   }
 
-  /** A new leader may continue from the checkpoint at any time, after applying all committed entries. */
+  /**
+   * Checks that the lease's checkpoint wouldn't let it expire early. A new leader may continue from that checkpoint at any time,
+   * after applying all committed entries.
+   */
   private void checkCheckpoint(Incarnation lease) {
     if (ledger.newestIndex() < lease.promisedAtIndex) {
       return;

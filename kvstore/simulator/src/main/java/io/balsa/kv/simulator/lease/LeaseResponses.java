@@ -72,7 +72,8 @@ final class LeaseResponses implements CallOracle {
       return;
     }
     Request request = requests.remove();
-    // The lessor answers late renewals within a notification, which the ledger receives after it.
+    // Check the response in a later event. The lessor answers late renewals from an apply listener
+    // that runs before the ledger's.
     run.after(0, () -> checkResponse(request, response));
   }
 

@@ -20,7 +20,7 @@ import java.util.SplittableRandom;
 
 /**
  * After the other checks, stops the state machine of the leader, or of all members, for longer than a TTL. The leadership
- * must move exactly if a voter is better off. Renewals must be answered, and the stall must not count against a lease.
+ * must move if and only if another voter isn't stalled. Renewals must be answered, and the stall must not count against a lease.
  */
 public final class LongStall implements Workload {
   private static final int TTL_ELECTIONS = 8;
@@ -131,7 +131,7 @@ public final class LongStall implements Workload {
         oracle.ledger().find(lease).isPresent(), "StallsDoNotCount", "lease %x has ended", lease);
   }
 
-  /** A stalled member sends its clients away. The fitness workload limits how soon it must serve again. */
+  /** Returns whether the member serves clients, which a stalled one doesn't. The fitness workload checks how soon it recovers. */
   private static boolean isFit(SimMember member) {
     return member.isReady()
         && member.engine().orElseThrow().context().fitness().problem().isEmpty();

@@ -31,7 +31,7 @@ public final class ShortTerms implements Workload {
   private static final int TTL_SECONDS = 4;
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-  /** The end of a term that needn't count: a tick and a commit. */
+  /** The time at the end of each term that may not be deducted from a lease's TTL: one tick and one commit. */
   private static final long UNCOUNTED_NANOS = 300 * MILLI;
 
   private final StoreRun run;

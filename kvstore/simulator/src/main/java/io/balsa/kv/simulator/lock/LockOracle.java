@@ -48,7 +48,7 @@ final class LockOracle implements CallOracle {
   /** For each key, the attempts that may still have an effect. */
   private final Map<ByteString, List<Attempt>> undecided = new HashMap<>();
 
-  // Tickets, by their create revision.
+  // The lock keys that were granted and withdrawn, identified by their create revision.
   private final Set<Long> granted = new HashSet<>();
   private final Set<Long> withdrawn = new HashSet<>();
 
@@ -206,7 +206,10 @@ final class LockOracle implements CallOracle {
     }
   }
 
-  /** A claim may remain after a fault (decision 38), or if the call has just succeeded and only its response is lost. */
+  /**
+   * Schedules the check that a cancelled call gives up its lock key. The key may remain after a fault (decision 38), or if the
+   * call has just succeeded and only its response is lost.
+   */
   private void onCancelled(Attempt attempt) {
     if (attempt.beganStable && !wasFirst(attempt, queues.ticket(attempt.key, history.revision()))) {
       attempt.withdrawnNanos = run.now() + WITHDRAWAL_NANOS_MAX;

@@ -101,7 +101,10 @@ public final class LockWorkload implements Workload, CallOracle {
         });
   }
 
-  /** A lease that a member has granted for a call lasts a minute, which the run shouldn't spend waiting. */
+  /**
+   * Revokes a lease with a long TTL. A lease that a member grants for a lock call lasts a minute, and the run shouldn't wait for
+   * that.
+   */
   private void evictIfLongLived(SimClient client, long lease) {
     if (leases.ttlSeconds(lease) > LeaseOracle.SHORT_TTL_SECONDS) {
       client.call(

@@ -74,7 +74,8 @@ public final class BackupWorkload implements Workload {
   @Override
   public void start() {
     run.every(random.nextLong(SECOND, 3 * SECOND), this::save);
-    // Compacted history is removed in steps, and a backup may fall between any two.
+    // Also save backups during compactions. They remove the history in steps, and a backup may fall
+    // between any two.
     run.cluster()
         .addListener(
             new MemberListener() {
@@ -100,7 +101,8 @@ public final class BackupWorkload implements Workload {
     if (run.isStopping()) {
       return;
     }
-    // Only etcd's format is independent of the kind of store.
+    // A restore into RocksDB needs etcd's format, the only one that is independent of the storage
+    // engine.
     Download download =
         new Download(
             usesRocksDb || random.nextInt(3) > 0
@@ -176,7 +178,8 @@ public final class BackupWorkload implements Workload {
       offset = random.nextInt(file.length); // Most of a small file is padding.
     }
     file[offset] ^= (byte) (1 << random.nextInt(Byte.SIZE));
-    // A database of etcd that ends with a whole sector is valid without its hash.
+    // Sometimes truncate the file instead, but not at a multiple of 512 bytes: such an etcd
+    // database is valid without its hash.
     byte[] damaged =
         random.nextInt(4) == 0 && offset % 512 != 0 ? Arrays.copyOf(file, offset) : file;
     Object outcome =
@@ -195,7 +198,7 @@ public final class BackupWorkload implements Workload {
         outcome);
   }
 
-  /** An interrupted restore must leave either a complete directory or none. */
+  /** Restores the backup, with a power failure at a random step. That must leave either a complete directory or none. */
   private void restore(SimMember machine, Backup backup, long bump) {
     byte[] file = backup.file().toByteArray();
     machine.disk().beforeChange(random.nextInt(2 * RESTORE_CHANGES_MAX), machine::losePower);

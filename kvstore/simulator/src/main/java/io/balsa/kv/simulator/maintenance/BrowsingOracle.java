@@ -50,7 +50,7 @@ final class BrowsingOracle implements CallOracle, MemberListener {
     run.cluster().addListener(this);
   }
 
-  /** The reported stamps may all lie on one side of a step, so only the log shows each step. */
+  /** Detects from the log whether a clock has stepped back. The timestamps in the responses may all lie on one side of that step. */
   @Override
   public void onApplying(MemberProcess process, List<Entry> commands) {
     for (Entry command : commands) {
@@ -81,8 +81,8 @@ final class BrowsingOracle implements CallOracle, MemberListener {
   private void checkRevision(SimCall call, long timeMillis, RevisionAtResponse found) {
     List<Long> times =
         stamps.values().stream().map(Stamp::timeMillis).filter(time -> time != 0).toList();
-    // After a wrong clock, only the neighbors must agree. The archive's oracle knows which clocks
-    // were right.
+    // If a clock has stepped back, check only the found revision and the next one. The archive's
+    // oracle checks more, because it knows which clocks were right.
     long first =
         !hasClockSteppedBack && Comparators.isInOrder(times, Comparator.naturalOrder())
             ? 0

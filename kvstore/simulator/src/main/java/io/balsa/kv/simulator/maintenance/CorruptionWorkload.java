@@ -71,7 +71,7 @@ public final class CorruptionWorkload implements Workload, MemberListener {
   }
 
   private void corruptAndAwaitDetection() {
-    // With the whole log at hand, no member receives the victim's state as a snapshot.
+    // Keep the whole log, so that no member receives the victim's corrupted state as a snapshot.
     List<String> flags =
         List.of(
             SimMembers.initialCluster(members),
@@ -86,8 +86,8 @@ public final class CorruptionWorkload implements Workload, MemberListener {
     victim.stop();
     run.await(process.exited());
     long revision = corrupt();
-    // The check at the start needs a member that has the revision. One of two can't catch up
-    // alone.
+    // The initial corruption check needs a peer that has the revision. In a cluster of two, the
+    // peer can't catch up alone, so give up if it lacks the revision.
     if (!checksAtStart || awaitRevision(revision)) {
       hasMissedWrite = members.size() > 2 && random.nextBoolean() && awaitRevision(revision + 1);
       victim.restart();
@@ -142,7 +142,10 @@ public final class CorruptionWorkload implements Workload, MemberListener {
     }
   }
 
-  /** A majority has the victim replaced. Two members can't tell which is right, so they stop writing. */
+  /**
+   * Returns whether the corruption was detected. With three or more members, the victim's data is replaced. Two members can't
+   * tell which is right, so they stop writing.
+   */
   private boolean isDetected() {
     if (members.size() > 2) {
       return victim.isReady() && victim.directory() != corrupted;

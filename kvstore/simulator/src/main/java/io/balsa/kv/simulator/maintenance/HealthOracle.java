@@ -28,7 +28,7 @@ final class HealthOracle implements CallOracle, MemberListener {
   /** A call may share a collection that began this long before it. */
   private static final long VIEW_AGE_NANOS_MAX = Duration.ofSeconds(5).toNanos();
 
-  /** A pause of the asked member prolongs its collection. */
+  /** How much older a report may be, in election timeouts, because the asked member was paused while collecting it. */
   private static final int PAUSE_ELECTIONS_MAX = 16;
 
   private static final int ATTEMPTS = 30;

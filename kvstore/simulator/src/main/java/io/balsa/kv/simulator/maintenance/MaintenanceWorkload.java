@@ -36,7 +36,7 @@ import java.util.SplittableRandom;
 public final class MaintenanceWorkload implements Workload {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-  /** Outlasts the wait for a silent member. */
+  /** The timeout of a cluster status call. It exceeds the time that the asked member waits for an unresponsive peer. */
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(4);
 
   private static final List<String> VERSIONS = List.of("3.6", "3.6.1", "3.5", "three");
@@ -61,7 +61,7 @@ public final class MaintenanceWorkload implements Workload {
     run.cluster().addListener(health);
   }
 
-  /** Optional features. The check at the start must never refuse a healthy member. */
+  /** Enables optional features. The initial corruption check must never refuse a healthy member. */
   @Override
   public List<String> flags() {
     return List.of(

@@ -49,7 +49,7 @@ final class StatusOracle implements CallOracle {
   }
 
   private void checkHash(SimCall call, HashKVResponse hash) {
-    // As in etcd, the checksum of a revision without keys changes when it is compacted.
+    // Skip a revision without keys: as in etcd, its checksum changes when it is compacted.
     if (!run.cluster()
         .history()
         .range(RestoredState.ALL, RestoredState.ALL, hash.getHashRevision())

@@ -66,7 +66,10 @@ final class SeededLimits {
     hasUsualPace = true;
   }
 
-  /** A new segment takes several flushes. At the usual pace, one segment holds the log of a run. */
+  /**
+   * Returns the size of a log segment. Starting a segment takes several flushes, so runs that need production's timing get one
+   * that holds their whole log.
+   */
   long segmentBytes() {
     return KIB * (hasUsualPace ? 1024 : choose("log segment", 64, 4, 16));
   }
@@ -153,14 +156,15 @@ final class SeededLimits {
         (int) choose("upload buffer", usual.bufferBytes(), 16 * KIB));
   }
 
-  /** Leaves the budgets to the memory plan. */
+  /** Lets the seed shrink Raft's batch sizes. The memory budgets stay as the memory plan has set them. */
   private RaftConfig.Builder tuneRaft(RaftConfig.Builder config) {
     RaftConfig usual = config.build();
     if (usual.keepEntries() < RaftConfig.DEFAULT.keepEntries()) {
-      // A few small entries, so that the archive gets gaps under load.
+      // Keep only a few small entries in the log, so that the archive gets gaps under load.
       config.keepBytes(Math.min(usual.keepBytes(), 256));
     }
-    // As in production, an overload must be a queue of many batches, not one long batch.
+    // Runs with production's timing use small apply batches, so that an overload is a queue of many
+    // batches, as in production, and not one long batch.
     long applyEntries = hasUsualPace ? 3 : choose("apply entries", usual.applyEntriesMax(), 3);
     return config
         .appendEntriesMax((int) choose("append entries", usual.appendEntriesMax(), 4))
@@ -187,7 +191,7 @@ final class SeededLimits {
         stores);
   }
 
-  /** The flag would read the key from a real file. */
+  /** Enables JWTs with a fixed key. {@code --auth-token} can't be used, because it reads the key from a real file. */
   private static AuthConfig withJwt(AuthConfig usual) {
     byte[] key = new byte[32];
     try {

@@ -150,7 +150,7 @@ final class SimEnvironment implements MemberEnvironment, HeapStore.Faults {
     }
   }
 
-  /** Reads take no virtual time, so the clock pretends that they are slow. */
+  /** Returns a prefetcher whose clock makes reads look slow, because they take no virtual time. */
   @Override
   public Prefetcher prefetcher() {
     return new Prefetcher() {

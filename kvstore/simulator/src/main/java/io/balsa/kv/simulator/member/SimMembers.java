@@ -28,9 +28,10 @@ public final class SimMembers {
   private final List<SimMember> all = new ArrayList<>();
   private final List<MemberListener> listeners = new CopyOnWriteArrayList<>();
 
-  /** Creates a calm network of a random quality. */
+  /** The store version that new machines support; see {@link #setRelease}. */
   int release;
 
+  /** Creates the machines' network, calm and of a random quality. */
   public SimMembers(World world) {
     this(world, new SimNetwork(world, SimNetwork.Quality.random(world, World.MILLI)));
   }
@@ -55,7 +56,7 @@ public final class SimMembers {
     return site;
   }
 
-  /** Returns the times of the archivers. */
+  /** Returns the archivers' settings, with the intervals that the seed has chosen. */
   public ArchiverConfig archiverConfig() {
     return limits.tuneArchiver(ArchiverConfig.DEFAULT);
   }

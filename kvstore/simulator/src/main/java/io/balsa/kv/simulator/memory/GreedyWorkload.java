@@ -38,14 +38,14 @@ public final class GreedyWorkload implements Workload {
   private static final ByteString VALUE = ByteString.copyFromUtf8(".".repeat(24 << 10));
   private static final String HEADER = ".".repeat(100 << 10);
 
-  /** Together more than the entry cache may hold. */
+  /** The number of large puts, which together exceed the cache of log entries. */
   private static final int PUTS = 30;
 
   private static final int BURSTS = 12;
 
   private static final String BULK = "bulk/";
 
-  /** Together more than the smallest budget for responses. */
+  /** The maximum number of keys that one request deletes. Their values together exceed the smallest memory budget for responses. */
   private static final int BULK_KEYS_MAX = 12;
 
   private final StoreRun run;

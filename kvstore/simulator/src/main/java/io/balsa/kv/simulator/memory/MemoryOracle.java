@@ -55,8 +55,8 @@ public final class MemoryOracle implements Workload, CallOracle {
     MemberContext context = process.engine().orElseThrow().context();
     MemoryPlan plan = process.config().memory();
     NodeStatus node = context.node().status();
-    // Entries can't be evicted before they are durable, and their limit is checked before they are
-    // added.
+    // Let the cache exceed its limit while entries aren't durable. They can't be evicted yet, and
+    // the limit is checked before they are added.
     long arriving =
         node.persistedIndex() < node.lastIndex()
             ? plan.bytes(Part.RAFT_INBOX) + plan.commandBytes()
@@ -104,7 +104,8 @@ public final class MemoryOracle implements Workload, CallOracle {
     }
     long budget = memoryOf(call.member()).responses().bytesMax();
     unread.keySet().removeIf(sent -> !sent.isHeldByMember());
-    // A larger read needs only three quarters of the budget to be free, so that it can't starve.
+    // Count a response as at most three quarters of the budget. A larger read waits for no more
+    // than that, so that it can't starve.
     unread.put(call, (int) Math.min(response.getSerializedSize(), budget - budget / 4));
     MemberProcess process = call.member().process().orElseThrow();
     within(process, "unread ranges", unreadBytes(call.member(), Set.of(Rpc.RANGE)), budget);
@@ -127,7 +128,8 @@ public final class MemoryOracle implements Workload, CallOracle {
   public void check() {
     run.awaitNone(
         () -> {
-          // Repeated, because a client may have been between two attempts.
+          // Cancel the open calls at each poll, because a client may have been between two
+          // attempts.
           List.copyOf(openCalls).forEach(SimCall::cancel);
           return run.cluster().running().stream()
               .map(MemoryOracle::leak)

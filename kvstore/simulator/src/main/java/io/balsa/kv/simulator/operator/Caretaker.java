@@ -44,7 +44,7 @@ public final class Caretaker implements Workload, MemberListener {
 
   @Override
   public List<String> flags() {
-    // A lone member refuses to create its cluster with this flag.
+    // Never set the refill flag for a single member, which would refuse to bootstrap its cluster.
     boolean refills = run.enables("refill", 50) && cluster.members().size() > 1;
     return List.of("--balsa-refill-empty-directory=" + refills);
   }
@@ -81,7 +81,10 @@ public final class Caretaker implements Workload, MemberListener {
     }
   }
 
-  /** Such a member has found no peer at its start, and logs its advice instead of exiting. */
+  /**
+   * Returns whether a voter runs with an empty disk and may not be refilled. It has reached no peer at its start, so it logs its
+   * advice instead of exiting.
+   */
   private boolean waitsForItsVolume(SimMember machine) {
     return cluster.id(machine).filter(cluster.ledger()::isImpaired).isPresent()
         && SimCluster.status(machine)
@@ -112,7 +115,10 @@ public final class Caretaker implements Workload, MemberListener {
     return cluster.members().contains(machine) && cluster.listedAt(machine).isEmpty();
   }
 
-  /** If so, a removed member must learn of its removal and stop by itself. */
+  /**
+   * Returns whether the machine knows the address of any current member. If it was removed, it must then learn of that and stop
+   * by itself.
+   */
   private boolean knowsAnyMember(SimMember machine) {
     Map<NodeId, String> current = cluster.ledger().committed().endpoints();
     return SimCluster.status(machine)
@@ -139,7 +145,10 @@ public final class Caretaker implements Workload, MemberListener {
     }
   }
 
-  /** If this fails, the member repeats its advice at the next start. */
+  /**
+   * Removes the machine's member, wipes its disk, and adds it as a new member. If this fails, the member asks for it again at its
+   * next start.
+   */
   private void replace(SimMember machine) {
     if (cluster.listedAt(machine).filter(MemberList::isStarted).filter(calls::remove).isPresent()) {
       run.reach("lost-member-removed");

@@ -30,7 +30,10 @@ public final class ForcedCluster implements Workload {
     }
   }
 
-  /** The followers can commit an entry before it is on the leader's disk. */
+  /**
+   * Returns whether the leader has persisted all committed entries. The followers can commit an entry before it is on the
+   * leader's disk.
+   */
   private boolean storesAllCommitted(SimMember leader) {
     return SimCluster.status(leader).orElseThrow().persistedIndex()
         >= cluster.ledger().commitIndex();

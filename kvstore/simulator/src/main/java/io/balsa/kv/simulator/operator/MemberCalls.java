@@ -73,7 +73,10 @@ final class MemberCalls {
         call(pinned, Rpc.MOVE_LEADER, MoveLeaderRequest.newBuilder().setTargetID(target.getID()));
   }
 
-  /** The client also moves on after a failure. With both steps, it could call only the absent half of the members. */
+  /**
+   * Sends each call to the next member, except while a minority is absent. The client also advances after a failure, and with
+   * both steps it might call only absent members.
+   */
   private Reply<?> call(Rpc rpc, Message.Builder request) {
     if (run.phase() != Phase.MAJORITY) {
       client.moveOn();

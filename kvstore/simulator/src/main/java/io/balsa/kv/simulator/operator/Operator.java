@@ -51,7 +51,7 @@ public final class Operator implements Workload {
     }
   }
 
-  /** The strict check refuses most changes within five seconds of a fault. */
+  /** Turns off {@code --strict-reconfig-check} in most runs, because it refuses most changes within five seconds of a fault. */
   @Override
   public List<String> flags() {
     return List.of("--strict-reconfig-check=" + !run.enables("lax-reconfig", 75));
@@ -158,13 +158,17 @@ public final class Operator implements Workload {
       pause(2);
     }
     caretaker.moving.removeAll(List.of(from, to));
-    // A late duplicate of the request would undo another move.
+    // If the update was retried, the member stays marked as impaired: a late duplicate of the
+    // request would undo its next move.
     if (isCertain) {
       recoverOnceStarted(node, to);
     }
   }
 
-  /** Without a declaration, the member exits until it reaches a peer that knows of the move. */
+  /**
+   * Marks the moved member as recovered once it has started. Without {@code --balsa-moved-from}, it exits until it reaches a peer
+   * that knows of the move.
+   */
   private void recoverOnceStarted(NodeId node, SimMember machine) {
     if (cluster.id(machine).isPresent()) {
       cluster.ledger().onRecovered(node);

@@ -33,7 +33,10 @@ public final class CopiesOracle implements Workload, MemberListener {
     run.every(run.electionNanos() / 4, this::countCopies);
   }
 
-  /** An impaired voter counts, because a fault has destroyed its copy. */
+  /**
+   * Checks that a majority of the voters has stored the last committed entry. A voter whose data a fault has destroyed counts as
+   * having it.
+   */
   private void countCopies() {
     long index = run.cluster().ledger().commitIndex();
     Set<NodeId> voters = ledger.committed().voters();
@@ -44,7 +47,8 @@ public final class CopiesOracle implements Workload, MemberListener {
                     ledger.isImpaired(voter)
                         || ledger.status(voter).map(this::storedIndex).orElse(0L) >= index)
             .count();
-    // A restore writes entry 1 to all disks, also to those of members that have yet to start.
+    // Entry 1 is exempt: a restore writes it to all disks, also to those of members that haven't
+    // started and so report no status.
     run.check(
         index <= 1 || copies >= majorityOf(voters.size()),
         PROPERTY,
@@ -54,7 +58,10 @@ public final class CopiesOracle implements Workload, MemberListener {
         run.cluster());
   }
 
-  /** A stopped node publishes no further status, but still completes and acknowledges its last writes. */
+  /**
+   * Returns the last index that counts as stored on a node. For a stopping node, that is its last entry: it publishes no further
+   * status, but still completes and acknowledges its writes.
+   */
   private long storedIndex(NodeStatus node) {
     MemberProcess process = processes.get(node.self());
     return process != null && process.isStopping() ? node.lastIndex() : node.persistedIndex();
@@ -79,7 +86,10 @@ public final class CopiesOracle implements Workload, MemberListener {
     }
   }
 
-  /** Adding a pending voter is always allowed, because it takes no copy away. */
+  /**
+   * Checks that writes still need a majority of the listed voters, including pending ones. Ignores newly added pending voters,
+   * because adding one takes no copy away.
+   */
   private void checkQuorumAfterRemoval(Membership before, Membership after) {
     long voters = after.voters().size();
     long listed =

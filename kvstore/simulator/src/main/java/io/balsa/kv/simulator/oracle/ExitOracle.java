@@ -34,8 +34,8 @@ public final class ExitOracle implements Workload, MemberListener {
     diskErrorsAtLastExit.put(member, member.disk().errors());
     Throwable cause = exit.cause();
     boolean reportsDamage = cause != null && DataCorruptionException.findIn(cause).isPresent();
-    // A machine without an identity has nothing to lose, and liveness demands that it joins in the
-    // end.
+    // A machine without an identity may exit for any reason. It has no data to lose, and the
+    // liveness check demands that it joins in the end.
     boolean hasCause =
         id.isEmpty()
             || switch (exit.reason()) {

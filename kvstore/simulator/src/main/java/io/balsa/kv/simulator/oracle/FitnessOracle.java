@@ -108,7 +108,8 @@ public final class FitnessOracle implements Workload {
       case FULL_DISK -> victim.disk().fillCopyOnWrite(TROUBLE_NANOS);
       case HUNG_DISK -> {
         victim.disk().stall(TROUBLE_NANOS);
-        // A stalled disk lets each lane finish one task, which suffices to store a small snapshot.
+        // Stall the read lane too. A stalled disk still lets each lane finish one task, which
+        // suffices to store a small snapshot.
         victim.process().orElseThrow().runtime().stall("balsa-read", TROUBLE_NANOS);
       }
       case HUNG_STATE_MACHINE -> stallApply(victim, TROUBLE_NANOS);

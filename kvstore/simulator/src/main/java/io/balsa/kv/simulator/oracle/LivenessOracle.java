@@ -122,7 +122,7 @@ public final class LivenessOracle implements Workload, MemberListener {
       client.call(next.getKey(), next.getValue(), Duration.ofHours(1), this::onReply);
     }
 
-    /** A refusal by a standby is a service too. */
+    /** Counts the reply, and schedules the next call. A standby's refusal of a write counts as served. */
     private void onReply(Reply<Message> reply) {
       last = reply.status();
       boolean isServed = reply.isOk() || reply.is(KvError.STANDBY);

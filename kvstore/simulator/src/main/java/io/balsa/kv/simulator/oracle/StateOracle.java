@@ -38,7 +38,7 @@ public final class StateOracle implements Workload, MemberListener {
     process.engine().ifPresent(engine -> compare(process.member(), engine));
   }
 
-  /** The row contains a hash of all writes so far. */
+  /** Checks that all members have the same applied-state row at the same index. That row contains a hash of all writes so far. */
   private void compare(SimMember member, Engine engine) {
     PublishedState published = engine.context().state().retain();
     published.snapshot().close();
@@ -53,7 +53,7 @@ public final class StateOracle implements Workload, MemberListener {
         first);
   }
 
-  /** A snapshot carries that hash with it, so the rows themselves are compared too. */
+  /** Compares the members' actual data at the end. The hash of all writes isn't enough, because a snapshot carries it along. */
   @Override
   public void check() {
     SimCluster cluster = run.cluster();

@@ -73,7 +73,10 @@ final class PeerLink {
   private Failure lastFailure = Failure.NONE;
   private int silentTicks;
 
-  /** Selects one of several URLs. Every other failure may be that of the claimed endpoint. */
+  /**
+   * The number of failed attempts. The link tries the next URL after every two, because every second attempt may use the endpoint
+   * that the peer has announced.
+   */
   private int failures;
 
   PeerLink(PeerTransport owner, NodeId peer, String endpoint) {
@@ -288,7 +291,7 @@ final class PeerLink {
     }
   }
 
-  /** Stands for the pings: replaces a connection on which the peer can't answer. */
+  /** Simulates the TCP transport's pings: replaces a connection on which the peer can't answer. */
   void checkLiveness() {
     if (state == State.READY && socket != null) {
       SimProcess server = socket.server().process;

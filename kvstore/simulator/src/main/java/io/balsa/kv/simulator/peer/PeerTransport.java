@@ -240,7 +240,7 @@ final class PeerTransport implements Transport, PeerPort.Connections {
   public PeerObservation observe(NodeId member) {
     SimConnection from = admitted.get(member);
     SimProcess caller = callers.get(member);
-    // Stands for the pings, whose absence closes an inbound connection.
+    // Simulates the pings of the TCP transport, which closes an inbound connection when they stop.
     boolean isHeard =
         from != null
             && from.isOpen()

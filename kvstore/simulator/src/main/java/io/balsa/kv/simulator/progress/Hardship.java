@@ -33,10 +33,11 @@ interface Hardship {
         continue;
       }
       if (random.nextBoolean()) {
-        // After a longer sudden delay, any Raft may elect another leader.
+        // Stay below half an election timeout. After a longer sudden delay, any Raft may elect
+        // another leader.
         long delay = random.nextLong(election / 8, election / 2);
-        // All members' messages are late. Otherwise, the leader would be the far one, and rightly
-        // hand over.
+        // Delay the messages from all members. Otherwise, the leader would look distant, and would
+        // rightly transfer its leadership.
         for (SimMember sender : run.cluster().running()) {
           run.machines().network().delay(new Link(sender.name(), follower.name()), delay, nanos);
         }

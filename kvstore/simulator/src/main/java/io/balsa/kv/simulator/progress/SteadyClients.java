@@ -50,7 +50,7 @@ final class SteadyClients {
   private final SimClient client;
   private final KeepAlive keepAlive;
 
-  /** The longest time for a write: it waits for a flush or a queue, and then has its own. */
+  /** The longest permitted time between two successes. A write may wait for an earlier flush or queue, and then for its own. */
   private final long gapNanosMax;
 
   /** The time of the latest success of each kind. */

@@ -37,7 +37,7 @@ final class AlarmOracle implements MemberListener, CallOracle {
   private final StoreRun run;
   private final CommandLog log = new CommandLog(this::onCommand);
 
-  /** The alarms from each index on: the member's id, and who has raised its alarm. */
+  /** The alarms from each index on: the member's id, and the origin of its alarm. */
   private final NavigableMap<Long, Map<Long, Alarm.RaisedBy>> alarms =
       new TreeMap<>(Map.of(0L, Map.of()));
 

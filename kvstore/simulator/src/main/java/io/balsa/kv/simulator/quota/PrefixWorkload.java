@@ -35,7 +35,7 @@ public final class PrefixWorkload implements Workload {
   private static final String PREFIX = "quota/";
   private static final int QUOTA_BYTES = 1_000;
 
-  /** The visitors of the workload "auth" exceed the quota of "b/". */
+  /** The quotas that the workload sets. That of "b/" is so small that the clients of the workload "auth" exceed it. */
   private static final List<SetLimitRequest> QUOTAS =
       List.of(
           quota("b/", 30),
@@ -93,7 +93,7 @@ public final class PrefixWorkload implements Workload {
       return;
     }
     if (random.nextInt(8) == 0) {
-      // A quota that returns must count the keys that were written without it.
+      // Remove a quota and set it again. It must then count the keys that were written in between.
       SetLimitRequest other = QUOTAS.get(random.nextInt(QUOTAS.size()));
       changes.addAll(
           List.of(

@@ -53,7 +53,7 @@ public final class RateWorkload implements Workload, CallOracle {
   /** The limits of clients from each log index on. */
   private final NavigableMap<Long, Map<String, Long>> limits = new TreeMap<>(Map.of(0L, Map.of()));
 
-  /** Its credit is measured in the nanoseconds that it took to earn. */
+  /** The model of a token bucket. Its credit is measured in the nanoseconds that it took to earn. */
   private static final class Bucket {
     private long creditNanos = SECOND;
     private long filledNanos;
@@ -80,7 +80,7 @@ public final class RateWorkload implements Workload, CallOracle {
     changeLimit(run.cluster().clients().create("limiter").certificate(USER));
   }
 
-  /** The other workloads use root, so the limit of all other clients waits until root is exempt. */
+  /** Keeps changing rate limits at random. Sets the default limit "*" only after exempting root, which the other workloads use. */
   private void changeLimit(SimClient client) {
     if (run.isStopping()) {
       return;

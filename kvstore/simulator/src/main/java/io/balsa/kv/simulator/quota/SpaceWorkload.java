@@ -156,7 +156,8 @@ public final class SpaceWorkload implements Workload {
 
   @Override
   public void check() {
-    // Until a member has measured its disk again, it may admit a backlog of only a few puts.
+    // Wait until the members have measured their disks again. Before that, they may admit a backlog
+    // of only a few puts.
     run.sleep(300 * MILLI);
     recover();
     long written = 0;
@@ -188,7 +189,10 @@ public final class SpaceWorkload implements Workload {
     }
   }
 
-  /** The member may have yet to remove the history, or to learn that the disks have room. */
+  /**
+   * Retries a put until it succeeds. The member may still have to remove the compacted history, or to learn that the disks have
+   * room.
+   */
   private void awaitPut() {
     PutRequest put = put();
     for (int refusals = 1; !run.served(client, Rpc.PUT, put, KvError.NO_SPACE).isOk(); refusals++) {

@@ -68,7 +68,10 @@ public final class MemberLedger {
     return Optional.ofNullable(statuses.get(node));
   }
 
-  /** Records that a member may need a majority of the others to return, unless they might be too few. */
+  /**
+   * Marks a member as impaired: it may need a majority of the others to recover. Refuses, and returns false, if too few intact
+   * voters would remain.
+   */
   public boolean tryImpair(NodeId node) {
     if (!committed.contains(node) || committed.isJoint() || !impaired.add(node)) {
       return false;
@@ -87,7 +90,7 @@ public final class MemberLedger {
     impaired.remove(node);
   }
 
-  /** Records a request for a removal, unless an impaired member depends on this one. */
+  /** Records that a member's removal is requested. Refuses, and returns false, if an impaired member needs its vote to recover. */
   public boolean tryRequestRemoval(NodeId node) {
     leaving.add(node);
     if (isImpaired(node)
@@ -107,7 +110,10 @@ public final class MemberLedger {
     return leaving.contains(node);
   }
 
-  /** Assumes the worst: all intact members that may leave do so, and all impaired learners are promoted. */
+  /**
+   * Returns whether the intact voters are a majority in the worst case: all requested removals of intact members succeed, and all
+   * impaired learners are promoted.
+   */
   private boolean hasIntactMajority() {
     int lead = 0;
     for (NodeId node : committed.members()) {
@@ -140,7 +146,7 @@ public final class MemberLedger {
         > voters.size();
   }
 
-  /** A node without a durable entry may be blank after its next crash. */
+  /** Returns whether a node's vote can be relied on. That needs a durable entry, or the node may be blank after its next crash. */
   private boolean canVote(NodeId node) {
     return !isImpaired(node)
         && status(node)

@@ -42,7 +42,7 @@ public final class SimCluster {
   private final Map<SimMember, Supervisor> supervisors = new LinkedHashMap<>();
   private final Map<SimMember, NodeId> ids = new HashMap<>();
 
-  /** A stopping member closes its node after its engine. */
+  /** The open Raft nodes. Tracked apart from the engines, because a stopping member closes its node after its engine. */
   private final List<RaftNode<?>> nodes = new ArrayList<>();
 
   private final List<MemberListener> listeners = new ArrayList<>();

@@ -61,10 +61,12 @@ public final class StoreRun {
     workloads.forEach(workload -> cluster.addFlags(workload.flags()));
     workloads.forEach(Workload::start);
     cluster.start();
-    // Many short runs find more than a few long ones, but some rules only apply after seconds.
+    // Vary the length of the fault phase. Many short runs find more bugs than a few long ones, but
+    // some rules only apply after seconds.
     world.sleep(scope.faults().toNanos() >> world.random("duration").nextInt(1, 4));
     cluster.clients().heal();
-    // Healthy TCP keeps the order. A leader takes an overtaken proposal for a duplicate.
+    // Deliver in order from now on, like healthy TCP. A leader would treat an overtaken proposal as
+    // a duplicate.
     machines.network().stopReordering();
     recoverIn(Phase.MAJORITY);
     recoverIn(Phase.HEALED);
@@ -81,7 +83,8 @@ public final class StoreRun {
     awaitAll(Workload::unrecovered);
     hasRecovered = true;
     world.sleep(electionNanos());
-    // A member that has just returned may still have executed an old request to change the members.
+    // Wait again, because a member that has just returned may have executed an old request to
+    // change the membership.
     awaitAll(Workload::unrecovered);
   }
 

@@ -41,7 +41,10 @@ final class Source {
   private final SplittableRandom random;
   private boolean isBlocked;
 
-  /** Higher than the standby's indexes, because the ledger tells incarnations apart by the index of their grant. */
+  /**
+   * The last applied index. It starts above the standby's indexes, because the lease ledger tells two grants of one id apart by
+   * their index.
+   */
   private long index = 1_000_000;
 
   Source(World world) {

@@ -129,8 +129,8 @@ final class StandbyOracle implements CallOracle, MemberListener, History.Listene
         PROMOTION,
         "roles of the source are missing");
     for (LeaseRecord lease : source.leases()) {
-      // A followed revocation names only the id, so an old one can end a newer lease without keys
-      // (decision 38).
+      // A lease without keys may be missing if its id was revoked before. A copied revocation names
+      // only the id, so an old one can end a newer lease (decision 38).
       boolean mayBeRevoked = revokedIds.contains(lease.id()) && !source.hasKeys(lease.id());
       run.check(
           mayBeRevoked || leases.ledger().ttlSeconds(lease.id()) > 0,

@@ -56,8 +56,8 @@ public final class StandbyWorkload implements Workload {
     byte[] snapshot = source.snapshot();
     for (SimMember member : cluster.founders()) {
       run.await(member.restore(snapshot, true, cluster.founders()));
-      // A founder's flags don't yield the id of a restored cluster, should the member lose its
-      // disk.
+      // Use the flags for joining, in case the member loses its disk. The flags of an initial
+      // member don't yield the id of a restored cluster.
       cluster.supervise(member, () -> cluster.joinFlags(member));
     }
 

@@ -70,7 +70,8 @@ public final class UpgradeWorkload implements Workload {
                             && stateVersion(engine) < NextBuild.VERSION),
         PROPERTY,
         "a member has the new version, although nothing was finalized");
-    // A cluster that is founded by members of the next build has nothing to go back to.
+    // Begin the upgrade only after the bootstrap. A cluster that the next build has bootstrapped
+    // has no older version to return to.
     hasBegun |= engines().stream().anyMatch(engine -> groupVersion(engine) > 0);
     if (run.phase() != Phase.FAULTS || !hasBegun || isWaiting || isFinalized || running.isEmpty()) {
       return;
@@ -130,7 +131,7 @@ public final class UpgradeWorkload implements Workload {
     } else if (reply.status().code() == KvError.Code.FAILED_PRECONDITION) {
       run.reach("finalization refused");
     } else if (!reply.isOk()) {
-      // The request may still arrive, so the operator finishes the upgrade.
+      // The finalization may still take effect, so the operator must not roll back any more.
       giveUpRollback();
     }
   }

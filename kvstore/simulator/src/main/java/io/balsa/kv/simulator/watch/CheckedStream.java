@@ -18,7 +18,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
-/** What a member owes to one watch stream. A wrong response causes an {@link AssertionError}. */
+/**
+ * Checks the responses of one watch stream, and tracks those that are still due. A wrong response causes an {@link
+ * AssertionError}.
+ */
 final class CheckedStream {
 
   /** The watch id of rejections, and of progress responses for the whole stream. */
@@ -63,7 +66,10 @@ final class CheckedStream {
     excuseProgress();
   }
 
-  /** A stream gets no progress response without a watch, or with one that starts after the next revision. */
+  /**
+   * Stops expecting a progress response if the stream has no watch, or one that starts after the next revision. Such a stream
+   * gets none.
+   */
   private void excuseProgress() {
     if (watchers.isEmpty()
         || startRevisions.values().stream().anyMatch(start -> start > progressOwed + 1)

@@ -27,7 +27,8 @@ final class WatchClient implements Receiver<WatchResponse> {
   private final World world;
   private final SimClient client;
 
-  // The start revision of each request is the revision at which it would resume.
+  // The watches that are being created. The start revision of each request is the one at which the
+  // watch would resume.
   private final Deque<WatchCreateRequest.Builder> creating = new ArrayDeque<>();
   private final Map<Long, WatchCreateRequest.Builder> active = new TreeMap<>();
 

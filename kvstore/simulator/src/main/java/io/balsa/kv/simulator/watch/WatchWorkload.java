@@ -45,7 +45,7 @@ public final class WatchWorkload implements Workload, MemberListener, CallOracle
       clients.add(
           new WatchClient(run.world(), random.nextBoolean() ? client : client.requireLeader()));
     }
-    // The races are between requests and writes.
+    // Act shortly after each revision, so that watch requests race with writes.
     run.cluster()
         .history()
         .addListener((revision, events) -> run.after(World.MICRO << random.nextInt(13), this::act));

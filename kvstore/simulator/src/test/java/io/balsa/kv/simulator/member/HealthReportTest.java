@@ -14,7 +14,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The collection of views over a faulty network. */
+/** Tests how the health report collects the members' views over a faulty network. */
 @Tag("slow")
 final class HealthReportTest {
   private static final long MINUTE = 60 * World.SECOND;

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Members at new URLs, in the cases that {@code Relocations} doesn't draw. */
+/** Tests members that move to new URLs, in the cases that the random runs of {@code Relocations} don't cover. */
 @Tag("slow")
 final class MovedMemberTest {
   private static final long MINUTE = 60 * World.SECOND;
@@ -75,7 +75,7 @@ final class MovedMemberTest {
     assertListedAtItsMachine(b);
   }
 
-  /** The first to move knows only the other's former URL, and the second knows the first only by a name that its log lacks. */
+  /** Both a and b move. The flags of b have only a's former URL, and those of a list b under a new name that a's log lacks. */
   @Test
   void memberFindsAPeerThatHasMovedUnderANewName() {
     bootstrap(a, b, c);
@@ -114,7 +114,7 @@ final class MovedMemberTest {
     assertListedAtItsMachine(target);
   }
 
-  /** A directory that was just converted or restored has only its identity. */
+  /** A directory that was just converted or restored hasn't recorded its URLs yet. Only the members in its identity reveal a copy. */
   @Test
   void copyWithoutALocationIsRecognizedByItsMembers() {
     bootstrap(a, b, c);

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Members as the pods of a StatefulSet, in virtual time. {@code -Dpods.seeds=N} runs more random lives. */
+/** Members as the pods of a StatefulSet, in virtual time. {@code -Dpods.seeds=N} runs more random scenarios. */
 @Tag("slow")
 final class StatefulSetTest {
   private static final long MINUTE = 60 * World.SECOND;

@@ -21,7 +21,7 @@ import javax.net.ssl.TrustManager;
 
 /** A certificate authority for clients and servers on this machine, which writes PEM files. Thread-safe. */
 public final class CertificateAuthority {
-  /** Longer than the error of any member's clock in the chaos tests. */
+  /** How long before and after now certificates are valid. Longer than the error of any member's clock in the chaos tests. */
   private static final Duration VALIDITY = Duration.ofDays(20 * 365);
 
   private final Path dir;

@@ -47,7 +47,7 @@ public final class ClusterMember {
 
   private static final Duration HEALTH_TIMEOUT = Duration.ofSeconds(2);
 
-  /** A member that is starting responds slowly while the machine is busy. */
+  /** The timeout of health checks during the start, when a member on a busy machine responds slowly. */
   private static final Duration FIRST_HEALTH_TIMEOUT = Duration.ofSeconds(15);
 
   private final Cluster cluster;

@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 
 /** A program that has been started, and the check whether it is ready. */
 public record Startup(String name, Path log, ProcessRef process, BooleanSupplier isReady) {
-  /** A time without progress that is long enough for a very busy machine. */
+  /** How long to wait while no program makes progress. Long enough for a very busy machine. */
   public static final Duration PATIENCE = Duration.ofMinutes(2);
 
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
