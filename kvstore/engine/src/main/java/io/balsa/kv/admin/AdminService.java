@@ -51,7 +51,10 @@ final class AdminService {
   private final PeerCalls peers;
   private final StatusCollector collector;
 
-  /** Bounds the calls without a user that wait for a collection, including the cancelled ones. */
+  /**
+   * Limits the unauthenticated calls that wait for the status of all members. A cancelled call counts until that status has
+   * arrived.
+   */
   private final Semaphore publicCalls = new Semaphore(1_000);
 
   AdminService(MemberContext context, PeerCalls peers, StatusCollector collector) {
@@ -83,7 +86,10 @@ final class AdminService {
                     .build());
   }
 
-  /** A view from a member with newer users and roles may postdate the caller's loss of the root role (decision 35). */
+  /**
+   * Returns whether the caller may see the unredacted status. That needs the root role, and no member may have reported newer
+   * users and roles than {@code auth}: such a report could date from after the caller's loss of the role (decision 35).
+   */
   static boolean maySeeAll(@Nullable Caller caller, AuthState auth, ClusterStatusResponse views) {
     try {
       Permissions.of(auth, caller).requireRoot();

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Serves the parts of a bug report, and fetches those of other members. Thread-safe; never blocks. */
 public final class Diagnostics implements Feature {
-  /** With three bytes for each, a part still fits into a response between members. */
+  /** The maximum length of a part. Even with three bytes per character, it then fits into a response between members. */
   private static final int CHARS_MAX = 320 << 10;
 
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -28,7 +28,10 @@ public final class Diagnostics implements Feature {
   private final PeerCalls peers;
   private final DiagnosticLane lane;
 
-  /** Metrics can wait for a hung disk, which is when the thread dump matters most. */
+  /**
+   * A separate lane for the metrics. Reading them can block on a hung disk, and must not delay the thread dump, which matters
+   * most at that time.
+   */
   private final DiagnosticLane metricsLane;
 
   private volatile Source source =

@@ -71,7 +71,10 @@ final class KeyFolders {
     return view.page(range, keysMax, BYTES_MAX);
   }
 
-  /** Prevents a page from starting before the range, for which the caller may have no permission. */
+  /**
+   * Returns the higher of two keys. It keeps a page from starting before the requested range, where the caller may have no
+   * permission.
+   */
   private static ByteString later(ByteString a, ByteString b) {
     return ByteString.unsignedLexicographicalComparator().compare(a, b) > 0 ? a : b;
   }

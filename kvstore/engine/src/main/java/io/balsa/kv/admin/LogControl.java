@@ -1,6 +1,6 @@
 package io.balsa.kv.admin;
 
-/** The level of the process's log, which only the program that has configured the log may offer. Thread-safe. */
+/** Changes the log level of the process. Only the program that has configured the logging may provide an instance. Thread-safe. */
 public interface LogControl {
   /** Returns the level of {@code --log-level}. */
   String configuredLevel();

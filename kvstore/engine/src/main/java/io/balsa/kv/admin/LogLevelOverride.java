@@ -17,7 +17,7 @@ final class LogLevelOverride {
   private static final Logger LOG = LoggerFactory.getLogger(LogLevelOverride.class);
   private static final String RESET = "reset";
 
-  /** Without trace, whose lines contain values. */
+  /** The levels that an operator may set. The level trace is excluded, because its lines contain stored values. */
   private static final List<String> LEVELS = List.of("debug", "info", "warn", "error");
 
   private final LogControl log;
@@ -78,7 +78,10 @@ final class LogLevelOverride {
     log.setLevel(level);
   }
 
-  /** A timer may already be running when it is cancelled. */
+  /**
+   * Ends the override, unless another one has replaced it. The check is needed because a timer may already be running when it is
+   * cancelled.
+   */
   private synchronized void expire(long endNanos) {
     if (active != null && active.endNanos == endNanos) {
       reset();

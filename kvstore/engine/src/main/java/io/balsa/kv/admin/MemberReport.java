@@ -62,7 +62,7 @@ final class MemberReport {
         .build();
   }
 
-  /** Returns all other details. Never waits for the disk. */
+  /** Returns all details except those of {@link #storedDetails}. Never waits for the disk. */
   MemberDetails details() {
     NodeStatus node = member.replica().status();
     KvStateMachine state = member.state();
@@ -103,11 +103,15 @@ final class MemberReport {
     member.fitness().symptom().ifPresent(details::setProblem);
     node.leader().ifPresent(leader -> details.setLeader(MemberId.of(leader).value()));
     node.stall().ifPresent(stall -> details.setStalledMs(stall.duration().toMillis()));
-    // Last, so that it is at least as new as everything that it protects.
+    // Read the auth version last, so that it is at least as new as the details whose visibility it
+    // decides.
     return details.setAuthVersion(versionOf(state.auth())).build();
   }
 
-  /** As in etcd, enabling authentication is the only change that keeps the revision. */
+  /**
+   * Returns a number that rises with each change of the auth state. The auth revision alone doesn't: as in etcd, it stays the
+   * same when authentication is enabled.
+   */
   static long versionOf(AuthState auth) {
     return 2 * auth.revision() + (auth.enabled() ? 1 : 0);
   }

@@ -24,7 +24,10 @@ final class PeerProbes {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final Duration WINDOW = Duration.ofSeconds(10);
 
-  /** The first responses also wait for a handshake, or for a process that has just started or resumed. */
+  /**
+   * The number of samples that a measurement needs. The first responses are slow, because they also wait for a handshake, or for
+   * a process that has just started or resumed.
+   */
   private static final int SAMPLES_MIN = 3;
 
   private record Sample(MemberId peer, long nanos, Duration roundTrip, long offsetMillis) {}
@@ -73,8 +76,8 @@ final class PeerProbes {
   }
 
   private synchronized void onResponse(MemberId peer, long startNanos, long peerMillis) {
-    // The peer has read its clock at some point of the round trip, so a delay never looks like
-    // skew.
+    // The peer read its clock at some point of the round trip, which gives a range for the offset.
+    // Record the value closest to zero, so that a delay never looks like clock skew.
     long least = peerMillis - runtime.currentTimeMillis();
     long now = runtime.nanoTime();
     Duration roundTrip = Duration.ofNanos(now - startNanos);
@@ -84,7 +87,7 @@ final class PeerProbes {
     roundTrips.accept(peer, roundTrip);
   }
 
-  /** Sets what the recent probes from and to the peer have shown. */
+  /** Adds the results of the recent probes from and to the peer to its observation. */
   synchronized void report(MemberId peer, PeerObservation.Builder link) {
     expire();
     Received latest = received.get(peer);

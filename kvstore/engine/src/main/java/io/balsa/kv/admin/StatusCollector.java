@@ -41,7 +41,7 @@ final class StatusCollector {
     this.lane = context.runtime().lane("kv-health");
   }
 
-  /** Returns the views without a header and a health report. Cancelling the future doesn't affect other callers. */
+  /** Returns the status of all members, without a header and a health report. Cancelling the future doesn't affect other callers. */
   synchronized CompletableFuture<ClusterStatusResponse> status() {
     long now = context.runtime().nanoTime();
     if (latest == null || (latest.isDone() && now - startNanos > REUSE_NANOS)) {
@@ -106,7 +106,7 @@ final class StatusCollector {
         .build();
   }
 
-  /** Returns the alarms of the most advanced view, because the asked member may lag. */
+  /** Returns the alarms of the member with the highest applied index, because the member that serves the call may lag. */
   static List<AlarmMember> alarmsOf(List<MemberDetails> views) {
     return views.stream()
         .max(Comparator.comparingLong(MemberDetails::getAppliedIndex))
@@ -114,7 +114,10 @@ final class StatusCollector {
         .orElse(List.of());
   }
 
-  /** Returns the leader of the latest term that a view knows, unless its own view says that it has stepped down; else 0. */
+  /**
+   * Returns the id of the leader that is reported for the highest term. Returns 0 if no member reports a leader, or if that
+   * leader itself reports that it has stepped down.
+   */
   static long leaderOf(List<MemberDetails> views) {
     return views.stream()
         .filter(view -> view.getLeader() != 0)
@@ -131,7 +134,10 @@ final class StatusCollector {
         .orElse(0L);
   }
 
-  /** Returns empty if neither the member nor the leader knows. A new leader starts with a match index of 0. */
+  /**
+   * Returns how many committed entries a member lacks, by its own applied index or else by the leader's match index. Empty if the
+   * member hasn't answered and its match index is 0, as it is on a new leader.
+   */
   static OptionalLong entriesBehind(MemberStatusOrBuilder member, MemberDetails leader) {
     long reached =
         member.hasDetails()

@@ -71,7 +71,10 @@ final class Upgrades {
                     .build());
   }
 
-  /** A member that doesn't answer may be on its way back to the old release. */
+  /**
+   * Refuses the finalization unless the member reports that it supports the version. A member that doesn't answer may be in the
+   * middle of a downgrade.
+   */
   private static void requireVersion(MemberStatus member, int version) {
     String name =
         member.getMember().getName() + " (" + Long.toHexString(member.getMember().getID()) + ")";
@@ -98,7 +101,10 @@ final class Upgrades {
     return new CallException(Code.FAILED_PRECONDITION, "balsa: nothing was finalized: " + reason);
   }
 
-  /** The error of the second step. Its own, such as "too many requests", could suggest that nothing has happened. */
+  /**
+   * Returns the error for a failure to raise the state's version after Raft has raised the group's. The original error, such as
+   * "too many requests", could suggest that nothing has happened.
+   */
   private static CallException unconfirmed(int version, Throwable cause) {
     log.info(
         "the switch to the formats of store version {} isn't confirmed: {}",
@@ -110,7 +116,10 @@ final class Upgrades {
             .formatted(version));
   }
 
-  /** Takes the second step in a new cluster, and if the member that took the first one has failed. Called regularly. */
+  /**
+   * On the leader, raises the state's version if it is below the group's. That is the case in a new cluster, and if a member has
+   * failed between the two steps of a finalization. Called regularly.
+   */
   void catchUp() {
     NodeStatus status = context.node().status();
     int version = StoreVersion.of(status.committedMembership());

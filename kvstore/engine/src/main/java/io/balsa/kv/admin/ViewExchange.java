@@ -14,12 +14,21 @@ import io.balsa.raft.spi.RaftRuntime.Lane;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
-/** Fetches the view of any member within {@link #TIMEOUT}, and serves this member's. Thread-safe; never blocks. */
+/**
+ * Fetches any member's view of the cluster (its {@link MemberDetails}) within {@link #TIMEOUT}, and serves this member's view.
+ * Thread-safe; never blocks.
+ */
 final class ViewExchange {
-  /** Long enough for a member that is starved of CPU time, and shorter than the usual timeouts of clients and scrapes. */
+  /**
+   * The deadline for fetching a member's details. It is long enough for a member that is starved of CPU time, and shorter than
+   * the usual timeouts of clients and scrapes.
+   */
   static final Duration TIMEOUT = Duration.ofSeconds(3);
 
-  /** The wait for a direct answer before other members are asked too, and the wait for the disk. */
+  /**
+   * How long to wait for a member's direct answer before also asking it through the other members. Also limits the wait for this
+   * member's disk.
+   */
   private static final Duration PATIENCE = Duration.ofSeconds(1);
 
   private static final Duration RELAY_TIMEOUT = TIMEOUT.minus(PATIENCE);
@@ -30,7 +39,7 @@ final class ViewExchange {
   private final DiagnosticLane fromMemory;
   private final DiagnosticLane fromDisk;
 
-  /** Not shared, so that no task that waits for a hung disk delays a deadline. */
+  /** Runs the timers of the deadlines. It has no other tasks, so that a task that waits for a hung disk can't delay a deadline. */
   private final Lane deadlines;
 
   ViewExchange(MemberContext context, PeerCalls peers, MemberReport report) {
@@ -49,7 +58,10 @@ final class ViewExchange {
         (target, caller) -> direct(new MemberId(target.getValue()), RELAY_TIMEOUT));
   }
 
-  /** If no route works, the future fails with the error of the direct one. */
+  /**
+   * Fetches a member's details, directly or else through the other members. If no route works, the future fails with the error of
+   * the direct one.
+   */
   CompletableFuture<MemberDetails> viewOf(MemberId member) {
     if (member.equals(context.self())) {
       return within(TIMEOUT, own());
@@ -91,7 +103,7 @@ final class ViewExchange {
         member.toNodeId(), PeerMethod.DETAILS, Empty.getDefaultInstance(), null, timeout);
   }
 
-  /** A member whose disk hangs answers without the part that it would have to read. */
+  /** Returns this member's details. If its disk hangs, they lack the part that has to be read from the disk. */
   private CompletableFuture<MemberDetails> own() {
     return within(PATIENCE, fromDisk.run(report::storedDetails))
         .exceptionally(failure -> MemberDetails.getDefaultInstance())

@@ -127,7 +127,8 @@ final class AuthService {
       throw KvError.AUTH_NOT_ENABLED.exception();
     }
     User user = auth.user(request.getName()).orElse(null);
-    // A waiting hash outlives a cancelled call, so it must not refer to the request.
+    // Copy what is needed later. A queued password check outlives a cancelled call, so it must not
+    // keep the request in memory.
     ByteString name = user == null ? ByteString.EMPTY : user.getName();
     long revision = auth.revision();
     if (user != null && user.getOptions().getNoPassword()) {
@@ -187,14 +188,17 @@ final class AuthService {
         .thenCompose(this::propose);
   }
 
-  /** A user's name is part of each login, token and command. */
+  /** Rejects an overlong user name, because the name is part of each login, token and command. */
   private static void requireShort(String user) {
     if (user.length() > USER_LENGTH_MAX) {
       throw KvError.REQUEST_TOO_LARGE.exception();
     }
   }
 
-  /** As in etcd, a client may send a bcrypt hash in Base64 instead of a new password. No password matches an empty hash. */
+  /**
+   * Decodes the bcrypt hash that a client may send in Base64 instead of a new password, as in etcd. No password matches an empty
+   * hash.
+   */
   private static String decodeHash(String base64) {
     try {
       return new String(Base64.getDecoder().decode(base64), StandardCharsets.US_ASCII);

@@ -131,7 +131,10 @@ final class SimpleTokens implements Tokens {
     }
   }
 
-  /** Leaves at least a quarter of the memory free, so that sweeps are rare. */
+  /**
+   * Removes the expired tokens, and then the least recently used ones until a quarter of the memory is free, so that sweeps are
+   * rare.
+   */
   private void sweep(long now) {
     record Use(ByteString digest, long idleNanos, long bytes) {}
     List<Use> uses = new ArrayList<>();

@@ -35,7 +35,10 @@ final class UserLimit {
         bytes, bytesMax.getAsLong() - state.get().heapBytes() - bytes, proposal);
   }
 
-  /** At the limit, an operator can still remove things, change passwords, and enable authentication. */
+  /**
+   * Returns whether the limit applies to a command. It doesn't to removals, ordinary password changes, and the setup of root, so
+   * that an operator can still clean up and enable authentication.
+   */
   private static boolean isLimited(KvCommand command) {
     return switch (command.getBodyCase()) {
       case USER_ADD -> !command.getUserAdd().getName().equals(AuthState.ROOT);

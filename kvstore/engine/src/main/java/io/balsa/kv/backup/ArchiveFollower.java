@@ -98,8 +98,9 @@ public final class ArchiveFollower {
       events.send();
       throw e;
     }
-    // An abandoned archive looks like an idle one, so only a new entry or proof shows that its
-    // cluster is running. The proof that the first poll finds may be old.
+    // Record when the standby was last caught up. An abandoned archive looks like an idle one, so
+    // only a new entry or a new proof (the leader's periodic record that the archive is complete)
+    // shows that the source is running. The proof that the first poll finds may be old.
     if (lastProofMillis < 0) {
       position.setCaughtUpMillis(
           Math.min(nowMillis, Math.max(proven, position.getCompleteMillis())));
@@ -119,7 +120,10 @@ public final class ArchiveFollower {
     }
   }
 
-  /** Adds the effects of an entry. One command shows all of them, even if earlier ones have to stage its events. */
+  /**
+   * Adds the effects of an entry to the next command. They all become visible with that command, even if earlier commands have to
+   * stage some of the events.
+   */
   private void add(Entry entry, long revisionBefore) {
     source.events().forEach(revisionBefore + 1, replay.revision(), EventFilter.ALL, events::add);
     Optional<FollowedAuth> newAuth =

@@ -22,7 +22,10 @@ import org.jspecify.annotations.Nullable;
  * the thread is interrupted.
  */
 public final class ArchiveReplay {
-  /** Bounds the memory of small responses, which no other limit counts. */
+  /**
+   * The maximum number of entries that are applied together. It bounds the memory of their small responses, which no other limit
+   * counts.
+   */
   private static final int BATCH_ENTRIES = 1024;
 
   private final TimelineReader timeline;
@@ -72,8 +75,8 @@ public final class ArchiveReplay {
   }
 
   /**
-   * Replaces the state with that of a moment. Fails if the timeline doesn't reach the moment, or can't place its time. The
-   * state has a higher revision if one command has created several.
+   * Replaces the state with that of a moment. Fails if the timeline doesn't reach the moment, or can't map its time to an entry.
+   * The state can be past a requested revision if one command has created several revisions.
    */
   public void restore(Moment moment) throws IOException {
     if (moment.isTime()) {

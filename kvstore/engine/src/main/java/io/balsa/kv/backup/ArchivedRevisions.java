@@ -53,7 +53,10 @@ public final class ArchivedRevisions {
             point.index());
   }
 
-  /** Returns the last entry through a time. Refuses a time that wrong clocks obscure, or whose changes may be missing. */
+  /**
+   * Returns the index of the last entry at or before a time. Fails if a member's wrong clock makes the answer ambiguous, or if
+   * the archive may lack changes before that time.
+   */
   static long indexAt(TimelineReader timeline, long timeMillis) throws IOException {
     LogTimes.Span span = timeline.locate(timeMillis);
     Instant time = Instant.ofEpochMilli(timeMillis);
@@ -103,7 +106,10 @@ public final class ArchivedRevisions {
     return found;
   }
 
-  /** Like {@link #timelineAt}, but a reused revision has its latest meaning, as it has for the clients of the present owner. */
+  /**
+   * Like {@link #timelineAt}, but if several timelines have used a revision, chooses the latest one. The clients of the archive's
+   * present owner know the revision from that timeline.
+   */
   public static TimelineReader latestTimelineAt(Archive archive, Moment moment) throws IOException {
     TimelineReader found =
         moment.isTime() ? archive.readAt(moment.timeMillis()) : archive.readLatest();
@@ -133,7 +139,7 @@ public final class ArchivedRevisions {
     return firstOf(timeline, snapshots);
   }
 
-  /** Says where the later changes are, if the timeline's cluster has claimed another location. */
+  /** Returns a message that says where the later changes are, if the timeline's cluster has moved its archive to another location. */
   public static Optional<String> describeMove(TimelineReader timeline) throws IOException {
     return timeline
         .movedTo()
@@ -143,7 +149,7 @@ public final class ArchivedRevisions {
                     + url);
   }
 
-  /** Returns the timeline, unless its cluster has claimed another location, which then has the latest state. */
+  /** Returns the timeline. Fails if its cluster has moved its archive to another location, which then has the latest state. */
   public static TimelineReader requireUnmoved(TimelineReader timeline) throws IOException {
     Optional<String> move = describeMove(timeline);
     if (move.isPresent()) {
@@ -175,7 +181,10 @@ public final class ArchivedRevisions {
                         + ". See 'balsactl backup status' and 'verify'"));
   }
 
-  /** A snapshot with exactly the revision may contain later changes of leases and users, so it is the last resort. */
+  /**
+   * Returns the newest usable snapshot from which a replay reaches the revision. A snapshot with exactly that revision is the
+   * last resort, because it may contain later changes of leases and users.
+   */
   private static Optional<ArchivedObject> findSnapshot(TimelineReader timeline, long revision)
       throws IOException {
     List<TimelineReader.Interval> periods = timeline.intervals();
@@ -199,15 +208,17 @@ public final class ArchivedRevisions {
   }
 
   /**
-   * Returns the increase that takes a revision far beyond those of all timelines. That includes rehearsals, because a real
-   * successor can look like one. It is a multiple of the usual increase, so that it rarely changes while the archive grows.
+   * Returns the increase that takes a revision far beyond the revisions of all timelines. Timelines of test restores count too,
+   * because a real successor can look like a test. The result is a multiple of the usual increase, so that it rarely changes
+   * while the archive grows.
    */
   public static long bumpBeyond(Archive archive, long revision) throws IOException {
     long step = StateSource.USUAL_BUMP;
     long highest = revision;
     for (String id : archive.ownership().timelines()) {
 
-      // A timeline without a readable snapshot has also begun beyond its predecessors.
+      // If a timeline has no readable snapshot, estimate its revision: it has also begun beyond its
+      // predecessors.
       highest = Math.max(highest, lastSaved(archive.read(id)).orElse(highest + 2 * step));
     }
     return ((highest - revision + UNSAVED_MAX) / step + 1) * step;

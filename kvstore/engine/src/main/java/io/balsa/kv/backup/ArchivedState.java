@@ -37,8 +37,9 @@ public final class ArchivedState implements StateSource {
   }
 
   /**
-   * Lets the replay fail if an increase of the revision is positive, but may reuse archived revisions. That happens if the options of
-   * a restore were left in a script, which would also roll the restored cluster back.
+   * Sets the increase of the revision that the operator has chosen. The replay then fails if the increase is positive, but may
+   * reuse archived revisions. That happens if the options of an earlier restore were left in a script, which would also roll the
+   * restored cluster back.
    */
   public void requireSafe(long bump) {
     chosenBump = bump;

@@ -17,6 +17,6 @@ public record BackupConfig(
     Optional<Archive> archive,
     ArchiverConfig archiver,
     Function<String, Archive> locations) {
-  /** States that a cluster has stopped archiving on purpose. */
+  /** The value of the URL by which an operator states that the cluster has stopped archiving on purpose. */
   public static final String OFF = "off";
 }

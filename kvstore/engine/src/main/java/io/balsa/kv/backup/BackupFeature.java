@@ -94,7 +94,10 @@ public final class BackupFeature implements Feature {
     member.timers().execute(this::tick);
   }
 
-  /** Returns the row unless it is from an earlier history. */
+  /**
+   * Returns the row of this cluster's timeline; empty if the state's row is from an earlier history, such as the one before a
+   * restore.
+   */
   private Optional<TimelineRow> current() {
     return Optional.of(member.state().timeline())
         .filter(row -> TimelineTable.isCurrent(row, member.clusterId()));
@@ -143,7 +146,8 @@ public final class BackupFeature implements Feature {
       } else if (archiver != null) {
         proposal = begin(KvCommand.newBuilder(), newTimeline());
       } else if (TimelineTable.isOpen(member.state().timeline())) {
-        // Ends the former cluster's timeline, or this log's indexes would pass for its own.
+        // This cluster doesn't archive. End the timeline that it has inherited, or the indexes of
+        // this log would be mistaken for indexes of that timeline.
         TimelineStart.Builder end = TimelineStart.newBuilder().setClusterId(member.clusterId());
         proposal = member.router().propose(KvCommand.newBuilder().setTimelineStart(end));
       }
@@ -165,7 +169,7 @@ public final class BackupFeature implements Feature {
                 current().isEmpty() || status.timeline().equals(current().map(TimelineRow::getId)));
   }
 
-  /** Returns the archiver's error if a claim can end it. */
+  /** Returns the archiver's error, with advice, if {@code balsactl backup claim} can resolve it. */
   private Optional<String> refusal() {
     return archiverStatus()
         .filter(Archiver.Status::isRefused)
@@ -173,7 +177,10 @@ public final class BackupFeature implements Feature {
         .map(error -> error + CLAIM);
   }
 
-  /** Replicates what the leader has found out, so that all members can compare it with their settings. */
+  /**
+   * Proposes an update of the timeline's row with the status of the leader's archiver, so that all members can compare it with
+   * their settings.
+   */
   private void record(TimelineRow row) {
     Optional<Archiver.Status> now =
         archiverStatus().filter(status -> status.timeline().equals(Optional.of(row.getId())));
@@ -200,7 +207,7 @@ public final class BackupFeature implements Feature {
         .setIsNew(true);
   }
 
-  /** The step with which every new history enters the archive. */
+  /** Proposes the start of a new timeline. Every new history enters the archive through this method. */
   private CompletableFuture<?> begin(KvCommand.Builder command, TimelineStart.Builder start) {
     return member
         .router()
@@ -234,7 +241,10 @@ public final class BackupFeature implements Feature {
     }
   }
 
-  /** Waits for a read barrier, because another member may have acknowledged a promotion or a new timeline. */
+  /**
+   * Handles {@code balsactl backup claim}. First waits for a read barrier, because another member may have acknowledged a
+   * promotion or a new timeline.
+   */
   private CompletableFuture<ClaimBackupResponse> claim(ClaimBackupRequest request, Call call) {
     return member.router().commandBarrier().thenCompose(passed -> claimNow(request, call));
   }
@@ -257,7 +267,8 @@ public final class BackupFeature implements Feature {
             () -> {
               try {
                 Optional<Owner> found = consult(archive, request);
-                // The mark comes first, because the new timeline doesn't know the former location.
+                // Mark the former archive as moved before starting the new timeline, whose row no
+                // longer has the former location.
                 Optional<TimelineRow> row = current();
                 if (row.isPresent() && !call.isClosed()) {
                   formerArchive.mark(row.get(), archive).ifPresent(response::setFormerArchive);
@@ -291,7 +302,7 @@ public final class BackupFeature implements Feature {
             });
   }
 
-  /** @param isUncontested whether a restore would use it to its end. The leader notices the opposite only at its next proof */
+  /** @param isUncontested whether a restore would use this timeline to its end. The leader notices a competing writer only when it writes its next proof */
   private record Owner(String timeline, boolean isUncontested) {}
 
   private static boolean isUncontested(Archive archive) throws IOException {

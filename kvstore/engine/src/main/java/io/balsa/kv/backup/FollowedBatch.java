@@ -74,7 +74,7 @@ public final class FollowedBatch {
     bytes += moreBytes;
   }
 
-  /** Lets the next command show all events that were added. They must end with a complete revision. */
+  /** Marks all added events to become visible with the next command. They must end with a complete revision. */
   void commit() {
     open.forEach(command::addRevisions);
     open.clear();

@@ -9,9 +9,15 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Marks the archive that a cluster leaves, so that a restore from it doesn't pass for the latest state. Thread-safe. */
+/**
+ * Writes a mark into the archive that a cluster has moved away from, so that a restore from it isn't mistaken for the latest
+ * state. Thread-safe.
+ */
 final class FormerArchive implements AutoCloseable {
-  /** A cluster often moves because the former store is gone or hangs, which must not keep it from archiving. */
+  /**
+   * How long to wait for the former archive. A cluster often moves because that archive is gone or hangs, which must not keep it
+   * from archiving.
+   */
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
   private final RaftRuntime runtime;
@@ -48,7 +54,10 @@ final class FormerArchive implements AutoCloseable {
             .build());
   }
 
-  /** Two URLs can name one location. */
+  /**
+   * Returns whether the archive has snapshots of the row's timeline. Comparing URLs wouldn't suffice, because two URLs can name
+   * one location.
+   */
   private static boolean contains(Archive archive, TimelineRow row) throws IOException {
     return !archive.read(row.getId()).snapshots().isEmpty();
   }

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Tells what a new history lacks of the archive: that of a restore, of {@code --force-new-cluster}, or of a promotion. Stateless;
- * the methods block.
+ * Determines which archived changes a cluster lacks after a restore, {@code --force-new-cluster}, or the promotion of a standby.
+ * Stateless; the methods block.
  */
 public final class NewHistory {
   private static final String LATER = "the archive has later changes, ";
@@ -42,7 +42,8 @@ public final class NewHistory {
   public static Optional<String> loss(Archive archive, TimelineRow row, EntryId last)
       throws IOException {
     Ownership ownership = archive.ownership();
-    // A later leader has replaced the end of the survivor's log, however long that is.
+    // If the archive has a higher term, a later leader has replaced an unknown number of the
+    // survivor's last entries, so its index proves nothing.
     boolean isOutdated =
         row.getEndIndex() == 0
             && ownership.timelines().contains(row.getId())
@@ -92,7 +93,10 @@ public final class NewHistory {
     return Optional.empty();
   }
 
-  /** Returns empty only if a head shows that its cluster has been silent. */
+  /**
+   * Returns why a timeline's cluster may still be running. Empty only if the timeline's head shows that the cluster has archived
+   * nothing recently.
+   */
   private static Optional<String> signOfLife(Optional<TimelineHead> head, long nowMillis) {
     if (head.isEmpty()) {
       return Optional.of("may be running: its head is missing or damaged");

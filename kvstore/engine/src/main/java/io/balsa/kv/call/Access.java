@@ -94,7 +94,10 @@ record Access(
     this(kind, check, check);
   }
 
-  /** For a handler that may check a permission without a read barrier of its own. */
+  /**
+   * Returns a copy whose forecast is the given check. For a handler that may check a permission itself, without a read barrier of
+   * its own.
+   */
   private <Q> Access withForecast(Class<Q> type, BiConsumer<Permissions, Q> ofHandler) {
     return new Access(kind, check, (user, request) -> ofHandler.accept(user, type.cast(request)));
   }
@@ -122,7 +125,7 @@ record Access(
         (user, request) -> user.write(key.apply(type.cast(request)), ByteString.EMPTY));
   }
 
-  /** Listing alarms requires no permission. */
+  /** Requires the root role for changing alarms. Listing them requires no permission. */
   private static void alarm(Permissions user, AlarmRequest request) {
     if (request.getAction() != AlarmRequest.AlarmAction.GET) {
       user.requireRoot();

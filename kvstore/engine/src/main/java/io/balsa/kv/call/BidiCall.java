@@ -7,7 +7,7 @@ public interface BidiCall<Q, R> extends StreamCall<R> {
   /** The most requests of a stream that a handler works on at once. */
   int WINDOW = 128;
 
-  /** The heap size of such a request while it waits for the leader. */
+  /** The heap size of one request of a stream while it waits for the leader. */
   int REQUEST_BYTES = 768;
 
   /**

@@ -12,7 +12,7 @@ public interface Call {
   /** Returns the user who sent the latest request; null if the request needed no user, and no certificate names one. */
   @Nullable Caller caller();
 
-  /** Returns an empty command on behalf of the {@link #caller}, or else one that names the client's certificate. */
+  /** Returns an empty command that names the {@link #caller}. If there is no caller, it names the client's certificate instead. */
   default KvCommand.Builder command() {
     Caller caller = caller();
     return caller == null

@@ -26,7 +26,7 @@ public interface CallTransport {
   /** Returns the memory that the headers take. */
   long headerBytes();
 
-  /** The received bytes, the message and the command. */
+  /** The copies of a request that a cancelled call can keep in memory: the received bytes, the message and the command. */
   int RETAINED_COPIES = 3;
 
   /**

@@ -41,7 +41,7 @@ public final class CallUsage {
 
   /** Notes the only request of a call, before it is checked. */
   public void onSingleRequest(Message request, int bytes) {
-    // The key itself may keep a large request in memory.
+    // Copy the start of the key, because the key itself may keep a large request in memory.
     single =
         new Request(
             KeyPrefixes.copyOf(keyOf(request), KeyPrefixes.BYTES_MAX), isWrite(request), bytes);

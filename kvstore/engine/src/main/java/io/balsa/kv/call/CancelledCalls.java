@@ -27,8 +27,7 @@ public final class CancelledCalls {
   private volatile int total;
 
   /**
-   * @param openCallsMax the limit of open calls. All of them can be cancelled at once, so one RPC alone stays below the
-   *     limit for all
+   * @param openCallsMax the limit of open calls. All of them can be cancelled at once, so the total limit is twice as high, and one RPC alone can't reach it
    */
   public CancelledCalls(int openCallsMax, Supplier<CompletableFuture<Void>> readBarrier) {
     this.oneRpcMax = Math.max(1, openCallsMax / 2);
@@ -36,7 +35,7 @@ public final class CancelledCalls {
     this.readBarrier = readBarrier;
   }
 
-  /** Starts a new call as soon as there is room for its cancellation. */
+  /** Starts a new call as soon as the number of cancelled calls is below the limits. */
   void admit(DispatchedCall call, Runnable start) {
     if (total > 0 && !call.rpc().has(Rpc.Trait.STATELESS) && tryHold(call, start)) {
       call.onEnd(() -> forget(call));
@@ -53,7 +52,10 @@ public final class CancelledCalls {
     return true;
   }
 
-  /** Other methods never delay a renewal, which overtakes a long command, or an operator's diagnosis and remedy. */
+  /**
+   * Returns whether a new call of this RPC may start. Cancelled calls of other RPCs never delay lease renewals, which can
+   * overtake a long command, or Status and SetLimit, which an operator needs to find and stop a flood.
+   */
   private boolean hasRoom(Rpc rpc) {
     boolean isUrgent = rpc.has(Rpc.Trait.RENEWAL) || rpc == Rpc.STATUS || rpc == Rpc.SET_LIMIT;
     return (isUrgent || total < allRpcsMax) && counts.getOrDefault(rpc, 0) < oneRpcMax;

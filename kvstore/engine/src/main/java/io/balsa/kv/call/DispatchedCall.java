@@ -61,7 +61,8 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
   /** The latest step that may go on after the call has ended. */
   private volatile @Nullable CompletableFuture<?> work;
 
-  // Whichever of the two is set second, the thread that sets it checks that the call has a user.
+  // Whether large input needs a user. A thread that sets this field or {@code hasLargeInput}, and
+  // finds the other one set, checks that the call has a user.
   private volatile boolean checksLargeInput;
   private volatile boolean hasLargeInput;
 
@@ -181,7 +182,10 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
     }
   }
 
-  /** Tells an anonymous connection if this call has a user. Throws if the call has large input, but no user. */
+  /**
+   * If the connection is still anonymous and this call has a user, reports that to the transport. Throws if the call has large
+   * input, but no user.
+   */
   private void identify() {
     if (!transport.isAnonymous()) {
       return;
@@ -191,7 +195,8 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
       transport.onUser();
     } catch (KvException noUser) {
       if (hasLargeInput) {
-        // Clients renew their token only after the error that says so.
+        // If the RPC needs a user, report the authentication error, because clients renew their
+        // token only after that error.
         throw access.kind() == Access.Kind.OPEN ? KvError.REQUEST_TOO_LARGE.exception() : noUser;
       }
     }
@@ -461,7 +466,10 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
     actions.forEach(Runnable::run);
   }
 
-  /** Takes over the request's memory from the transport, which releases it now. */
+  /**
+   * Counts this call among the {@link CancelledCalls}. Reserves the request's memory for that time, because the transport
+   * releases its own reservation now.
+   */
   private void countAsCancelled(long waitingRequests) {
     ClientMemory budgets = dispatcher.memory();
     retain(budgets.requests(), transport.retainedBytes(requestBytes));

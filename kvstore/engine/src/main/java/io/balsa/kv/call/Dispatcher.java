@@ -67,7 +67,7 @@ public record Dispatcher(
     return call;
   }
 
-  /** Headers stay in memory until the call ends. */
+  /** Reserves memory for large headers, which stay in memory until the call ends. Throws if too little is free. */
   private void reserveHeaders(DispatchedCall call, long bytes) {
     if (bytes > EncodedRequest.UNCOUNTED_BYTES && call.acceptsLargeInput()) {
       if (!call.openReservation(memory.headers()).tryExtend(bytes)) {
@@ -106,7 +106,8 @@ public record Dispatcher(
 
   /** Runs a step that may deny the call. If the check predicts a denial, this member catches up first. */
   private void beforeDenial(DispatchedCall call, Runnable check, Runnable step) {
-    // These calls work without a quorum, so a timeout would hide that only the user is wrong.
+    // Local calls work without a quorum, so they wait only briefly for the barrier. A timeout would
+    // hide that the real problem is the caller's credentials.
     boolean isLocal = call.rpc().has(Rpc.Trait.LOCAL);
     ReadBarrier barrier = () -> call.whileOpen(isLocal ? auth.briefBarrier() : auth.readBarrier());
     call.after(barrier.passIfRefused(check), step);
@@ -124,7 +125,7 @@ public record Dispatcher(
     }
   }
 
-  /** A stream of watches has no caller, because each watch is checked by itself. */
+  /** Charges a watch stream to its user. Such a stream has no caller, because each watch is authorized separately. */
   private void chargeToWatcher(DispatchedCall call) {
     AuthState now = auth.state();
     try {
@@ -156,7 +157,8 @@ public record Dispatcher(
   private boolean identify(DispatchedCall call, Message request) {
     AuthState now = auth.state();
     if (!now.enabled() || !call.access().needsUser(request, call.credentials())) {
-      // Another member may have enabled authentication already.
+      // Name the certificate's user anyway, because another member may have enabled authentication
+      // already.
       call.setCaller(auth.certificateUser(call.credentials()));
       return false;
     }

@@ -20,13 +20,13 @@ public final class EncodedRequest {
   /** A request or its headers reserve no memory up to this size, and a client without a user may send no more. */
   public static final int UNCOUNTED_BYTES = 4 << 10;
 
-  /** The objects of one operation of a transaction, and of its response. */
+  /** The heap size of one decoded element, such as an operation of a transaction, including its response. */
   private static final int ELEMENT_BYTES = 320;
 
-  /** A decompressed request is in memory as the message and as the command. */
+  /** The copies of a decompressed request in memory: the message and the command. */
   private static final int DECOMPRESSED_COPIES = 2;
 
-  /** Protobuf's limit. */
+  /** The maximum nesting depth of a request, which is protobuf's own limit. */
   private static final int DEPTH_MAX = 100;
 
   private final Message prototype;

@@ -15,11 +15,11 @@ public final class Fitness {
   private static final String LOST_MAJORITY =
       ". If the majority is lost permanently, stop all members, and make a new cluster from the newest data directory with 'balsactl snapshot restore DIR', or from the backup if that is newer";
 
-  /** A member never returns to the first state. */
+  /** The states of a member. It never returns to {@link #STARTING}. */
   public enum State {
     /** Hasn't caught up yet. Its data can be older than what clients have seen, and can lack the users and roles. */
     STARTING,
-    /** Serves clients, or does what it can because it knows no member that does better. */
+    /** Serves clients. A member with a problem also stays in this state while it knows no member that would serve them better. */
     FIT,
     /** Can't store what the others commit. */
     DISK_FULL,

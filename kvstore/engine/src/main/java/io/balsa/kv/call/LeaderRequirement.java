@@ -23,8 +23,8 @@ public final class LeaderRequirement {
   private static final int STREAM_TIMEOUTS = 2;
 
   /**
-   * The same for keep-alive streams. They end earlier than in etcd, because the client's leases expire unless the
-   * client renews them at another member in time.
+   * How long keep-alive streams remain open without a leader, in election timeouts. They end earlier than in etcd, because the
+   * client's leases expire unless the client renews them at another member in time.
    */
   private static final int RENEWAL_TIMEOUTS = 1;
 

@@ -18,16 +18,25 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class ReadinessGate {
 
-  /** Long enough for an election, so that a client may call a member as soon as its port is open. */
+  /**
+   * How long a starting member holds a call before refusing it. It suffices for an election, so that a client may call a member
+   * as soon as its port is open.
+   */
   private static final long HOLD_MILLIS = 2_000;
 
-  /** The Go client repeats a refused call up to 100 times, on all of its endpoints in turn. */
+  /**
+   * How long a starting member holds a call of etcd's Go client. It is short, because that client retries a refused call up to
+   * 100 times, on all of its endpoints in turn.
+   */
   private static final long GO_CLIENT_HOLD_MILLIS = 250;
 
-  /** The Go client repeats a write only after this text, which means "no effect". It repeats reads after any text. */
+  /**
+   * The only error text after which etcd's Go client retries a write, because it means "no effect". The client retries reads
+   * after any text.
+   */
   private static final String GO_CLIENT_RETRY = "there is no connection available";
 
-  /** A gRPC client backs off for at most 120 s, plus a fifth of jitter. */
+  /** The time within which every gRPC client reconnects: it backs off for at most 120 s, plus a fifth of jitter. */
   private static final Duration RECONNECT_MAX = Duration.ofSeconds(150);
 
   private final Fitness fitness;
@@ -94,17 +103,24 @@ public final class ReadinessGate {
     }
   }
 
-  /** A renewal needs only the leader. Forwarding it saves the leases of clients that know no other member. */
+  /**
+   * Returns whether a member in this state refuses the RPC. A lease renewal needs only the leader, so only a member that is cut
+   * off refuses it. Forwarding it saves the leases of clients that know no other member.
+   */
   private static boolean refuses(State state, Rpc rpc) {
     return rpc.has(Rpc.Trait.RENEWAL) ? state == State.CUT_OFF : state.isUnfit();
   }
 
-  /** Whether a call that has begun is better off if it stays. */
+  /**
+   * Returns whether an open call may continue when the member becomes unfit, instead of being ended so that its client moves to
+   * another member.
+   */
   private static boolean mayFinish(State state, Rpc rpc) {
     return switch (rpc) {
       case SNAPSHOT, RANGE_STREAM -> true; // They read a fixed revision, and can't be resumed.
       case RANGE, LOCK, CAMPAIGN -> false;
-      // No client repeats a write. It can still find a leader, or else fails without an effect.
+      // Let a write continue, because no client would retry it. It can still find a leader, or else
+      // fails without an effect.
       default -> rpc.isUnary() && state == State.CUT_OFF;
     };
   }
@@ -128,8 +144,9 @@ public final class ReadinessGate {
   }
 
   /**
-   * Ends the streams of renewals that have outlasted an unfit state, once their clients have reconnected. Each keeps a connection that
-   * has received GOAWAY, so its client would count twice towards the limit of connections.
+   * Schedules the end of the keep-alive streams that stayed open while the member was unfit, for when their clients have
+   * reconnected. Each stream keeps a connection open that has received GOAWAY, so its client would count twice towards the limit
+   * of connections.
    */
   private void endRenewalsLater() {
     List<DispatchedCall> renewals =

@@ -15,7 +15,10 @@ import java.util.function.LongSupplier;
  */
 public record RequestLimit(
     LongSupplier commandBytesMax, LongSupplier decodedCommandBytesMax, int txnOpsMax) {
-  /** A member with the smallest heap can apply a transaction with this many operations. */
+  /**
+   * The number of elements that any request may have. Even a member with the smallest heap can apply a transaction with this many
+   * operations.
+   */
   private static final int ALWAYS_ALLOWED = 10_000;
 
   // The heap that an element takes while its command is applied.

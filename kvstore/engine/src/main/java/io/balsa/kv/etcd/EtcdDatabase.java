@@ -201,13 +201,13 @@ public final class EtcdDatabase {
     return version == null ? "" : new String(version, StandardCharsets.UTF_8);
   }
 
-  /** Returns the row of the rate limits and quotas, unless etcd has continued the database without them. */
+  /** Returns Balsa's row of the rate limits and quotas. Empty if etcd has run on the database since, because etcd ignores them. */
   Optional<byte[]> readLimits() throws IOException {
     return Optional.ofNullable(
         isWrittenByEtcd() ? null : value(EtcdSchema.META, EtcdSchema.LIMITS));
   }
 
-  /** Returns the row of the archive's timeline, unless etcd has continued the database. */
+  /** Returns Balsa's row of the archive's timeline. Empty if etcd has run on the database since. */
   Optional<byte[]> readTimeline() throws IOException {
     return Optional.ofNullable(
         isWrittenByEtcd() ? null : value(EtcdSchema.META, EtcdSchema.TIMELINE));

@@ -162,7 +162,10 @@ public final class EtcdExport {
         EtcdSchema.LEASE, () -> new TableEntries(open(leases), EtcdExport::lease, null));
   }
 
-  /** Omits the remaining TTL: unless its checkpoints are enabled, etcd would also use it for all later renewals. */
+  /**
+   * Converts a lease to etcd's format. Omits the remaining TTL: unless its checkpoints are enabled, etcd would also use that TTL
+   * for all later renewals.
+   */
   private static BboltEntry lease(StoreCursor row) {
     LeaseRecord lease = LeaseTable.decode(row);
     return entry(

@@ -50,7 +50,7 @@ public final class EtcdSchema {
   /** Balsa's own key, which etcd ignores. It lets a restored cluster continue its archive. */
   static final String TIMELINE = "balsaTimeline";
 
-  /** Another such key, for the rate limits and quotas. */
+  /** Balsa's own key for the rate limits and quotas, which etcd ignores. */
   static final String LIMITS = "balsaLimits";
 
   public static final String STORAGE_VERSION = "storageVersion";

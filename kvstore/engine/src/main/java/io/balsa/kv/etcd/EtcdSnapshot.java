@@ -36,7 +36,10 @@ public final class EtcdSnapshot implements SavedState {
 
   private static final int READ_BYTES = 64 << 10;
 
-  /** Small, because the JVM optimizes {@link MessageDigest#update} only after some thousand calls. */
+  /**
+   * The bytes per call of {@link MessageDigest#update}. Small, because the JVM optimizes that method only after some thousand
+   * calls.
+   */
   private static final int HASHED_BYTES = 4 << 10;
 
   private final Path path;
@@ -183,12 +186,12 @@ public final class EtcdSnapshot implements SavedState {
       try {
         return use.get();
       } finally {
-        // If the file is damaged, this is also the reason for any exception.
+        // A hash mismatch replaces any exception from above, because the damage is its real cause.
         requireIntact(runtime, isIntact);
       }
     } finally {
       isCancelled = true;
-      // It reads the file, which is closed next.
+      // Wait for the hashing task, because it reads the file, which is closed next.
       runtime.join(isIntact.handle((result, failure) -> true));
     }
   }

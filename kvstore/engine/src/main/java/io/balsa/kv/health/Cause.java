@@ -7,7 +7,7 @@ import java.util.Locale;
 
 /**
  * What can be wrong with a cluster, in the order of the report: causes precede their symptoms. The texts are public, so
- * all specifics belong into a finding's detail. In a text, MEMBERS stands for their names.
+ * all specifics belong into a finding's detail. In a text, MEMBERS stands for the names of the affected members.
  */
 public enum Cause {
   // Faults that stop a member or the writes.

@@ -8,7 +8,10 @@ import java.time.Instant;
 record CertificateRules(Views views, Findings findings) {
   private static final Duration NOTICE_MAX = Duration.ofDays(14);
 
-  /** Tools usually renew a certificate when a third of its lifetime is left, so the last fifth means that they failed. */
+  /**
+   * The warning about an expiry starts no earlier than in the last fifth of a certificate's lifetime. Tools usually renew it when
+   * a third is left, so by then they have failed.
+   */
   private static final int NOTICES_PER_LIFETIME = 5;
 
   void check() {

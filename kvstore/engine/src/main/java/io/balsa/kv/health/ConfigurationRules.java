@@ -32,7 +32,7 @@ record ConfigurationRules(Views views, Findings findings) {
             .min()
             .orElse(0);
     int finalized = views.status().getStoreVersion();
-    // A member that starts may not know of the finalization yet.
+    // Report nothing while a member is starting, because it may not know of the finalization yet.
     if (supported > finalized
         && views.where(member -> member.details().getIsStarting()).isEmpty()) {
       findings.add(
@@ -43,7 +43,7 @@ record ConfigurationRules(Views views, Findings findings) {
     }
   }
 
-  /** Names the members whose value no majority shares. */
+  /** Reports the members whose value differs from that of the majority, or all members if no value has a majority. */
   private void compare(
       Cause cause, String subject, List<View> members, Function<View, String> valueOf) {
     Map<String, List<View>> byValue =

@@ -12,7 +12,10 @@ import java.util.List;
 public final class Diagnosis {
   private Diagnosis() {}
 
-  /** Returns the report for the collected views. Its texts quote them, so {@linkplain Redaction redact} them first. */
+  /**
+   * Returns the health report for the members' status. The report quotes from the status, so {@linkplain Redaction redact} that
+   * first.
+   */
   public static HealthReport of(ClusterStatusResponse status) {
     Views views = Views.of(status);
     Findings findings = new Findings();

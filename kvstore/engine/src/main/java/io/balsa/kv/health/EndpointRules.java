@@ -31,7 +31,8 @@ public final class EndpointRules {
         evidence.remedy(cause.finding(Severity.WARNING, List.of()).getRemedy());
       }
     }
-    // Last, because a member of another release may report causes whose rank is unknown here.
+    // Append the finding instead of sorting it in, because a member of another release may report
+    // causes whose rank is unknown here.
     HealthReport.Builder report = status.getHealth().toBuilder().addAllFindings(findings.ranked());
     if (findings.has(cause) && report.getSeverity() == Severity.OK) {
       report.setSeverity(Severity.WARNING);
@@ -39,7 +40,10 @@ public final class EndpointRules {
     return status.toBuilder().setHealth(report).build();
   }
 
-  /** A member without a view always has a finding of its own. */
+  /**
+   * Returns whether the URL belongs to a member that hasn't reported its status. The report always has a finding about such a
+   * member already.
+   */
   private static boolean isOfAbsentMember(String url, ClusterStatusResponse status) {
     return status.getMembersList().stream()
         .filter(member -> !member.getError().isEmpty())

@@ -33,7 +33,7 @@ record LinkRules(Views views, Findings findings) {
         LinkRules::describeClocks);
   }
 
-  /** A suspended process answers late on any network. */
+  /** Returns false if either end of the link is throttled in its CPU time, because such a process answers late on any network. */
   private boolean isNetworkToBlame(PeerLink link) {
     return !findings.blames(link.from(), Cause.CPU_THROTTLED)
         && !findings.blames(link.to(), Cause.CPU_THROTTLED);

@@ -22,10 +22,10 @@ record LoadRules(Views views, Findings findings) {
   private static final Duration TIME_TO_QUOTA_MIN = Duration.ofMinutes(2);
   private static final double PREFIX_QUOTA_MAX = 0.9;
 
-  /** Five calls in the ten seconds of a load report. Fewer prove nothing. */
+  /** The lowest rate of calls or rejections that counts as evidence: five in the ten seconds of a load report. */
   private static final double PER_SECOND_MIN = 0.5;
 
-  /** Operators paste remedies into a shell, so only harmless names appear in a command. */
+  /** The client names that may appear in a suggested command. They must be harmless, because operators paste remedies into a shell. */
   private static final Pattern SHELL_WORD = Pattern.compile("[\\w:][\\w.:@-]*");
 
   void check() {
@@ -73,7 +73,8 @@ record LoadRules(Views views, Findings findings) {
                       Math.round(calls(total)),
                       Words.size(Math.round(bytes(client))),
                       harm.get()));
-      // A rate limit does not restrain a client that only watches.
+      // Suggest a rate limit only if the client makes calls. It wouldn't restrain a client that
+      // only watches.
       if (calls(client) >= 1 && SHELL_WORD.matcher(client.getName()).matches()) {
         flood.remedy(
             "If this load is intended, give the members more resources. If not, stop the client, or limit its calls a second with `balsactl limit set %1$s %2$s`. That lasts until `balsactl limit remove %1$s`."
@@ -106,8 +107,8 @@ record LoadRules(Views views, Findings findings) {
             Cause.QUORUM_LOST, Cause.NO_LEADER, Cause.CPU_THROTTLED, Cause.LINK_LOSSY)) {
       return Optional.empty();
     }
-    // However little load there is, a call may take two round trips, and wait for two flushes each
-    // at the leader and at a follower.
+    // Allow for the latency that isn't due to load: a call may take two round trips, and wait for
+    // two flushes each at the leader and at a follower.
     double roundTrip =
         views.links().stream().mapToDouble(link -> link.seen().getRoundTripMs()).max().orElse(0);
     double flush =
@@ -127,7 +128,8 @@ record LoadRules(Views views, Findings findings) {
 
   private void checkRejections(View member, RecentRejections refused) {
     String reason = refused.getReason();
-    // A limit for a named client is the remedy for a flood, so its refusals are intended.
+    // Rejections by a rate limit are no finding: an operator has set that limit on purpose, for
+    // example against a flood.
     if (refused.getPerSecond() < PER_SECOND_MIN
         || reason.equals(Reason.RATE_LIMIT.label())
         || (reason.equals(Reason.NO_SPACE.label())

@@ -21,7 +21,7 @@ record PeerLink(View from, View to, PeerObservation seen) {
     return seen.getOutbound();
   }
 
-  /** A link without a finished attempt to connect is neither up nor down. */
+  /** Returns whether connecting has failed. Until the first attempt has ended, a link is neither up nor down. */
   boolean isDown() {
     return !isUp() && seen.getFailure() != Failure.NONE;
   }
@@ -30,7 +30,10 @@ record PeerLink(View from, View to, PeerObservation seen) {
     return isDown() && seen.getFailure() == failure;
   }
 
-  /** The election timeout should be ten round trips. The margin spares clusters that are set to just that. */
+  /**
+   * Returns whether a round trip takes more than 15 % of the election timeout. The advice is 10 %; the margin avoids findings for
+   * clusters that are set to exactly that.
+   */
   boolean isSlow() {
     return isUp() && seen.getRoundTripMs() > 0.15 * from.electionTimeoutMillis();
   }

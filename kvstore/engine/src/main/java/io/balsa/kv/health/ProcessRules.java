@@ -8,10 +8,13 @@ record ProcessRules(Views views, Findings findings) {
   private static final double THROTTLED_MAX = 0.25;
   private static final double HEAP_MAX = 0.85;
 
-  /** A member refuses connections before its clients hold two thirds of the descriptors. */
+  /**
+   * The fraction of the file descriptors in use above which there is a finding. A member refuses connections before its clients
+   * hold two thirds.
+   */
   private static final double DESCRIPTORS_MAX = 0.5;
 
-  /** Long enough for the alert on warnings to fire. */
+  /** How long after a restart the report mentions the crash: long enough for the alert on warnings to fire. */
   private static final Duration CRASH_SHOWN = Duration.ofMinutes(5);
 
   private static final Duration REPAIR_SHOWN = Duration.ofHours(1);
@@ -22,7 +25,8 @@ record ProcessRules(Views views, Findings findings) {
         checkResources(member, member.observed().getProcess());
         checkHistory(member, member.observed().getProcess());
       } else {
-        // A starved member answers too late, but its own probes still arrive.
+        // Use the figures that the member has sent to its peers. A member that is starved of
+        // resources answers too late, but its own probes still arrive.
         views.linksWhere(link -> link.to().id() == member.id() && link.seen().hasProcess()).stream()
             .findFirst()
             .ifPresent(link -> checkResources(member, link.seen().getProcess()));

@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 
 /** Judges the leadership and the members' progress, and counts the failures that the cluster tolerates. */
 record QuorumRules(Views views, Findings findings) {
-  /** An election or a leadership transfer ends within so many election timeouts. */
+  /** The tolerated time without a leader, in election timeouts. An election or a leadership transfer ends within this time. */
   private static final int LEADERLESS_TIMEOUTS_MAX = 2;
 
   private static final long LAG_ENTRIES_MAX = 10_000;
@@ -41,7 +41,10 @@ record QuorumRules(Views views, Findings findings) {
     }
   }
 
-  /** Members still name a leader for a moment after it, or its majority, has stopped. */
+  /**
+   * Returns the reported leader, unless it or its majority is known to have stopped. Members still name a leader for a moment
+   * after that.
+   */
   private Optional<View> leader() {
     return views
         .leader()
@@ -94,7 +97,10 @@ record QuorumRules(Views views, Findings findings) {
     return member.details().getStalledMs() > STALL_MAX.toMillis();
   }
 
-  /** Heartbeats keep the leader, although the stalled members serve no clients. */
+  /**
+   * Adds a critical finding if stalled voters leave no majority that makes progress. The leader remains in that case, because
+   * they still answer heartbeats, although they serve no clients.
+   */
   private void checkStalledMajority() {
     List<View> stalled = views.where(member -> member.isVoter() && isStalled(member));
     if (!stalled.isEmpty()
@@ -146,7 +152,10 @@ record QuorumRules(Views views, Findings findings) {
     }
   }
 
-  /** The views are taken at different times, so a member may seem to lack the latest writes. */
+  /**
+   * Returns the number of recent writes on all members. A healthy member may seem to lag by this much, because the members report
+   * at different times.
+   */
   private long recentWrites() {
     return views.members().stream()
         .mapToLong(member -> member.details().getWrites().getCount())
@@ -163,7 +172,10 @@ record QuorumRules(Views views, Findings findings) {
         && !findings.blames(member, Cause.DISK_FULL, Cause.PEER_PORT_CLOSED, Cause.MEMBER_LAGS);
   }
 
-  /** Returns a lower bound: it counts only working voters that are all connected to each other. */
+  /**
+   * Returns how many more voters may fail. This is a lower bound: it counts only working voters that are all connected to each
+   * other.
+   */
   OptionalInt toleratedFailures() {
     int spare = views.voters(this::works) - views.majority();
     if (leader().isEmpty() || spare < 0 || findings.has(Cause.QUOTA_EXCEEDED, Cause.DATA_DIFFERS)) {

@@ -5,7 +5,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/** Explains missing views and failed connections. Each missing view leads to a finding. */
+/**
+ * Explains why members haven't reported their status, and why connections have failed. Each member without a status leads to a
+ * finding.
+ */
 record ReachabilityRules(Views views, Findings findings) {
   /** Running members get this time to reconnect, for example after a restart. */
   private static final long RECONNECT_MILLIS = 5_000;
@@ -25,7 +28,10 @@ record ReachabilityRules(Views views, Findings findings) {
     }
   }
 
-  /** If all connections of the only view fail alike, one fault at this member is likelier than one at each other. */
+  /**
+   * If only one member has answered, and all its connections fail in the same way, blames that member and returns true. One fault
+   * there is likelier than a fault at each other member.
+   */
   private boolean checkIsolation() {
     List<View> self = views.answering();
     List<PeerLink> outgoing =

@@ -29,7 +29,10 @@ public final class Redaction {
     return views.toBuilder().setHealth(Diagnosis.of(views));
   }
 
-  /** Redacts the views before it judges them, so that no rule can quote a secret. */
+  /**
+   * Returns the redacted status with its health report. Redacts the status before the rules see it, so that no finding can quote
+   * a secret.
+   */
   public static ClusterStatusResponse.Builder forUser(ClusterStatusResponse views) {
     ClusterStatusResponse.Builder status = views.toBuilder();
     List<LoadReport.Builder> loads = new ArrayList<>(List.of(status.getLoadBuilder()));

@@ -14,7 +14,10 @@ record StorageRules(Views views, Findings findings) {
   /** The headroom that a store without a quota should have. */
   private static final long HEADROOM_BYTES = 512 << 20;
 
-  /** 50 sequential writes a second, the least that etcd's hardware guide recommends. */
+  /**
+   * The median flush time above which a disk counts as slow. It equals 50 sequential writes a second, the least that etcd's
+   * hardware guide recommends.
+   */
   private static final double MEDIAN_FLUSH_MILLIS_MAX = 20;
 
   /** Slow flushes must add up to this time, so that a single one on an idle member is no finding. */
@@ -115,7 +118,7 @@ record StorageRules(Views views, Findings findings) {
           "the median flush of the log takes %s, and should take less than 10 ms"
               .formatted(Words.time(median)));
     } else if (flushes.getMaxMs() > WAIT_MILLIS_MAX) {
-      // Hung flushes are so few that the median overlooks them.
+      // Also check the maximum, because hung flushes are too few to affect the median.
       findings.add(
           Cause.DISK_SLOW,
           member,

@@ -11,7 +11,7 @@ record View(MemberStatus status) {
     return status.getMember().getID();
   }
 
-  /** A member that was added has no name until its first start. */
+  /** Returns false for a member that was added, but has never started. */
   boolean hasName() {
     return !status.getMember().getName().isEmpty();
   }
@@ -40,7 +40,10 @@ record View(MemberStatus status) {
     return details().getUptimeMs();
   }
 
-  /** Returns at least the default, so that a short timeout doesn't turn brief pauses into findings. */
+  /**
+   * Returns the member's election timeout, but at least the default of 1 s, so that a short timeout doesn't turn brief pauses
+   * into findings.
+   */
   long electionTimeoutMillis() {
     return Math.max(1_000, observed().getElectionTimeoutMs());
   }

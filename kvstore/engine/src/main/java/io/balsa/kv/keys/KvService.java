@@ -155,7 +155,7 @@ public final class KvService implements Feature {
     return response;
   }
 
-  /** Callers of an empty transaction may be unauthenticated, so it has no permissions to check. */
+  /** Answers a transaction without compares and operations. Checks no permissions, because its caller may be unauthenticated. */
   private TxnResponse emptyTxn() {
     return TxnResponse.newBuilder()
         .setHeader(router.header(state.events().currentRevision()))
@@ -179,7 +179,8 @@ public final class KvService implements Feature {
   private <T extends Message> CompletableFuture<T> write(
       KvCommand.Builder command, Class<T> responseType, Call call, UnaryOperator<T> finish) {
     if (clientMemory.responses().isOverdrawn() && RequestValidator.asksForData(command)) {
-      // Better than an effect without a response.
+      // Reject the write now. Otherwise, it could take effect and then lack the memory for its
+      // response.
       throw new LimitException(Reason.UNREAD_RESPONSES);
     }
     return router.propose(

@@ -6,8 +6,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The response of a read that waits for a barrier. Cancelling it drops the read and its request, whose memory the call
- * releases, while a barrier without a leader lasts for seconds. Thread-safe.
+ * The future response of a read that waits for a read barrier. Cancelling it drops the read and its request at once, because the
+ * call then releases their memory, and a barrier without a leader can last for seconds. Thread-safe.
  */
 final class PendingRead<T> extends CompletableFuture<T> implements BiConsumer<Void, Throwable> {
   private volatile @Nullable Consumer<CompletableFuture<T>> read;

@@ -88,7 +88,10 @@ final class RangeStreamSource implements StreamPump.Source<RangeChunk> {
     return new CallException(Code.UNIMPLEMENTED, text);
   }
 
-  /** Counting keys is also long, because it may visit all keys. */
+  /**
+   * Returns true after the first small chunks. With a limit or {@code count_only}, the stream is long from the start, because
+   * counting may visit all keys.
+   */
   @Override
   public boolean isLong() {
     return !done

@@ -18,7 +18,7 @@ import java.util.function.Predicate;
  * {@link io.balsa.kv.api.KvException} for the first violation. Thread-safe.
  */
 public final class RequestValidator {
-  /** So many scans of a range take about as long as its deletion. */
+  /** How often any transaction may scan the same key. This many scans of a range take about as long as its deletion. */
   private static final int SCANS_ALWAYS_ALLOWED = 16;
 
   /** Every member has room for keys of this size. */
@@ -62,7 +62,10 @@ public final class RequestValidator {
         KvError.TOO_MANY_SCANS);
   }
 
-  /** A transaction that writes delays all later commands. One that only reads delays other long reads, and can be cancelled. */
+  /**
+   * Returns how often a transaction may scan the same key. The limit is lower if it writes, because it then delays all later
+   * commands. A read-only one delays just other long reads, and can be cancelled.
+   */
   private long scansMax(TxnRequest request) {
     return isReadOnly(request) ? 3L * txnOpsMax : txnOpsMax / 8;
   }
@@ -130,7 +133,7 @@ public final class RequestValidator {
         || asksForData(op.getRequestTxn());
   }
 
-  /** A loop, because streams would be slower for the few operations of most transactions. */
+  /** Uses a loop, because streams would be slower for the few operations of most transactions. */
   private static boolean allMatch(TxnRequest request, Predicate<RequestOp> condition) {
     for (int i = 0; i < request.getSuccessCount(); i++) {
       if (!condition.test(request.getSuccess(i))) {
@@ -145,7 +148,10 @@ public final class RequestValidator {
     return true;
   }
 
-  /** A bound may be one byte longer than a key, because that is how a client names the key's successor. */
+  /**
+   * Validates the bounds of a range. They may be one byte longer than the longest key, because a client names a key's successor
+   * by appending a byte.
+   */
   private void requireRange(ByteString key, ByteString end) {
     requireKey(key);
     requireRoomFor(Math.max(key.size(), end.size()) - 1);

@@ -13,14 +13,14 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Counts how often a transaction may scan the same key. Its duration is at most that of as many scans of the store, whatever the
- * store contains.
+ * Counts how often a transaction may scan the same key. With a count of n, the transaction takes at most as long as n scans of
+ * the whole store, whatever the store contains.
  */
 final class TxnScans {
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();
 
-  /** As an end, it includes all later keys. As a suffix, it forms the next key. */
+  /** A single zero byte. As the end of a range, it includes all later keys. Appended to a key, it forms the next key. */
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
   private final List<Scan> scans = new ArrayList<>();
@@ -78,7 +78,10 @@ final class TxnScans {
     }
   }
 
-  /** A get that returns all that it reads doesn't count, because the memory of the response limits it. */
+  /**
+   * Counts a range as a scan, unless it is a plain get of one key. Such a get returns all that it reads, so the memory of the
+   * response limits it.
+   */
   private void add(RangeRequest range) {
     boolean isFiltered =
         (range.getMinModRevision()
@@ -95,7 +98,10 @@ final class TxnScans {
     }
   }
 
-  /** A single key doesn't count, because only its first deletion reads a value. */
+  /**
+   * Counts the deletion of a range as a scan. The deletion of a single key doesn't count, because only the first one reads a
+   * value.
+   */
   private void add(DeleteRangeRequest deletion) {
     if (!deletion.getRangeEnd().isEmpty()) {
       scans.add(new Scan(deletion.getKey(), deletion.getRangeEnd()));

@@ -17,11 +17,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the committed commands that wait for the state machine may do to renewals. Whether a command succeeds is unknown
- * until it is applied, so each answer is "may". The fields hold the index of the last such command. Not thread-safe.
+ * Summarizes how the committed but unapplied commands may affect lease renewals. Whether a command succeeds is unknown until it
+ * is applied, so each answer is "may". Each field holds the index of the last command with that effect. Not thread-safe.
  */
 final class ApplyBacklog {
-  /** Limits the memory to about 1 MB. A command that names a further lease counts as affecting all. */
+  /**
+   * The maximum number of leases that are tracked individually, in about 1 MB. A command that names a further lease counts as
+   * affecting all leases.
+   */
   private static final int LEASES_MAX = 10_000;
 
   private final Map<Long, Change> changes = new HashMap<>();
@@ -55,7 +58,8 @@ final class ApplyBacklog {
   void add(LogBatch batch, boolean needsPermissions, Consumer<LeaseDeadlines> checkpoints) {
     for (Entry entry : batch.commands()) {
       KvCommand command = CommandCodec.decode(entry.payload());
-      // A command that affects all may enable authentication.
+      // Also assume authentication after an unapplied command that affects all leases, because that
+      // command may enable it.
       add(entry.index(), command, needsPermissions || affectsAll > appliedIndex);
       if (command.hasLeaseCheckpoint()
           && command.getLeaseCheckpoint().getTerm() == entry.id().term()) {
@@ -68,8 +72,8 @@ final class ApplyBacklog {
   private void add(long index, KvCommand command, boolean mayNeedPermissions) {
     switch (command.getBodyCase()) {
       case PUT, TXN -> {
-        // A renewal needs write access to all keys of the lease. A user has it for the keys that
-        // the same user attaches.
+        // Attaching a key can prevent other users' renewals, which need write access to all keys of
+        // the lease. The user that attaches the key has this access.
         if (mayNeedPermissions && command.hasCaller()) {
           Change attachment = new Change(index, command.getCaller().getUser());
           add(command.getPut().getLease(), attachment);
@@ -136,7 +140,10 @@ final class ApplyBacklog {
     return affectsAll > appliedIndex || (change != null && !user.equals(change.exemptUser()));
   }
 
-  /** Returns whether the result of a look-up in the state may precede a grant, or the report of its own grant. */
+  /**
+   * Returns whether a look-up of a lease may be premature: it found no lease while some grant is unapplied, or it found a lease
+   * whose grant the listeners haven't received yet.
+   */
   boolean mayGrant(Optional<LeaseRecord> found) {
     return found.map(LeaseRecord::grantIndex).orElse(grants) > appliedIndex;
   }

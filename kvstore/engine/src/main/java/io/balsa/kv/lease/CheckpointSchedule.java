@@ -59,7 +59,8 @@ final class CheckpointSchedule {
   }
 
   void add(TrackedLease lease, long now) {
-    // A new leader can load and checkpoint a lease before the apply thread reports its grant.
+    // The batch in flight may already contain this lease: a new leader can load and checkpoint a
+    // lease before the apply thread reports its grant.
     SeenLease proposed = batch.get(lease.id);
     lease.isCheckpointed |= proposed != null && proposed.getGrantIndex() == lease.grantIndex;
     if (lease.isCheckpointed) {
@@ -119,7 +120,8 @@ final class CheckpointSchedule {
 
     long pause = Math.max(config.tick().toMillis() / 2, (now - startedAt) / AGE_PER_PAUSE);
     clockDueAt = now + Math.min(pause, config.checkpointInterval().toMillis());
-    // Without the subtraction, truncation could add up to 1 ms to the lease clock in each term.
+    // Subtract 1 ms, because truncation to milliseconds could otherwise advance the lease clock by
+    // up to 1 ms in each term.
     return LeaseDeadlines.newBuilder()
         .setClockMillis(isStarted ? now + clockOffset - 1 : 0)
         .addAllLeases(batch.values());
@@ -133,7 +135,8 @@ final class CheckpointSchedule {
       scheduled.remove(lease);
       lease.isCheckpointed = true;
       checkpointedLeases++;
-      // The next leader adds the extension again.
+      // Log the deadline without the election timeout that this leader has added, because the next
+      // leader adds it again.
       long extension = lease.isInherited ? config.electionTimeout().toMillis() : 0;
       batch.put(
           lease.id,

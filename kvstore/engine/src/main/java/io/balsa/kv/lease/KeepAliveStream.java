@@ -15,7 +15,7 @@ import java.util.function.Function;
 final class KeepAliveStream {
   static final int WINDOW = BidiCall.WINDOW;
 
-  /** So many renewals count as part of the call. A larger window needs a reservation. */
+  /** The number of renewals in flight whose memory counts as part of the call. More need a reservation. */
   static final int UNCOUNTED_WINDOW = 4;
 
   private final BidiCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call;
@@ -77,7 +77,7 @@ final class KeepAliveStream {
     }
   }
 
-  /** Accepts no requests while the client doesn't read, because the transport buffers any number of unread responses. */
+  /** Pulls the next request, unless the client isn't reading its responses: the transport would buffer any number of them. */
   private synchronized void pullNext() {
     if (!isPulling && call.isReady() && (inFlight.size() < window || tryWiden())) {
       isPulling = true;

@@ -61,7 +61,8 @@ final class LeaseExpiryQueue {
     isPromoted = true;
     for (LeaseRecord record : records) {
       if (isCurrent(record)) {
-        // A reported grant may be from an earlier term, and lack the checkpoint that followed it.
+        // Replace any entry that the report of a grant has added. That grant may be from an earlier
+        // term, and lack the checkpoint that followed it.
         var unused = remove(record.id());
         inherit(record, now);
       }

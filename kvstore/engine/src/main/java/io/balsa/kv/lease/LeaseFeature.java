@@ -55,8 +55,9 @@ public final class LeaseFeature implements Feature {
             context.memory().leases(),
             smallest::leaseBytesMax,
             bytes -> context.state().lendCacheMemory(plan.borrowedByLeases(bytes)));
-    // The state machine checks only whole states, but a new member may receive everything from the
-    // log.
+    // Check that the heap can hold the leases and users once the member has caught up. The state
+    // machine checks this only when it loads a state, but a new member may receive everything from
+    // the log.
     this.heapChecked =
         caughtUp.thenRun(
             () -> plan.requireRoomFor(limit.count(), context.state().auth().heapBytes()));
@@ -80,7 +81,7 @@ public final class LeaseFeature implements Feature {
     context.node().addListener(status -> service.onLeaderChange());
   }
 
-  /** Grants a lease on behalf of the user of an empty command. Called by other services, such as Lock. */
+  /** Grants a lease on behalf of the user that the given empty command names. Called by other services, such as Lock. */
   public CompletableFuture<LeaseGrantResponse> grant(LeaseGrantRequest request, KvCommand origin) {
     return service.grant(request, origin);
   }

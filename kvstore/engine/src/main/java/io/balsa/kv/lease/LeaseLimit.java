@@ -55,7 +55,10 @@ final class LeaseLimit implements ApplyListener {
     warnIfMemoryIsShort(newCount);
   }
 
-  /** The leases may have been granted before this member joined, or before its heap was reduced. */
+  /**
+   * Warns once if the leases exceed this member's budget by a tenth. They may have been granted before this member joined, or
+   * before its heap was reduced.
+   */
   private void warnIfMemoryIsShort(long newCount) {
     long leasesMax = budget.bytesMax() / LEASE_BYTES;
     if (newCount <= leasesMax) {
@@ -74,12 +77,18 @@ final class LeaseLimit implements ApplyListener {
     return count;
   }
 
-  /** The grants that this member may have proposed, but not applied. Its limit for calls could exceed all leases of a smaller member. */
+  /**
+   * Returns the maximum number of grants that this member has proposed, but not applied. Its limit of open calls isn't enough,
+   * because that can exceed the number of leases that a smaller member can hold.
+   */
   long grantsMax() {
     return clusterBytesMax.getAsLong() / LEASE_BYTES / 4;
   }
 
-  /** The calls that this member answers for all others at once. Their clients are charged only on those members. */
+  /**
+   * Returns the maximum number of forwarded lease calls that this member serves at once. They need their own limit, because their
+   * clients are charged only on the forwarding members.
+   */
   long forwardedCallsMax() {
     return budget.bytesMax() / LEASE_BYTES / 4;
   }

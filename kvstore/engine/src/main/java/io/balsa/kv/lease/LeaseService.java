@@ -118,7 +118,7 @@ public final class LeaseService {
     return grant(request, call.command().build());
   }
 
-  /** Grants a lease on behalf of the user of an empty command. Also used by other services of this member. */
+  /** Grants a lease on behalf of the user that the given empty command names. Also used by other services of this member. */
   public CompletableFuture<LeaseGrantResponse> grant(LeaseGrantRequest request, KvCommand origin) {
     if (request.getTTL() > LeaseConfig.TTL_SECONDS_MAX) {
       return CompletableFuture.failedFuture(KvError.LEASE_TTL_TOO_LARGE.exception());
@@ -195,7 +195,7 @@ public final class LeaseService {
         .thenApply(ttl -> LeaseKeepAliveResponse.newBuilder().setID(id).setTTL(ttl).build());
   }
 
-  /** Like revoking a lease, renewing it requires write access to all its keys. */
+  /** Checks that the caller may renew a lease. Like a revocation, this requires write access to all keys of the lease. */
   private CompletableFuture<Void> authorizeRenewal(long lease, @Nullable Caller caller) {
     Permissions access = Permissions.of(auth.get(), caller);
     if (access.isRoot()) {
@@ -261,7 +261,10 @@ public final class LeaseService {
     return read(call, result -> list(caller, result));
   }
 
-  /** The leader sorts leases by remaining TTL. The user must have permission to read every key attached to a lease. */
+  /**
+   * Lists all leases, sorted by remaining TTL if this member leads. The user must have permission to read every key attached to a
+   * lease.
+   */
   private LeaseLeasesResponse list(@Nullable Caller caller, ResultMemory memory) {
     LeaseLeasesResponse.Builder response = LeaseLeasesResponse.newBuilder().setHeader(header());
     List<LeaseRecord> all = leases.all(memory, LISTED_LEASE_BYTES);

@@ -79,7 +79,7 @@ public final class Lessor implements ApplyListener {
    */
   private static final Logger LOG = LoggerFactory.getLogger(Lessor.class);
 
-  /** The number of ticks for which the clock runs on after the last tick at which all renewals could succeed. */
+  /** The clock of the deadlines stops this many ticks after the last tick at which all renewals could succeed. */
   private static final int GRACE_TICKS = 3;
 
   /** The number of leases that {@link #sortByExpiry} reads before it releases the lock for other threads. */
@@ -98,7 +98,10 @@ public final class Lessor implements ApplyListener {
   private final LongAdder expired = new LongAdder();
   private final Object lock = new Object();
 
-  /** The renewals of expired leases, which outlive their calls while revocations are blocked. Further callers retry. */
+  /**
+   * Limits the renewals of expired leases that wait for the revocation, because they outlive their calls while revocations are
+   * blocked. Beyond the limit, callers retry.
+   */
   private final ConcurrencyLimit awaitingRevocation =
       new ConcurrencyLimit(() -> AWAITING_REVOCATION_MAX, KvError.LEADER_CHANGED::exception);
 
@@ -214,7 +217,10 @@ public final class Lessor implements ApplyListener {
     renewals.forEach(renewal -> renewal.complete(null));
   }
 
-  /** A member can be elected before it has restored a snapshot. The next tick loads the leases of the new state. */
+  /**
+   * Discards the deadlines, so that the next tick loads the leases of the new state. A member can be elected before it has
+   * restored a snapshot.
+   */
   @Override
   public void onRestored() {
     List<CompletableFuture<Void>> renewals;
@@ -390,7 +396,7 @@ public final class Lessor implements ApplyListener {
     }
   }
 
-  /** Called only on the lane, so that checkpoints reach the log in their order. */
+  /** Proposes a checkpoint if one is due. Called only on the lane, so that checkpoints reach the log in their order. */
   private void proposeCheckpoint(LeaseExpiryQueue queue) {
     boolean mayExpire = leases.mayExpire();
     LeaseDeadlines checkpoint;
@@ -416,7 +422,10 @@ public final class Lessor implements ApplyListener {
                 background);
   }
 
-  /** Ignores a second report: a checkpoint can be found in the log before its proposal completes. */
+  /**
+   * Ends the checkpoint in flight, and releases the renewals that waited for it. Ignores a second report: a checkpoint can be
+   * found in the log before its proposal completes.
+   */
   private void onCheckpointOutcome(
       LeaseExpiryQueue queue, LeaseDeadlines checkpoint, boolean hasEffect) {
     List<CompletableFuture<Void>> renewals;
@@ -435,7 +444,7 @@ public final class Lessor implements ApplyListener {
     }
   }
 
-  /** Only one batch of revocations is in flight, which limits the load when many leases expire at once. */
+  /** Proposes to revoke expired leases. Only one batch is in flight, which limits the load when many leases expire at once. */
   private void proposeExpiredBatch(LeaseExpiryQueue queue) {
     List<SeenLease> batch;
     synchronized (lock) {

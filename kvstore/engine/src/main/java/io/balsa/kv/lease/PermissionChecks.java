@@ -11,9 +11,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 
 /**
- * Runs the permission checks of renewals, which read the leader's state for the clients of all members. A check that the read
- * threads leave waiting is repeated on the apply thread. If it hangs there too, the leader is stalled, and hands over
- * (decision 72). Thread-safe; never blocks.
+ * Runs the permission checks of lease renewals, which read the leader's state for the clients of all members. A check that waits
+ * too long for a read thread is repeated on the apply thread. If it hangs there too, the leader counts as stalled, and transfers
+ * its leadership (decision 72). Thread-safe; never blocks.
  */
 final class PermissionChecks {
   private static final int OVERDUE_TICKS = 3;
@@ -26,7 +26,7 @@ final class PermissionChecks {
 
   private final AtomicLong ticks = new AtomicLong();
 
-  /** Whether the read threads have left a check waiting, and have begun none in time since. */
+  /** Whether a check has waited too long for a read thread, and no check has started in time since. */
   private volatile boolean areReadsLate;
 
   private record Check(Runnable body, CompletableFuture<Void> result, long dueTick)
@@ -50,7 +50,7 @@ final class PermissionChecks {
     this.applyThread = applyThread;
   }
 
-  /** The future fails with the exception of the check, which may run twice. */
+  /** Runs a check, possibly twice. The future fails with the check's exception. */
   CompletableFuture<Void> run(Runnable body) {
     Check check = new Check(body, new CompletableFuture<>(), ticks.get() + OVERDUE_TICKS);
     try {
@@ -61,8 +61,9 @@ final class PermissionChecks {
           });
       recent.add(check);
       var unused = check.result().whenComplete((done, failure) -> recent.remove(check));
-      if (areReadsLate) { // With a delay for each check, a stream couldn't renew many leases in
-        // time.
+      if (areReadsLate) {
+        // Don't wait until this check is overdue too. With a delay for each check, a stream
+        // couldn't renew many leases in time.
         var unusedRepetition = applyThread.apply(check);
       }
     } catch (KvException refused) {

@@ -4,8 +4,8 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * The time in which this member could renew leases. It stands still unless the lessor keeps confirming that. A suspended
- * process, a hung disk or a long command therefore costs a lease no more than the grace period. Thread-safe.
+ * A clock that runs only while this member can renew leases. It stops unless the lessor keeps calling {@link #keepRunning}. A
+ * suspended process, a hung disk or a long command therefore costs a lease no more than the grace period. Thread-safe.
  */
 final class RunningClock {
   private final LongSupplier nanoClock;

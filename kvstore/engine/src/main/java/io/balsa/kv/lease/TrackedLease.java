@@ -16,7 +16,8 @@ final class TrackedLease {
   final long ttlSeconds;
   final long grantIndex;
 
-  // A time may change only while the lease isn't in the set that is sorted by it.
+  // Sorted sets use the following times as keys. Remove the lease from such a set before changing
+  // its time.
   long deadline;
   long checkpointAt;
 

@@ -19,9 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The renewals that wait for their read barrier or their permission. While the state machine is behind, this class lets
- * those overtake it that no committed command affects (decision 72). Confined to the lessor's lane, except for
- * {@link #add}.
+ * The lease renewals that wait for their read barrier or their permission check. While the state machine lags, a renewal is
+ * admitted without waiting for it if no unapplied committed command affects that renewal (decision 72). Confined to the lessor's
+ * lane, except for {@link #add}.
  */
 final class WaitingRenewals {
   /*
@@ -36,10 +36,10 @@ final class WaitingRenewals {
   private final Listener lessor;
   private final ApplyBacklog backlog = new ApplyBacklog();
 
-  /** In the order of their arrival, each with the {@link #period} in which it arrived. Guarded by its own monitor. */
+  /** The waiting renewals, oldest first, each with the {@link #period} in which it arrived. Guarded by its own monitor. */
   private final Map<Renewal, Long> waiting = new LinkedHashMap<>();
 
-  /** The number of ticks that have returned true. Guarded by {@link #waiting}. */
+  /** The number of the current period. A period ends each time {@link #tick} returns true. Guarded by {@link #waiting}. */
   private long period;
 
   /** Whether a tick of this period has found that nothing holds the state machine up. */
@@ -103,23 +103,23 @@ final class WaitingRenewals {
   }
 
   /**
-   * Returns whether all renewals can succeed: the state machine makes progress, and those from before the last such tick are
-   * admitted. Starts a round if necessary.
+   * Returns whether all renewals can succeed: the state machine makes progress, and no renewal still waits that arrived before
+   * this method last returned true. If the state machine lags, starts a ReadIndex round to admit the waiting renewals.
    *
    * @param awaitsCheckpoint whether a renewal waits for the commit of a checkpoint
    */
   boolean tick(boolean awaitsCheckpoint) {
     NodeStatus status = replica.status();
     if (!status.isLeader()) {
-      // Their barrier may wait for a stalled state machine, while the next leader could answer
-      // them.
+      // Fail the waiting renewals. Their barrier may wait for a stalled state machine, while the
+      // next leader could answer them.
       snapshot()
           .forEach(
               renewal ->
                   renewal.admitted().completeExceptionally(KvError.LEADER_CHANGED.exception()));
     }
 
-    // The timed entry may have been truncated.
+    // Take the minimum, because the entry at timedIndex may have been truncated.
     isBehind = status.appliedIndex() < Math.min(timedIndex, status.lastIndex());
 
     if (!isBehind) {
@@ -128,7 +128,8 @@ final class WaitingRenewals {
     } else if (awaitsCheckpoint || !snapshot().isEmpty()) {
       startRound();
     }
-    // Slow commits and long queues delay only the renewals that need a checkpoint.
+    // A state machine that is behind but still applies entries counts as progress, unless a renewal
+    // needs a checkpoint. Slow commits and long queues delay only such renewals.
     boolean isApplying =
         status.appliedIndex() > appliedIndex || status.appliedIndex() >= status.commitIndex();
     appliedIndex = status.appliedIndex();
@@ -195,7 +196,10 @@ final class WaitingRenewals {
             lane);
   }
 
-  /** A renewal without permission keeps waiting, because a command of the backlog may give the permission. */
+  /**
+   * Admits the permitted renewals that no unapplied command affects. A renewal without permission keeps waiting, because an
+   * unapplied command may give the permission.
+   */
   private CompletableFuture<Void> admit(List<Renewal> renewals, long term) {
     NodeStatus after = replica.status();
     if (!after.isLeader() || after.term() != term) {

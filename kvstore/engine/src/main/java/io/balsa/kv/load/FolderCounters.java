@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * {@code /registry/pods/} and {@code /registry/leases/}. Thread-safe.
  */
 public final class FolderCounters {
-  /** Clients choose the keys, so the number and length of the prefixes are limited. */
+  /** The maximum number of prefixes with counters. Their number and length are limited because clients choose the keys. */
   static final int PREFIXES_MAX = 200;
 
   private final List<ByteString> parents;

@@ -17,13 +17,13 @@ import java.util.TreeMap;
  * </pre>
  */
 public final class KeyPrefixes {
-  /** Later bytes of a key belong to no prefix. */
+  /** The maximum length of a prefix. */
   public static final int BYTES_MAX = 128;
 
-  /** A shorter text at the start of a flat key is probably random. */
+  /** The minimum length of the prefix of a key without folders. A shorter text is probably random. */
   private static final int STEM_BYTES_MIN = 3;
 
-  /** A lighter prefix counts for its parent. */
+  /** The share of the total load that a prefix needs to be listed. The load of a prefix with less is added to its parent. */
   private static final double SHARE_MIN = 0.02;
 
   private KeyPrefixes() {}
@@ -60,13 +60,16 @@ public final class KeyPrefixes {
         key.substring(0, Math.min(key.size(), bytesMax)).toByteArray());
   }
 
-  /** Adds light prefixes to their parents, so that a flood of {@code /users/ID/name} appears as {@code /users/}. Returns escaped names. */
+  /**
+   * Adds prefixes with little load to their parents, so that a flood of {@code /users/ID/name} appears as {@code /users/}.
+   * Returns escaped names.
+   */
   static Map<String, Usage> rollUp(Map<ByteString, Usage> byPrefix) {
     double weightMin = SHARE_MIN * byPrefix.values().stream().mapToDouble(Usage::weight).sum();
     TreeMap<ByteString, Usage> open = new TreeMap<>(ByteString.unsignedLexicographicalComparator());
     open.putAll(byPrefix);
     Map<String, Usage> named = new TreeMap<>();
-    // A parent sorts before its children.
+    // Go in descending order, which visits children before their parent.
     for (var last = open.pollLastEntry(); last != null; last = open.pollLastEntry()) {
       ByteString prefix = last.getKey();
       if (prefix.isEmpty() || last.getValue().weight() >= weightMin) {

@@ -75,7 +75,7 @@ public final class LoadMeter {
         new Interval(nanoClock.getAsLong(), memory.rejections().counts(), new UsageSample()));
   }
 
-  /** Sets the limit of the client ports, which may have fewer file descriptors than memory. */
+  /** Sets the connection limit of the client ports, which the file descriptors may bound more tightly than the memory. */
   public void setConnectionsMax(int connections) {
     portConnectionsMax = connections;
   }
@@ -95,7 +95,7 @@ public final class LoadMeter {
         total = total.plus(interval.sample.total());
       }
     }
-    // The first calls after a start are no flood.
+    // Divide by a minimum duration, so that the first calls after a start don't look like a flood.
     long nanosMin = INTERVAL.toNanos() * (INTERVALS - 1);
     double seconds = Math.max(nanosMin, nanoClock.getAsLong() - oldest.startNanos) / 1e9;
     MemoryPool.Account connections = memory.pool().connections();

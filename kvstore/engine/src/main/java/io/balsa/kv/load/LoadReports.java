@@ -11,7 +11,7 @@ import java.util.TreeMap;
 
 /** Pure functions of load reports. */
 public final class LoadReports {
-  /** The name of the keys that share no heavy prefix. */
+  /** The name under which the report combines all keys outside the listed prefixes. */
   public static final String OTHER_KEYS = "(other keys)";
 
   private static final int SOURCES_MAX = 20;

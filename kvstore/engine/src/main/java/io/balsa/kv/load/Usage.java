@@ -57,7 +57,7 @@ public record Usage(
         rejections * factor);
   }
 
-  /** Returns the same share of the exact total that this estimate has of the estimated total. */
+  /** Scales this estimate by the ratio of the exact total to the estimated total. */
   Usage calibrated(Usage estimated, Usage exact) {
     return new Usage(
         share(reads, estimated.reads) * exact.reads,
@@ -71,7 +71,7 @@ public record Usage(
     return whole == 0 ? 0 : part / whole;
   }
 
-  /** Takes this for the load of one second. */
+  /** Converts this usage to rates, assuming that it is the load of one second. */
   LoadSource toSource(String name) {
     return LoadSource.newBuilder()
         .setName(name)

@@ -10,7 +10,10 @@ import java.util.concurrent.atomic.AtomicLong;
 final class AbandonedCalls {
   private static final int CALL_BYTES = 1024;
 
-  /** The request, the claim, and the command that withdraws it. */
+  /**
+   * How many times an abandoned call holds the size of its request: in the request, the claim, and the command that withdraws the
+   * claim.
+   */
   private static final int COPIES = 4;
 
   private final long bytesMax;

@@ -17,7 +17,10 @@ final class LockErrors {
         failure -> CompletableFuture.failedFuture(withoutCode(failure)));
   }
 
-  /** Keeps the codes of failures after which clients repeat the request on another member. */
+  /**
+   * Replaces the code of a rejection by UNKNOWN, as etcd does. Keeps the codes after which clients repeat the request on another
+   * member.
+   */
   static Throwable withoutCode(Throwable failure) {
     if (KvException.unwrap(failure) instanceof KvException rejection) {
       Code code = rejection.error().code();

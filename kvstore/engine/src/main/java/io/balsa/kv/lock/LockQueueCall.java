@@ -55,7 +55,7 @@ final class LockQueueCall<T> {
   /** The lease granted for this call; 0 before the grant, or if the client specified a lease. */
   private long grantedLease;
 
-  /** What to propose if the call gives up; null if it can't have a claim. */
+  /** The withdrawal of this call's claim on its ticket, to propose if the call gives up; null if the call certainly has no claim. */
   private @Nullable TicketClaim withdrawal;
 
   /** Ends the present step, if that could otherwise outlast the call. */
@@ -117,7 +117,10 @@ final class LockQueueCall<T> {
         joined -> joined.ifPresentOrElse(entry -> onJoined(entry, lease), () -> join(lease)));
   }
 
-  /** Prepares the withdrawal, unless the join was refused. A join can also take effect and lose its response. */
+  /**
+   * Prepares {@link #withdrawal} after an attempt to join the queue, unless the attempt was refused. A failed attempt may have
+   * taken effect and only lost its response.
+   */
   private void remember(TicketClaim claim, @Nullable Throwable failure) {
     if (failure == null || !(KvException.unwrap(failure) instanceof KvException)) {
       withdrawal = claim.toBuilder().setAction(TicketClaim.Action.WITHDRAW).build();
@@ -169,7 +172,7 @@ final class LockQueueCall<T> {
         position -> onPosition(candidate, position, queue.kv().headerAt(position.revision())));
   }
 
-  /** A read that waits for the memory of an ended call would never complete. */
+  /** Cancels the read when the call ends. A read that waits for the memory of an ended call would never complete. */
   private <S> CompletableFuture<S> untilEnd(CompletableFuture<S> read) {
     cancelAtEnd(() -> read.cancel(false));
     return read;

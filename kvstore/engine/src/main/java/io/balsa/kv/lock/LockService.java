@@ -63,7 +63,7 @@ final class LockService {
         LockErrors.withoutCode(
             deletion.thenApply(
                 deleted -> UnlockResponse.newBuilder().setHeader(deleted.getHeader()).build()));
-    // A cancelled future doesn't start its transaction.
+    // Pass a cancellation on, so that the transaction doesn't start after the call has ended.
     var unused = response.whenComplete((sent, failure) -> deletion.cancel(false));
     return response;
   }

@@ -40,7 +40,7 @@ public final class ConsistencyChecker {
   private final PeerCalls peers;
   private final CompletableFuture<Void> outvoted = new CompletableFuture<>();
 
-  /** The alarm is raised once in each process, so that an operator can disarm it. */
+  /** Whether this process has raised the CORRUPT alarm. It does so only once, so that an operator can disarm the alarm. */
   private volatile boolean isAlarmRaised;
 
   ConsistencyChecker(MemberContext context, PeerCalls peers) {
@@ -168,7 +168,10 @@ public final class ConsistencyChecker {
       }
     }
 
-    /** A follower that reaches no majority relies on its leader, unless a voter differs. */
+    /**
+     * Returns the verdict for the hashes so far. A follower needs no majority if its leader has the same hash and no voter has
+     * reported another.
+     */
     synchronized HashVerdict verdict() {
       boolean agreesWithLeader =
           !status.isLeader()

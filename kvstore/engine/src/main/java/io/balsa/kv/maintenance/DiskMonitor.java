@@ -37,7 +37,10 @@ public final class DiskMonitor {
   /** The copies of a value on disk: one in the log, and up to two in the state. */
   private static final int COPIES_MAX = 3;
 
-  /** A transfer that fails blocks proposals for an election timeout, so it is repeated rarely. */
+  /**
+   * The minimum time between two leadership transfers. It is long, because a failed transfer blocks proposals for an election
+   * timeout.
+   */
   private static final Duration TRANSFER_PAUSE = Duration.ofSeconds(30);
 
   private final NodeLog log;
@@ -81,7 +84,7 @@ public final class DiskMonitor {
     this.plan = currentPlan(0);
     log.info("disk plan: {}", plan);
     long stateVolumeBytes = volumes.get(0).totalBytes();
-    // A file system is a little smaller than its device.
+    // Tolerate 10 % less, because a file system is a little smaller than its device.
     if (quotaBytes > 0 && stateVolumeBytes < plan.advisedVolumeBytes() / 10 * 9) {
       log.warn(
           "the volume has {} MiB, but a store that reaches its quota needs {} MiB: enlarge the volume, or reduce --quota-backend-bytes",
@@ -193,7 +196,10 @@ public final class DiskMonitor {
         .build();
   }
 
-  /** Limits the writes until the next measurement, because a burst could use up the reserves before any member reports a shortage. */
+  /**
+   * Returns how many bytes may be written until the next measurement. Without a limit, a burst could use up the reserves before
+   * any member reports a shortage.
+   */
   private long burstBytes(Membership membership) {
     if (peers.needsReserve(membership)) {
       return plan.reserveBytes() / 8;
@@ -204,7 +210,10 @@ public final class DiskMonitor {
         : Long.MAX_VALUE;
   }
 
-  /** With a short log, a follower's snapshots could repeat without end. A leader that is short of space hands over instead. */
+  /**
+   * Returns whether the log must stay long for a follower that recovers from a snapshot, which could otherwise need new snapshots
+   * without end. False if this leader is short of space; it then transfers its leadership instead.
+   */
   private boolean keepsLogForFollower(NodeStatus status) {
     if (isShort) {
       recovering.clear();
@@ -236,7 +245,10 @@ public final class DiskMonitor {
     isShort = shortage;
   }
 
-  /** A leader with a full disk would stall writes until it steps down, and couldn't capture snapshots for its followers. */
+  /**
+   * Transfers the leadership to a voter with free space, if there is one. A leader with a full disk would stall writes until it
+   * steps down, and couldn't capture snapshots for its followers.
+   */
   private void transferLeadership(NodeStatus status) {
     Set<NodeId> withRoom =
         status.membership().voters().stream()

@@ -138,7 +138,8 @@ public final class InitialDataCheck {
             .filter(other -> other.getCompactRevision() == own.compactedRevision())
             .map(HashKVResponse::getHash)
             .collect(Collectors.toCollection(ArrayList::new));
-    // The periodic check can wait for the missing members. This one isn't repeated.
+    // Even without a majority, distrust the data if all answers contradict it. Unlike the periodic
+    // check, this check isn't repeated, so it can't wait for the missing members.
     boolean isOnlyContradicted = !votes.isEmpty() && !votes.contains(own.hash());
     if (isVoter) {
       votes.add(own.hash());

@@ -30,8 +30,8 @@ public final class LeadershipMover {
     if (!member.replica().status().isLeader()) {
       return CompletableFuture.failedFuture(KvError.NOT_LEADER.exception());
     }
-    // Even the leader may not have applied an entry that another member has acknowledged, such as
-    // the one that enables authentication.
+    // Pass a read barrier first. Even the leader may not have applied an entry that another member
+    // has acknowledged, such as the one that enables authentication.
     return member
         .router()
         .commandBarrier()

@@ -25,7 +25,10 @@ public final class MaintenanceFeature implements Feature {
   private final StateSpace space;
   private final RaftRuntime.Lane measuring;
 
-  /** Never waits for a disk. Without its measurements, the admitted commands would add up to a false alarm. */
+  /**
+   * The lane that measures the store for the quota. It never waits for a disk, because without fresh measurements, the estimates
+   * for admitted commands would add up to a false NOSPACE alarm.
+   */
   private final RaftRuntime.Lane counting;
 
   private final Duration comparisonPause;

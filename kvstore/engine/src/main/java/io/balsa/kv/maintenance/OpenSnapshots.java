@@ -59,7 +59,10 @@ final class OpenSnapshots {
     }
   }
 
-  /** Ends the snapshots for which two of three hold: the client has stalled, the snapshot keeps removed history, the disk is under pressure. */
+  /**
+   * Ends each snapshot for which at least two of these conditions hold: its client has stalled, it keeps compacted history on
+   * disk, the disk is under pressure.
+   */
   synchronized void releaseSpace(boolean underPressure) {
     open.removeIf(snapshot -> snapshot.endToReleaseSpace(underPressure));
   }

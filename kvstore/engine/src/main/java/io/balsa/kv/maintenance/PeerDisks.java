@@ -17,8 +17,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 
 /**
- * Knows which other members are short of disk space. The members exchange reports only while one of them is, and outside the log, which
- * a full disk can't store. Thread-safe.
+ * Tracks which other members are short of disk space. The members exchange reports only while one of them is short. The reports
+ * bypass the Raft log, which a full disk can't store. Thread-safe.
  */
 final class PeerDisks {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
@@ -26,7 +26,7 @@ final class PeerDisks {
   private final MemberId self;
   private final PeerCalls peers;
 
-  /** The latest reports. A shortage stays here while its member is silent. */
+  /** The latest report of each peer. A reported shortage remains valid while its peer doesn't answer. */
   private final Map<NodeId, DiskReport> reports = new ConcurrentHashMap<>();
 
   /** The peers that haven't answered the latest call. */
@@ -94,8 +94,8 @@ final class PeerDisks {
   }
 
   /**
-   * Whether the remaining space must be kept for cleaning up. A silent voter may only be rebooting, so writes go on without it until
-   * a disk has used half of its reserve.
+   * Returns whether writes must be refused, to keep the remaining space for cleaning up. A voter that doesn't answer may only be
+   * rebooting, so writes go on without it until a disk has used half of its reserve.
    */
   boolean isExhausted(Membership membership) {
     return isInEveryQuorum(membership, this::isShort)
@@ -124,7 +124,10 @@ final class PeerDisks {
     return count > 0 && 2 * count >= membership.voters().size();
   }
 
-  /** Whether the voter stores no entries. Only its connection to the leader matters, so the leader's report wins. */
+  /**
+   * Returns whether the voter is unreachable, and so stores no new entries. Only its connection to the leader matters, so the
+   * leader's report takes precedence over this member's observation.
+   */
   private boolean isAbsent(NodeId voter) {
     return leader
         .filter(node -> !silent.contains(node))

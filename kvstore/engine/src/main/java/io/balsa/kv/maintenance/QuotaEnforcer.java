@@ -40,8 +40,8 @@ public final class QuotaEnforcer {
    */
 
   /**
-   * The measurements after which a member disarms the needless alarm of another member, which may have failed. It waits, because a
-   * member with a lower quota raises its alarm again.
+   * The number of measurements after which this member disarms a needless NOSPACE alarm of another member, which may have failed.
+   * It doesn't do so at once, because a member with a lower quota would raise its alarm again.
    */
   static final int PATIENCE = 20;
 
@@ -52,7 +52,10 @@ public final class QuotaEnforcer {
   private final MemberId self;
   private final QuotaConfig config;
 
-  /** All bytes that were ever written, at the latest measurement. Removals count at once. */
+  /**
+   * The total of all bytes ever written, as of the latest measurement. Removed bytes are subtracted at each check, so they count
+   * at once.
+   */
   private volatile long measuredWrittenBytes;
 
   /** The total cost of the commands that were admitted since the latest measurement. */
@@ -144,7 +147,8 @@ public final class QuotaEnforcer {
     needlessAlarms = needless.isEmpty() ? 0 : needlessAlarms + 1;
     for (Alarm alarm : needless) {
       if (alarm.memberId() == self.value() || needlessAlarms % PATIENCE == 0) {
-        // Without the barrier, a member that can't apply entries would disarm all later alarms too.
+        // Pass a read barrier first. A member that can't apply entries would keep seeing this
+        // alarm, and so disarm all later alarms too.
         updateAlarm(() -> router.readBarrier().thenCompose(passed -> disarm(alarm)));
       }
     }

@@ -45,10 +45,13 @@ final class SpaceReclaimer {
   private long endNanos;
   private long runNanos;
 
-  /** The history that was removed before that run. */
+  /** The size of all history that was removed before the latest automatic run. */
   private long removedBytes;
 
-  /** A measurement reads the end of each file that isn't open, so it could keep a large store's volume busy. */
+  /**
+   * The earliest time of the next measurement. Measurements are spaced out because each reads the end of every file that isn't
+   * open, which could keep a large store's volume busy.
+   */
   private long nextMeasureNanos;
 
   SpaceReclaimer(RaftRuntime runtime, StateSpace space, DiskMonitor disk) {

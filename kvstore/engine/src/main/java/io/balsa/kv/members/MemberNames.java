@@ -15,14 +15,20 @@ import java.util.regex.Pattern;
  * Ids are hashes of 64 bits, so no other word of a text equals one. Thread-safe.
  */
 public final class MemberNames implements NodeNames {
-  /** An id, with or without leading zeros. The library appends its group, of which the store has only one. */
+  /**
+   * Matches a member id, with or without leading zeros, and the group id that the library may append to it. The store has only
+   * one group.
+   */
   private static final Pattern ID =
       Pattern.compile("\\b([0-9a-f]{10,16})(/" + GroupId.DEFAULT + ")?\\b");
 
   private static final String GROUP_PREFIX = GroupId.DEFAULT + ": ";
   private static final int NAMES_MAX = 1024;
 
-  /** Includes former members, which the lines about their removal mention. Least recently learned first. */
+  /**
+   * The names by member id, least recently learned first. Includes former members, because the log lines about their removal
+   * mention them.
+   */
   private final Map<Long, String> names = new LinkedHashMap<>();
 
   private List<Member> present = List.of();

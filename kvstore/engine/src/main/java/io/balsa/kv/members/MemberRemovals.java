@@ -80,7 +80,10 @@ final class MemberRemovals {
     context.timers().schedule(STOP_DELAY, () -> removed.complete(null));
   }
 
-  /** A removed member can't clear its own alarms. Repeated, because its last alarm can follow its removal in the log. */
+  /**
+   * On the leader, clears the alarms of removed members, which can't do that themselves. Called repeatedly, because a member's
+   * last alarm can follow its removal in the log.
+   */
   private void clearAlarms() {
     for (Alarm alarm : context.state().alarms().active()) {
       if (context.node().status().isLeader()

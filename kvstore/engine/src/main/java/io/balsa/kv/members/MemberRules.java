@@ -27,7 +27,7 @@ import java.util.stream.IntStream;
  * only if this list is still the current one, so two conflicting requests can't both succeed. Immutable.
  */
 final class MemberRules {
-  /** A member counts towards the quorum only after this time without an interruption, as in etcd. */
+  /** How long a member must be connected without interruption before the strict checks count it towards the quorum, as in etcd. */
   static final Duration STABLE_AFTER = Duration.ofSeconds(5);
 
   /** Returns how long this member has been connected to another one, or nothing if it isn't connected. */
@@ -117,8 +117,8 @@ final class MemberRules {
   }
 
   /**
-   * Returns the next step towards one member for each pod; empty if the list has reached this goal. Members that don't contribute to the quorum
-   * leave first, because the removal of a working one could leave them as the majority.
+   * Returns the next change towards a list with one member for each pod; empty if none is needed. Surplus members that don't
+   * contribute to the quorum are removed first, because removing a working one could leave them as the majority.
    */
   Optional<MembershipChange> scale(PodNames pods, int replicas, MemberId newId) {
     Optional<Member> leaving =
@@ -172,7 +172,10 @@ final class MemberRules {
     }
   }
 
-  /** Returns whether, with one of Raft's voters less, each quorum is still a majority of the listed voters. */
+  /**
+   * Returns whether, after the removal of one voter, each quorum of Raft is still a majority of the voters that clients see,
+   * which include the pending ones.
+   */
   private boolean keepsWritesOnMajority() {
     int pendingVoters = membership.promotable().size();
     int voters = membership.voters().size() - 1;
@@ -240,7 +243,10 @@ final class MemberRules {
         KvError.PEER_URL_EXISTS);
   }
 
-  /** A pending voter is never stable, because it counts towards no quorum. */
+  /**
+   * Returns whether the voter has been connected for {@link #STABLE_AFTER}. A pending voter is never stable, because it counts
+   * towards no quorum.
+   */
   private boolean isStable(Member voter) {
     MemberId id = new MemberId(voter.getID());
     return !list.isPendingVoter(id)

@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 public final class MemberUrls {
   private static final int PEER_URLS_MAX = 16;
 
-  /** Enough for the longest host name. */
+  /** The maximum length of a URL, enough for the longest host name. */
   private static final int URL_LENGTH_MAX = 300;
 
   /** The limit of an endpoint in Raft's membership. */

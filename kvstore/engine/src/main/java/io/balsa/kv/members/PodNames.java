@@ -17,7 +17,7 @@ import java.util.stream.IntStream;
  * @param self the ordinal of this pod
  */
 public record PodNames(String set, int self, URI ownUrl) {
-  /** Further pods don't become members. With a limit, a pod knows all possible peers without asking Kubernetes. */
+  /** The maximum number of pods that become members. With this limit, a pod knows all possible peers without asking Kubernetes. */
   public static final int REPLICAS_MAX = 9;
 
   /** @throws UsageException if the name or the URLs aren't those of a pod of this set */

@@ -11,22 +11,28 @@ package io.balsa.kv.model;
 public record DiskPlan(long quotaBytes, long volumeBytes, long storedBytes) {
   private static final long MIB = 1 << 20;
 
-  /** Less dead data isn't worth the work of freeing it, unless the quota or the free space is small. */
+  /** The amount of deleted data that isn't worth the work of freeing it, unless the quota or the free space is small. */
   public static final long NEGLIGIBLE_BYTES = 16 * MIB;
 
   /** The size for which a store without a quota is planned. */
   private static final long UNLIMITED_BYTES = 8192 * MIB;
 
-  /** More than empty memtables report, so that an idle store is never rewritten. */
+  /**
+   * The amount of deleted data that is always tolerated. It exceeds the size that empty memtables report, so that an idle store
+   * is never rewritten.
+   */
   private static final long DEAD_BYTES_MIN = 8 << 10;
 
-  /** Room to flush all memtables, and for two segments of the log. */
+  /** The reserve of an empty store: room to flush all memtables, and for two segments of the log. */
   private static final long RESERVE_BYTES_MIN = 64 * MIB;
 
   /** What one compaction of RocksDB writes before it deletes its input. */
   private static final long REWRITE_BYTES = 128 * MIB;
 
-  /** Smaller stores come under pressure as early as one of this size, because their logs can grow just as fast. */
+  /**
+   * The minimum store size from which {@link #pressureBytes} is computed, because the log of a smaller store can grow just as
+   * fast.
+   */
   private static final long PRESSURE_STORE_BYTES = 1024 * MIB;
 
   /** The plan of an empty store. */
@@ -62,12 +68,18 @@ public record DiskPlan(long quotaBytes, long volumeBytes, long storedBytes) {
     return Math.min(volumeBytes / 8, Math.max(smallStore, Math.min(bytes, dataBytes()) / 4));
   }
 
-  /** The free space up to which a member is short of space. A shortage ends at a higher mark, or the next put would start it again. */
+  /**
+   * The free space up to which a member is short of space. The threshold is higher during a shortage (hysteresis), or the next
+   * put would start the shortage again.
+   */
   public long shortageBytes(boolean isShort) {
     return reserveBytes() + (isShort ? reserveBytes() / 4 : 0);
   }
 
-  /** The free space below which the disk is under pressure. Pressure ends at a higher mark, because the log then grows again. */
+  /**
+   * The free space below which the disk is under pressure. The threshold is higher under pressure (hysteresis), because the log
+   * grows again when the pressure ends.
+   */
   public long pressureBytes(boolean underPressure) {
     return (underPressure ? 3 : 2) * reserveFor(Math.max(storedBytes, PRESSURE_STORE_BYTES));
   }

@@ -20,7 +20,7 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
   /** The live objects of an idle member. */
   private static final long IDLE_BYTES = 10 * MIB;
 
-  /** With less to share, a member couldn't serve a few dozen clients. */
+  /** The minimum heap that must remain to be divided among the parts. With less, a member couldn't serve a few dozen clients. */
   private static final long SHARED_BYTES_MIN = 4 * MIB;
 
   /** The heap size of a lease: about 224 bytes in the leader's queue, and a reserve for the growth of its table. */
@@ -32,7 +32,7 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
   /** The approximate heap size of a connection with one call. */
   public static final int CONNECTION_BYTES = (8 << 10) + CALL_BYTES;
 
-  /** In a heap of so many times a command's size, its copies leave two thirds to everything else. */
+  /** The heap that a member needs, as a multiple of a command's size. The copies of the command then take a third of the heap. */
   private static final long HEAP_PER_COMMAND = 24;
 
   private static final long COMMAND_COPIES =
@@ -120,8 +120,8 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
   }
 
   /**
-   * The buffer, and one large command. The encoding of objects, the parts of a snapshot in flight, and the index of the
-   * longer log each take as much as the buffer.
+   * Returns the heap that archiving needs: one large command, and four times the buffer. Besides the buffer itself, the encoding
+   * of objects, the parts of a snapshot in flight, and the index of the longer log each take that much.
    */
   private static long archiveBytes(long heapBytes, int commandBytes) {
     return 4L * archiveBufferBytes(heapBytes) + commandBytes;
@@ -228,7 +228,10 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
         + Arrays.stream(Part.values()).mapToLong(this::bytes).sum();
   }
 
-  /** RocksDB needs twice this size during a flush. Larger memtables would prolong the replay after a crash. */
+  /**
+   * The size of RocksDB's memtables. RocksDB needs twice as much during a flush. Larger memtables would prolong the replay after
+   * a crash.
+   */
   public long memtableBytes() {
     return Math.min(16 * MIB, heapBytes / 16);
   }
@@ -237,7 +240,10 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
     return Math.max(4 * MIB, Math.min(128 * MIB, (baseBytes - 32 * MIB) / 3));
   }
 
-  /** The smallest container, which has a heap of 32 MiB, has hardly any memory to spare. */
+  /**
+   * The size of the off-heap cache of values. It is minimal up to a heap of 32 MiB, because the smallest container has hardly any
+   * memory to spare.
+   */
   public long valueCacheBytes() {
     return Math.max(MIB, (baseBytes - 32 * MIB) / 5);
   }

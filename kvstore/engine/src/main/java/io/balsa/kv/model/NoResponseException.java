@@ -11,7 +11,7 @@ public final class NoResponseException extends RuntimeException {
     this.isOutcomeUnknown = isOutcomeUnknown;
   }
 
-  /** Returns false if the request never reaches the member. */
+  /** Returns false if it is certain that the member hasn't received the request and never will. */
   public boolean isOutcomeUnknown() {
     return isOutcomeUnknown;
   }

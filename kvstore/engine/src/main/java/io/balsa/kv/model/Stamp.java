@@ -11,7 +11,10 @@ import io.balsa.kv.proto.command.KvCommand;
 public record Stamp(long timeMillis, String user) {
   public static final Stamp NONE = new Stamp(0, "");
 
-  /** Longer names are truncated, because each key of a range delete stores the name. */
+  /**
+   * The maximum length of a stored user name. Longer names are truncated, because a range delete stores the name once for each
+   * key.
+   */
   public static final int USER_CHARS_MAX = 128;
 
   public Stamp {

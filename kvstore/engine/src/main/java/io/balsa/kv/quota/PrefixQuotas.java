@@ -91,14 +91,15 @@ public final class PrefixQuotas implements AdmissionControl.StateRule, AutoClose
     return quotas().isEmpty() || excess(command, key -> 0).isEmpty();
   }
 
-  /** Reads the current values only if the command wouldn't fit in addition to them. */
+  /** Fails if the command would exceed a quota. Reads the values that it replaces only if it wouldn't fit without subtracting them. */
   @Override
   public CompletableFuture<Void> decide(KvCommand.Builder command) {
     if (fitsBesideCurrentValues(command)) {
       return CompletableFuture.completedFuture(null);
     }
     KvCommand built = command.build();
-    // The command stays in the queue of reads even if its call is cancelled.
+    // Reserve memory for the command, which stays in the queue of reads even if its call is
+    // cancelled.
     MemoryBudget.Reservation memory = waitingChecks.open();
     if (!memory.tryExtend(CHECK_BYTES + 2L * built.getSerializedSize())) {
       memory.close();
@@ -114,7 +115,8 @@ public final class PrefixQuotas implements AdmissionControl.StateRule, AutoClose
     PublishedState now = state.retain();
     try {
       if (now.auth().enabled()) {
-        // Otherwise, the error would reveal the size of a value to a user without permission.
+        // Check the permission first. Otherwise, the quota error would reveal the size of a value
+        // to a user without permission.
         CommandAuthorizer.check(command, now.auth(), lease -> SeekableKeys.NONE);
       }
       Optional<Excess> excess = excess(command, key -> currentSize(now.reader(), key));

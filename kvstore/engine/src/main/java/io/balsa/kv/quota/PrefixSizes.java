@@ -165,7 +165,10 @@ public final class PrefixSizes implements ApplyListener, AutoCloseable {
     }
   }
 
-  /** Runs while no batch is applied, so the published state is the one that the sizes refer to. */
+  /**
+   * Queues a scan of the published state. Must run while no batch is being applied, so that this state is the one that the sizes
+   * refer to.
+   */
   private void startScan() {
 
     PublishedState now = state.retain();

@@ -24,7 +24,10 @@ public final class ClusterMemory implements Feature {
   private final PeerCalls peers;
   private final MemoryLimits own;
 
-  /** A member that is down keeps its entry, because it will have to apply the same commands. */
+  /**
+   * The limits of the other members, by id. A member that is down keeps its entry, because it will have to apply the same
+   * commands.
+   */
   private final Map<Long, MemoryLimits> others = new ConcurrentHashMap<>();
 
   private volatile long refreshedNanos;
@@ -78,7 +81,10 @@ public final class ClusterMemory implements Feature {
     return smallest(MemoryLimits::getDecodedCommand);
   }
 
-  /** Ignores other learners. A new member may be too small for what exists, and would then stop all grants. */
+  /**
+   * Returns the lowest value of a limit among the voters and this member. Ignores other learners: a new member may be too small
+   * for the existing data, and would then stop all grants.
+   */
   private long smallestVoter(ToLongFunction<MemoryLimits> part) {
     Membership members = context.node().status().membership();
     return smallest(

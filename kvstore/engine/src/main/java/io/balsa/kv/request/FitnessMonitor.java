@@ -25,7 +25,10 @@ import org.slf4j.LoggerFactory;
 public final class FitnessMonitor implements Feature {
   private static final Logger log = LoggerFactory.getLogger(FitnessMonitor.class);
 
-  /** A member finds a leader that others follow well within so many election timeouts. */
+  /**
+   * The election timeouts after which a member without a leader counts as cut off, if another voter serves. Finding an existing
+   * leader takes much less time.
+   */
   private static final int CUT_OFF_TIMEOUTS = 3;
 
   /** An unfit member serves again after so many probes in a row have passed within the request timeout. */
@@ -39,7 +42,7 @@ public final class FitnessMonitor implements Feature {
   private final Duration diskCheckInterval;
   private final long requestTimeoutNanos;
 
-  /** Not shared, so that no task that waits for a hung disk delays the verdict. */
+  /** The monitor's own lane. It isn't shared, so that a task that waits for a hung disk can't delay a change of the fitness. */
   private final Lane lane;
 
   /** The start of the latest probe that has passed. */
@@ -87,7 +90,10 @@ public final class FitnessMonitor implements Feature {
         : CompletableFuture.failedFuture(KvError.NOT_READY.exception());
   }
 
-  /** Runs often, because each write that reaches a full member fails. */
+  /**
+   * If the disk is full, probes and asks the other voters at once. Runs often, because each write that reaches a full member
+   * fails.
+   */
   private void checkDisk() {
     if (fitness.state() == State.FIT && node.isDiskFull()) {
       probe();
@@ -95,7 +101,10 @@ public final class FitnessMonitor implements Feature {
     }
   }
 
-  /** While a majority is full, nothing is committed, and a full member serves as well as any other. */
+  /**
+   * Returns whether the disk is full and a probe is stuck. A full disk alone isn't enough: while a majority is full, nothing is
+   * committed, and a full member serves as well as any other.
+   */
   private boolean isFullAndBehind() {
     return node.isDiskFull()
         && waitingSince != null
@@ -151,7 +160,8 @@ public final class FitnessMonitor implements Feature {
   }
 
   private void ask(NodeId voter) {
-    // Counting from the question makes a delayed answer look older, but never newer.
+    // Subtract the reported age from the time of the request. A delayed answer then looks older
+    // than it is, but never newer.
     long askedAt = runtime.nanoTime();
     var unused =
         peers
@@ -164,7 +174,8 @@ public final class FitnessMonitor implements Feature {
       peerServedAt = time;
     }
     judge();
-    // Only a new answer shows that the voter's disk hasn't filled up too.
+    // Send clients away only on a fresh answer, which shows that the other voter's disk hasn't
+    // filled up too.
     if (fitness.state() == State.FIT
         && isFullAndBehind()
         && runtime.nanoTime() - time < requestTimeoutNanos / 2) {
@@ -194,7 +205,10 @@ public final class FitnessMonitor implements Feature {
     }
   }
 
-  /** A slow member keeps its clients until their calls time out in any case, because they may know no other member. */
+  /**
+   * Makes this member unfit if another voter has done clearly better for long enough. A member that is merely slow waits for the
+   * request timeout, when its calls fail anyway, because its clients may know no other member.
+   */
   private void onOutdone(long outdoneNanos, long leaderlessNanos) {
     if (Math.min(outdoneNanos, leaderlessNanos) >= CUT_OFF_TIMEOUTS * electionTimeout.toNanos()) {
       letClientsGo(State.CUT_OFF);

@@ -9,20 +9,23 @@ import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 
 /**
- * Holds large commands back while they would only queue on their way to the commit (decision 90). The log is first in, first out, so
+ * Limits the bytes of large commands in flight, when more of them would only queue for the network or the disk (decision 90). The log is first in, first out, so
  * this is the last place where a small command can overtake them. Thread-safe.
  *
  * <p>The window has no limit until commits have been late for a while, as in CoDel. It then admits the bytes that commit within the
  * target time, by Little's law. That is twice the time of a commit without load, so the link or the disk stays busy.
  */
 final class ProposalWindow {
-  /** The smallest window holds so many of the smallest commands that use it. */
+  /** The size of the smallest window, as a multiple of the size from which a command counts as large. */
   private static final long COMMANDS_MIN = 64;
 
   /** The delay that is always tolerated, so that short paths aren't limited because of noise. */
   private static final long TOLERANCE_NANOS = Duration.ofMillis(50).toNanos();
 
-  /** Late commits over this time are a standing queue. Those after a single pause arrive together. */
+  /**
+   * How long commits must keep being late before the window shrinks. That indicates a standing queue, whereas the late commits
+   * after a single pause arrive together.
+   */
   private static final long STANDING_NANOS = Duration.ofMillis(500).toNanos();
 
   /** A command that waits for the window, or is in flight. */
@@ -39,7 +42,7 @@ final class ProposalWindow {
       this.onAdmitted = onAdmitted;
     }
 
-    /** The waiting commands of each power of two in size get an equal share of the bytes. */
+    /** Returns the size, rounded down to a power of two. Each such class of waiting commands gets an equal share of the bytes. */
     private int sizeClass() {
       return Integer.highestOneBit(bytes);
     }
@@ -61,7 +64,7 @@ final class ProposalWindow {
 
   private long unloadedBytes = Long.MAX_VALUE;
 
-  /** The first of the late commits that no timely one has followed. */
+  /** The time since which all commits have been late; empty if the latest one was on time. */
   private OptionalLong lateSince = OptionalLong.empty();
 
   ProposalWindow(int largeBytes, LongSupplier clock, Executor executor) {
@@ -118,8 +121,8 @@ final class ProposalWindow {
     } else if (now - lateSince.getAsLong() >= STANDING_NANOS) {
       windowBytes = Math.max(bytesMin, fittingBytes);
     }
-    // The estimate errs upwards, because the flushes of a disk vary, and a low target would leave
-    // it idle.
+    // Update the estimate of a commit's time without load. It rises at once and falls slowly,
+    // because flush times vary, and a low target would leave the disk idle.
     if (wasUnloaded) {
       unloadedNanos = Math.max(nanos, unloadedNanos - unloadedNanos / 8);
       unloadedBytes = bytes;

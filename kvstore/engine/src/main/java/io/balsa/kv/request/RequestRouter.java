@@ -52,7 +52,7 @@ public final class RequestRouter implements AutoCloseable {
   /** The time after which etcd repeats a read index, and counts it as slow. */
   private static final long SLOW_READ_NANOS = Duration.ofMillis(500).toNanos();
 
-  /** For a pause that no new leader ends. */
+  /** Passed instead of a term for a pause that the election of a new leader doesn't cut short. */
   private static final long NO_TERM = Long.MAX_VALUE;
 
   private final RaftRuntime runtime;
@@ -344,8 +344,9 @@ public final class RequestRouter implements AutoCloseable {
     }
 
     /**
-     * Starts an attempt after a wait. Raft gives each attempt a whole timeout, so the request needs a timer of its own from now on. The timer
-     * leaves the last attempt a moment, because its rejection would prove that nothing has happened.
+     * Starts an attempt after a wait. Raft gives each attempt a whole timeout, so the request needs its own timer from now on.
+     * The timer fires slightly after the deadline, because a rejection of the last attempt would tell the client that nothing has
+     * happened.
      */
     void resume() {
       if (!hasTimer) {
@@ -428,7 +429,10 @@ public final class RequestRouter implements AutoCloseable {
       }
     }
 
-    /** Returns false if the command waits. It gives up while a quarter of its time is left, since it would only time out in the log. */
+    /**
+     * Returns true if the {@link ProposalWindow} admits the command now, and false if it must wait. A waiting command is rejected
+     * when only a quarter of its timeout is left, because it would then just time out in the log.
+     */
     private boolean enterWindow() {
       ProposalWindow.Ticket own = new ProposalWindow.Ticket(command.size(), this::resume);
       ticket = own;

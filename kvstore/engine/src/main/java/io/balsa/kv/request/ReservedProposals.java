@@ -5,8 +5,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Room for the commands that stop a flood: the change of a limit, and the login before it. A few of them at a time outlast an
- * overload, which refuses other commands at once. Thread-safe.
+ * Reserved slots for the commands with which an operator stops a flood: setting a limit, and the login before it. During an
+ * overload, a command with a slot is retried, while other commands are refused at once. Thread-safe.
  */
 final class ReservedProposals {
   private static final int EACH_KIND_MAX = 8;

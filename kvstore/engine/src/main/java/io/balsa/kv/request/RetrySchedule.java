@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 final class RetrySchedule implements AutoCloseable {
   private final Lane lane;
 
-  /** Each pause, with the last term whose leader doesn't end it. Guarded by this. */
+  /** The running pauses, each with a term. A leader of a later term ends the pause early. Guarded by this. */
   private final Map<CompletableFuture<Void>, Long> pauses = new LinkedHashMap<>();
 
   /** The newest term with a known leader. */

@@ -19,7 +19,7 @@ public final class CallException extends RuntimeException {
     this.text = text;
   }
 
-  /** Appends details to one of Balsa's own errors. Clients compare the whole text of etcd's errors. */
+  /** Appends details to the text of an error. Only for Balsa's own errors, because clients compare the whole text of etcd's errors. */
   public CallException(KvError error, String details) {
     this(error.code(), error.text() + ": " + details);
   }

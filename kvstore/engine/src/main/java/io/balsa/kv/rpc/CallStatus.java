@@ -51,7 +51,7 @@ public record CallStatus(Code code, String text) {
     }
     if (DataCorruptionException.findIn(cause).isPresent()) {
       log.error("a request has read damaged data; the client should use another member", cause);
-      // etcd's clients repeat a read on another member only after this code.
+      // Use UNAVAILABLE, the only code after which etcd's clients retry a read on another member.
       return new CallStatus(
           Code.UNAVAILABLE, "etcdserver: this member's data is damaged; use another member");
     }

@@ -121,7 +121,8 @@ public final class ClientRejections {
   public boolean onFailure(Throwable failure, ClientId client, Supplier<String> event) {
     Reason reason = reasonOf(KvException.unwrap(failure));
     if (reason == Reason.PREFIX_QUOTA) {
-      // The quota has added its rejection itself, to name the prefix.
+      // Record only the client. The prefix quota has already counted and logged the rejection,
+      // because it knows the prefix.
       tally(reason).lastClient.set(client.account());
     } else if (reason != null) {
       add(reason, client, event);
@@ -152,7 +153,8 @@ public final class ClientRejections {
 
   private static @Nullable Reason reasonOf(KvError error) {
     return switch (error) {
-      // As in etcd. All other limits with this error throw a LimitException.
+      // As in etcd, this error means too many pending writes. All other limits with this error
+      // throw a LimitException, which names them.
       case TOO_MANY_REQUESTS -> Reason.TOO_MANY_WRITES;
       case TOO_MANY_LEASES -> Reason.TOO_MANY_LEASES;
       case TOO_MANY_USERS -> Reason.TOO_MANY_USERS;

@@ -23,7 +23,7 @@ final class ListBandwidth {
 
   private static final int INTERVAL_WRITES_MIN = 4;
 
-  /** If an interval lasts longer, there are too few writes to protect. */
+  /** The maximum duration of an interval. If one lasts longer, there are too few writes to protect by pacing. */
   private static final long INTERVAL_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
 
   /** Writes count as slowed down if their mean latency exceeds the baseline by this factor. */
@@ -70,7 +70,8 @@ final class ListBandwidth {
   synchronized void onWrite(long nanos) {
     long now = nanoClock.getAsLong();
     writes++;
-    // A single write that has waited for an election must not distort the baseline for long.
+    // Cap the latency, so that a single write that has waited for an election doesn't distort the
+    // baseline for long.
     writeNanos += Math.min(nanos, INTERVAL_NANOS_MAX);
     long elapsed = now - intervalStart;
     if (elapsed >= INTERVAL_NANOS && writes >= INTERVAL_WRITES_MIN) {

@@ -26,8 +26,9 @@ public final class ResponseMemory {
   /** The size of the reservation. */
   private long reserved;
 
-  // The client can cancel the call while a read is running. Whichever of the two fields is set
-  // second, the thread that sets it closes the reservation. Small responses need no reservation.
+  // The reservation; null until one is needed, which it isn't for a small response. The client can
+  // cancel the call during a read, so a thread that sets this field or {@code isReleased}, and
+  // finds the other one set, closes the reservation.
   private volatile MemoryBudget.@Nullable Reservation reservation;
   private volatile boolean isReleased;
 
@@ -84,7 +85,8 @@ public final class ResponseMemory {
 
   /** Gives up the reservation for a larger one. The future never completes if the memory is released first. */
   CompletableFuture<Void> awaitMore() {
-    // Clients that read at the same time often read the same keys.
+    // Ask for at least the size of a recent large response, because clients that read at the same
+    // time often read the same keys.
     reserved =
         needed <= MemoryBudget.SMALL_BYTES
             ? MemoryBudget.SMALL_BYTES
@@ -128,7 +130,10 @@ public final class ResponseMemory {
     return copies;
   }
 
-  /** Returns a task that runs the read. The release of this memory empties the task, because a queue may be stuck. */
+  /**
+   * Returns a task that runs the read, unless this memory is released first. The task then drops its reference to the read, so
+   * that a stuck queue doesn't retain it.
+   */
   public Runnable untilReleased(Runnable read) {
     AtomicReference<@Nullable Runnable> holder = new AtomicReference<>(read);
     queuedRead = holder;

@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
  * meanwhile. Used by one thread at a time.
  */
 final class RestartableRead<T> implements Scheduler.LongRead, ResultMemory {
-  /** Visiting a row takes about as long as reading a value of this size. */
+  /** The cost of visiting a row, in bytes: a visit takes about as long as reading a value of this size. */
   private static final int ROW_BYTES = 512;
 
-  /** A read that costs more is long. It takes at least about a millisecond. */
+  /** The cost in bytes above which a read counts as long. Such a read takes at least about a millisecond. */
   private static final int SHORT_READ_BYTES = 1_000 * ROW_BYTES;
 
   private final Executor shortReads;

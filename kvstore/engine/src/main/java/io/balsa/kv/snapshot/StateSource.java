@@ -10,7 +10,10 @@ import java.util.function.Supplier;
 
 /** The origin of a new cluster's state: a file, or a moment in an archive. Not thread-safe. */
 public interface StateSource {
-  /** More revisions than clients are assumed to have seen after the state was saved. */
+  /**
+   * The usual increase of the revision in a restore. Clients are assumed to have seen fewer revisions than this after the state
+   * was saved.
+   */
   long USUAL_BUMP = 1_000_000_000;
 
   /** Receives the number of bytes processed so far and in total. */

@@ -308,14 +308,18 @@ final class CommandBatch {
       throw KvError.OTHER_SOURCE.exception();
     }
     if (after.getTimeline().isEmpty() || after.getIndex() >= before.getIndex()) {
-      // A follower may not know that another timeline has been seen since its start.
+      // Never lower the safe increase of the revision. The sending process may not know that
+      // another timeline has been seen since its start.
       long safeBump = Math.max(before.getSafeBump(), after.getSafeBump());
       applyFollowed(changes, after.toBuilder().setSafeBump(safeBump).build());
     }
     return CommandDone.newBuilder().setHeader(header()).setStandby(before).build();
   }
 
-  /** Returns whether changes come from the standby's timeline or cluster, outside which their indexes and revisions mean nothing. */
+  /**
+   * Returns whether the changes come from the timeline or cluster that this standby follows. The indexes and revisions of another
+   * source would be meaningless here.
+   */
   private static boolean continues(StandbyPosition before, FollowedChanges changes) {
     StandbyPosition after = changes.getPosition();
     return after.getTimeline().isEmpty()
@@ -543,7 +547,8 @@ final class CommandBatch {
         long deadline = seen.getDeadlineMillis();
         LeaseRecord updated =
             new LeaseRecord(lease.id(), lease.grantedTtlSeconds(), deadline, lease.grantIndex());
-        // The state hash omits the TTL, which each member of etcd has raised to its own minimum.
+        // Leave the TTL out of the state hash. It can differ between converted members, because
+        // each member of etcd has raised it to its own minimum.
         rows.effects().add(Effect.LEASE_DEADLINE, lease.id(), deadline);
         LeaseTable.store(rows, updated);
       }
@@ -609,7 +614,10 @@ final class CommandBatch {
     return emptyResponse();
   }
 
-  /** The state hash omits users and roles, because each member of etcd 3.4 has chosen its own salt for a password. */
+  /**
+   * Stores the users and roles. The state hash covers only the auth revision and whether authentication is enabled, because each
+   * member of etcd 3.4 has chosen its own salt for a password.
+   */
   private void store(AuthState newState) {
     rows.effects().add(Effect.AUTH, newState.revision(), newState.enabled() ? 1 : 0);
     AuthTable.store(rows, auth, newState);

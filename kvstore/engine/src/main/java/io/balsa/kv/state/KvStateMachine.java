@@ -145,7 +145,8 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
 
   private void publishStored(Consumer<OrderedReader> check) {
     try (StoreSnapshot rows = store.snapshot()) {
-      // Refuses a later version first, whose other rows could look damaged.
+      // Decoding this row refuses a state of a newer version. That comes first, because its other
+      // rows could look damaged.
       var unused = AppliedStateRow.decode(rows.get(Tables.STATE));
     }
     undoLog = UndoLog.open(store, config.limits().stepBytes());
@@ -334,7 +335,10 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
     return StoreVersion.supported();
   }
 
-  /** Commands of the first version needn't wait until a new cluster has learned its members' versions. */
+  /**
+   * Returns 0 for commands of the first store version, so that they needn't wait until a new cluster has learned its members'
+   * versions.
+   */
   @Override
   public int requiredVersion(Bytes command) {
     int version = CommandCodec.version(command);
@@ -416,7 +420,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
       writer.commit(lastStep, batch.newState().revision());
       return batch;
     } catch (StorageException.Retryable e) {
-      // The cache already contains the versions of this batch.
+      // Discard the cache, because it already contains the versions of the failed batch.
       versionCache = config.limits().newVersionCache();
       throw e;
     }

@@ -58,14 +58,15 @@ final class StagedEvents {
     for (Event event : last.getEventsList()) {
       replay(sub++, event, writer);
     }
-    // Another follower may have staged more.
+    // Also delete the rows beyond this offset, which another follower may have staged.
     for (int rest = last.getOffset(); exists(rows, last.getRevision(), rest); rest++) {
       rows.delete(Tables.staged(last.getRevision(), rest));
     }
   }
 
   private static void replay(int sub, Event event, MvccWriter writer) {
-    // A source that has lost writes may create a key that exists here.
+    // Never assume that the key is new: a source that has lost writes may create a key that already
+    // exists here.
     writer.replay(
         sub, event.getType() == Event.EventType.DELETE, event.getKv(), /* isNew= */ false);
   }

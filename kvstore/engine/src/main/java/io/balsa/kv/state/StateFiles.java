@@ -115,7 +115,7 @@ public final class StateFiles {
   public static AppliedStateRow startNewCluster(
       Path dir, KvStateConfig config, NewCluster newCluster) {
     try (OrderedStore store = config.openStore(dir)) {
-      // A backup may contain a partly written batch.
+      // Opening the undo log rolls back a partly written batch, which a backup may contain.
       UndoLog unused = UndoLog.open(store, config.limits().stepBytes());
       StoreWrites writes = new StoreWrites();
       AppliedStateRow started;
@@ -133,7 +133,8 @@ public final class StateFiles {
                 old.writtenBytes());
         writes.put(Tables.STATE, started.encode());
 
-        // The old cluster may have renewed a lease after this state was saved.
+        // Clear the deadlines, because the old cluster may have renewed a lease after this state
+        // was saved.
         LeaseTable.clearDeadlines(rows, store, config.limits().stepBytes());
         writes.delete(Tables.JOIN_FENCE); // An index of the former log.
         deleteAll(rows, Tables.allAlarms(), writes);

@@ -40,7 +40,7 @@ public final class StateImporter implements AutoCloseable {
   private final OrderedStore store;
   private final StoreSnapshot empty;
 
-  /** Its checksum is the same for every import of the same data. */
+  /** The imported rows. The checksum of their effects is the same for every import of the same data. */
   private final BatchOverlay rows;
 
   private long writtenBytes;

@@ -14,10 +14,13 @@ import io.balsa.kv.state.rows.VersionCache;
  */
 public record StateLimits(
     long batchBytes, long responseBytes, int versionSlots, long valueCacheBytes, int stateHashes) {
-  /** About a second of the heaviest load. */
+  /** The number of state hashes that are kept: enough for about a second of the heaviest load. */
   private static final int STATE_HASHES = 1 << 16;
 
-  /** Larger steps would survive collections of the young generation. */
+  /**
+   * The maximum size of one write to the store. The objects of a larger step would survive garbage collections of the young
+   * generation.
+   */
   private static final long STEP_BYTES_MAX = 2 << 20;
 
   static StateLimits of(MemoryPlan memory) {

@@ -21,8 +21,9 @@ import java.util.stream.Stream;
  */
 public final class StateSpace {
   /**
-   * A deletion repeats a key in an event, an index row and a tombstone, and its attachment to a lease in an undo row and two tombstones.
-   * Meanwhile, RocksDB can rewrite these rows and the old one, which takes four more copies. The last covers the other fields.
+   * The disk space that deleting a key can take, in copies of the key. A deletion repeats a key in an event, an index row and a
+   * tombstone, and its attachment to a lease in an undo row and two tombstones. Meanwhile, RocksDB can rewrite these rows and the
+   * old one, which takes four more copies. The eighth copy stands for the rows' other fields.
    */
   private static final int COPIES_PER_DELETION = 8;
 
@@ -31,7 +32,10 @@ public final class StateSpace {
           .map(table -> new RowRange(table.fromKey(), table.toKey()))
           .toList();
 
-  /** Less can't be told from the spare room of a memtable, which would make a small store look fragmented. */
+  /**
+   * The minimum of dead bytes that {@link #totalBytes} reports. A smaller amount can't be distinguished from the unused room of a
+   * memtable, and would make a small store look fragmented.
+   */
   private static final long REPORTED_DEAD_BYTES_MIN = 256 << 10;
 
   private final OrderedStore store;
@@ -122,8 +126,8 @@ public final class StateSpace {
     long live = liveBytes();
     boolean hasExcess = storedBytes - live > plan.deadBytes(live, underPressure);
     List<RowRange> ranges = new ArrayList<>(store.takeTombstoneRanges());
-    // Deleted keys count in deletionBytes until a rewrite, and long ones leave too few tombstones
-    // to cause one.
+    // Under pressure, also rewrite the key tables. Deleted keys count in deletionBytes until a
+    // rewrite, and a few long keys leave too few tombstones to trigger one.
     if (underPressure && removedBytes() - reclaimedKeyBytes > plan.deadBytes(live, true)) {
       reclaimedKeyBytes = removedBytes();
       ranges.addAll(KEY_TABLES);
@@ -137,7 +141,10 @@ public final class StateSpace {
     reclaim(ranges);
   }
 
-  /** The rows of an unfinished batch look like dead ones, and the published state still needs the rows that it deletes. */
+  /**
+   * Returns whether a batch is partly written. A rewrite then gains little: the batch's rows only look dead, and the published
+   * state still needs the rows that the batch deletes.
+   */
   private boolean isWritingInSteps() {
     try (StoreSnapshot rows = store.snapshot()) {
       return UndoLog.isUnfinished(rows);
@@ -155,7 +162,8 @@ public final class StateSpace {
   }
 
   private void reclaim(List<RowRange> ranges) {
-    // The published snapshot may be older than the last deletion, and would then keep its rows.
+    // Refresh the published snapshot. It may be older than the last deletion, and would then keep
+    // the deleted rows on disk.
     publisher.refresh(store::snapshot);
     Failpoints.at(KvFailpoint.RECLAIM_BEFORE);
     store.reclaim(ranges);

@@ -46,7 +46,10 @@ public final class CheckAlertsMain implements Runnable {
   private static final Pattern PANEL_QUERY = Pattern.compile("\"expr\": (\".*\")");
   private static final Pattern TESTED_ALERT = Pattern.compile("alertname=\"(\\w+)\"");
 
-  /** The causes that stay in the report for minutes after their fault. */
+  /**
+   * The causes that stay in the health report for minutes after their fault has ended. The wait for the end of all alerts ignores
+   * them.
+   */
   private static final Set<String> PAST_EVENTS = Set.of("member-restarted", "leader-unstable");
 
   private final Narrator narrator = new Narrator(System.out);
@@ -145,7 +148,10 @@ public final class CheckAlertsMain implements Runnable {
     }
   }
 
-  /** Also checks each selector by itself, because one side of an {@code or} would hide a wrong name on the other. */
+  /**
+   * Checks that each query of the dashboard has data. Also checks each metric selector of the dashboard and the rules by itself,
+   * because one side of an {@code or} would hide a wrong metric name on the other.
+   */
   private void checkQueries(Prometheus prometheus) {
     List<String> panels =
         PANEL_QUERY

@@ -153,7 +153,10 @@ final class Faults {
     }
   }
 
-  /** Puts a file in the place of the directory, because permissions wouldn't stop root. */
+  /**
+   * Makes the archive unusable while the task runs, by putting a file in the place of its directory. Removing permissions
+   * wouldn't stop root.
+   */
   private void hideArchive(Runnable during) {
     Path archive = cluster.dir().resolve("archive");
     Path hidden = Trees.unchecked(() -> Files.move(archive, archive.resolveSibling("hidden")));

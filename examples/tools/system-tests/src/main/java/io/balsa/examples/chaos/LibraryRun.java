@@ -37,7 +37,7 @@ import java.util.stream.IntStream;
 
 /** A run in which remote clients contend for the library's locks on {@link LockServer}s. */
 final class LibraryRun {
-  /** The holders of "long" keep it for up to two TTLs, so that faults hit their renewals. */
+  /** The names of the locks. Clients hold the lock "long" for up to two TTLs, so that faults hit their renewals. */
   private static final List<String> NAMES = List.of("a", "b", "semaphore", "long");
 
   private static final Duration DEADLINE = Duration.ofMinutes(1);
@@ -91,7 +91,7 @@ final class LibraryRun {
     volatile RaftClient client;
     volatile ReplicatedLocks locks;
 
-    /** Requests and responses wait for this future. */
+    /** Incomplete while this client simulates a pause or a crash. Its requests and responses wait for this future. */
     volatile CompletableFuture<Void> awake = CompletableFuture.completedFuture(null);
 
     Contender(int number) {

@@ -29,7 +29,7 @@ final class EtcdModule {
   private static final String TOOLS = "go.etcd.io/etcd/%s/v3";
   private static final int ERROR_LINES = 10;
 
-  /** A workspace file or vendoring would select other versions of the dependencies. */
+  /** Disables Go workspaces. A workspace file or vendoring would select other versions of the dependencies. */
   private static final Map<String, String> ENVIRONMENT = Map.of("GOWORK", "off");
 
   private final Path go;

@@ -68,7 +68,7 @@ final class Subprocesses implements AutoCloseable {
   }
 
   private static void stop(Process process) {
-    // The descendants are no longer known once their parent has ended.
+    // List the descendants first, because they can't be found once their parent has ended.
     List<ProcessHandle> all =
         Stream.concat(process.descendants(), Stream.of(process.toHandle())).toList();
     all.forEach(ProcessHandle::destroy);

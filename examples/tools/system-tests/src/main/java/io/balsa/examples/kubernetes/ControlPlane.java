@@ -75,7 +75,10 @@ final class ControlPlane implements AutoCloseable {
     FreePorts.require(spec.ports(), "stop the programs that use them, or choose another --port");
   }
 
-  /** The members of a store keep their ports, because they know each other's addresses. */
+  /**
+   * Fails if the directory has the data of a store with other members or ports. Members must keep their ports, because they have
+   * stored each other's addresses.
+   */
   private void requireSameStore() {
     Path record = spec.storeDir().resolve("members");
     try {

@@ -10,7 +10,7 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** Kills members at random moments of their conversion. Not thread-safe. */
+/** Kills members at random moments while they convert etcd's data directory to Balsa's format. Not thread-safe. */
 final class ConversionKiller {
   private static final String BEGIN = "converting etcd's";
   private static final String END = "converted etcd's";
@@ -36,7 +36,8 @@ final class ConversionKiller {
           Startup.PATIENCE,
           () -> hasLogged(member, BEGIN) || !member.isRunning());
       long begin = System.nanoTime();
-      // The range exceeds the last conversion, so that it also covers the end of a slower one.
+      // The delay can exceed the duration of the last conversion by a quarter, so that a kill can
+      // also hit the end of a slower one.
       Duration delay =
           conversionNanos == 0
               ? Startup.PATIENCE

@@ -23,12 +23,15 @@ final class LogErrors {
       Pattern.compile("\\\\\"[^\"]*\\\\\"|[\\w*-]+[./:][\\w./:*-]+|\\d+");
 
   /**
-   * A starting API server refuses requests until it has read the roles. The reason that it gives depends on what it has
-   * read so far.
+   * Identifies a denied request. A starting API server denies requests until it has read the roles, with a reason that depends on
+   * what it has read so far.
    */
   private static final String FORBIDDEN = " is forbidden: ";
 
-  /** The programs connect only to the API server. Which of their parts calls it while it is stopped is a matter of chance. */
+  /**
+   * An error that counts as one kind, whichever source file logs it. The programs connect only to the API server, and it is
+   * random which of their parts calls it while it is stopped.
+   */
   private static final String REFUSED = "connection refused";
 
   private LogErrors() {}

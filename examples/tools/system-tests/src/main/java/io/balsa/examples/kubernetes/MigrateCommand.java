@@ -197,7 +197,10 @@ final class MigrateCommand implements Callable<Integer> {
     narrator.step("standby", "restored three members of Balsa from a snapshot and started them");
   }
 
-  /** Prepares the last step, so that the API server is only stopped for a moment. */
+  /**
+   * Starts the promotion of the target cluster, and returns when it only awaits confirmation. The API server then has to stop for
+   * just a moment.
+   */
   private FinishingMigration finish(ControlPlane plane, Cluster target, ServerProgram balsa) {
     List<String> options = new ArrayList<>();
     options.add("--from-cluster=" + plane.store().clientUrls());

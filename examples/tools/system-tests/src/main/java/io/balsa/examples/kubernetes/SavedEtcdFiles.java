@@ -27,7 +27,10 @@ record SavedEtcdFiles(Cluster store) {
     return new SavedEtcdFiles(store);
   }
 
-  /** Leaves out the directory that keeps etcd from starting, and etcd's preallocated segment. */
+  /**
+   * Returns whether a file holds etcd's data. False for etcd's preallocated segment, and for the directory that keeps etcd from
+   * starting.
+   */
   private static boolean isData(Path file) {
     return Files.isRegularFile(file) && !file.toString().endsWith(".tmp");
   }

@@ -58,7 +58,10 @@ final class StoreUsers {
     auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder().setUser(name).setRole(name).build());
   }
 
-  /** Runs a call that an interrupted start may have made before. */
+  /**
+   * Runs a call that creates something, and ignores the error that it already exists. An interrupted start may have made the same
+   * call.
+   */
   private static void unlessItExists(Runnable call) {
     try {
       call.run();

@@ -96,11 +96,11 @@ final class SwapLoad implements AutoCloseable {
 
   /**
    * Waits until writes and the API server's watch work with the members that were just launched, and ends the load.
-   * Returns the longest pause after the {@link System#nanoTime}.
+   * Returns the longest pause after {@code since}, a value of {@link System#nanoTime}.
    */
   Duration finish(long since, Narrator narrator) throws IOException {
     long launched = System.nanoTime();
-    // Health checks would slow down the members' start.
+    // Wait for writes instead of polling the members' health, which would slow down their start.
     Await.until(
         "writes succeed again",
         Startup.PATIENCE,

@@ -33,7 +33,7 @@ import picocli.CommandLine.Command;
         """,
     mixinStandardHelpOptions = true)
 final class UndoCommand implements Callable<Integer> {
-  /** The time for the garbage collector to delete objects again. */
+  /** How long to wait, so that Kubernetes' garbage collector has time to delete restored objects again. */
   private static final Duration CALM = Duration.ofSeconds(10);
 
   private static final int CARTS = 150;
@@ -155,7 +155,10 @@ final class UndoCommand implements Callable<Integer> {
     return object.getAsJsonObject().getAsJsonObject("metadata").get(field).getAsString();
   }
 
-  /** Without nodes, each pod that the scheduler's informer knows is pending. */
+  /**
+   * Checks that the scheduler knows all pods without a restart. There are no nodes, so its metric of pending pods counts each pod
+   * that it knows.
+   */
   private void checkScheduler(ControlPlane plane) {
     long pods = kubectl(plane, "get pods --output=name").lines().count();
     String metrics = ControlPlane.localUrl(plane.spec().schedulerPort()) + "/metrics";

@@ -36,7 +36,7 @@ import picocli.CommandLine.Command;
         """,
     mixinStandardHelpOptions = true)
 final class UpgradeCommand implements Callable<Integer> {
-  /** Longer than the pause between two comparisons of the members' state hashes. */
+  /** The wait for the members to compare their state hashes. It is longer than the pause between two comparisons. */
   private static final Duration COMPARISON = Duration.ofSeconds(12);
 
   private static final Duration LEASE_TTL = Duration.ofSeconds(15);

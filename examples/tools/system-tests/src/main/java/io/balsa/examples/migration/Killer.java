@@ -53,7 +53,8 @@ final class Killer implements AutoCloseable {
     kills.merge(name, 1, Integer::sum);
     cluster.runFor(pause());
     victim.launch();
-    // The member's health is of no use: etcd is unhealthy once its writes are blocked.
+    // Wait for the member's status instead of its health, because etcd reports itself as unhealthy
+    // once its writes are blocked.
     cluster.await(() -> victim.status().filter(status -> status.getLeader() != 0).isPresent());
   }
 

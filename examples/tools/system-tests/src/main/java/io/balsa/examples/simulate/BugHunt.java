@@ -23,7 +23,7 @@ final class BugHunt {
   private final Seeds seeds;
   private final PrintWriter out;
 
-  /** Whether runs fail without any planted bug, as far as that is known. Such a run detects nothing. */
+  /** For each run that was checked, whether it also fails without a planted bug. Such a failure doesn't count as detecting a bug. */
   private final Map<Run, Boolean> failsAnyway = new HashMap<>();
 
   private record Run(Workload workload, long seed) {}

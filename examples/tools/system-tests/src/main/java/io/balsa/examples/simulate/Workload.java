@@ -23,7 +23,7 @@ enum Workload implements Supplier<SeedRunner> {
   REGISTER,
   /** Registers with client sessions, which apply each command exactly once. */
   SESSION,
-  /** Registers, and always further groups on the same hosts. */
+  /** Like {@link #REGISTER}, but every run has further groups on the same hosts. */
   GROUPS,
   /** Two clusters of servers, with clients, locks and a careless operator. */
   CLUSTER,

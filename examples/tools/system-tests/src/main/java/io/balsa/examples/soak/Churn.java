@@ -7,7 +7,7 @@ import java.util.function.LongConsumer;
 
 /** Repeats one kind of change on a thread of its own, and counts the changes. Thread-safe. */
 final class Churn implements AutoCloseable {
-  /** Calls can fail while the leader changes. */
+  /** One failure is tolerated for this many successful changes, because calls can fail while the leader changes. */
   private static final int ONE_FAILURE_IN = 100;
 
   private final String name;
@@ -38,7 +38,7 @@ final class Churn implements AutoCloseable {
     doneAtMark = done.get();
   }
 
-  /** Returns whether a change has succeeded since the mark, and hardly any has failed. */
+  /** Returns whether a change has succeeded since the last call of {@link #mark}, and hardly any has failed. */
   boolean hasHappened() {
     return done.get() > doneAtMark && failed.get() * ONE_FAILURE_IN <= done.get();
   }

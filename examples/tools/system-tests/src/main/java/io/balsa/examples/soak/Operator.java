@@ -21,7 +21,10 @@ import java.util.List;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLSocket;
 
-/** The churn that an operator causes: new certificates for the lasting members, and ever new third members. */
+/**
+ * The churn that an operator causes: renews the certificates of the two permanent members, and replaces the third member again
+ * and again.
+ */
 final class Operator {
   private final Cluster cluster;
   private final List<ClusterMember> lasting;
@@ -59,14 +62,17 @@ final class Operator {
   }
 
   private Certificate presentedBy(ClusterMember member) throws IOException {
-    // A new context has no session to resume.
+    // Use a new TLS context, because a resumed session would report the old certificate.
     var sockets = authority.forHttp(client).getSocketFactory();
     try (var socket = (SSLSocket) sockets.createSocket(FreePorts.HOST, member.clientPort())) {
       return socket.getSession().getPeerCertificates()[0];
     }
   }
 
-  /** Replaces the third member through a learner. Then moves the leadership, so that both lasting members have both roles. */
+  /**
+   * Replaces the third member by a new one, which joins as a learner. Also transfers the leadership, so that the two permanent
+   * members take turns as leader and follower.
+   */
   private void replaceMember(long n) {
     ClusterMember old = cluster.members().get(lasting.size());
     var calls = lasting.get(0).client().cluster();

@@ -1,8 +1,9 @@
 package io.balsa.examples.soak;
 
 /**
- * What must stay level, and by how much it may rise from one third of a run to the next. In an hour, the margins reveal a
- * leak of five bytes of heap for each key, or of one descriptor or thread for each replaced member.
+ * A measurement that must not grow during a soak test, and the margin by which it may rise from one third of a run to the next.
+ * In an hour, the margins reveal a leak of five bytes of heap for each key, or of one descriptor or thread for each replaced
+ * member.
  */
 enum Quantity {
   HEAP("heap after GC (MiB)", 1, 1),

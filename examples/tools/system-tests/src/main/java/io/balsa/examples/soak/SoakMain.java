@@ -107,7 +107,8 @@ public final class SoakMain implements Callable<Integer> {
   private void addGauges(Machine machine) {
     machine.member().addFlags(machine.flags());
     String name = machine.member().name();
-    // Before the heap, whose collection may return memory to the system.
+    // Sample the resident memory first. Measuring the heap runs a garbage collection, which may
+    // return memory to the system.
     series.add(new Series(Quantity.RESIDENT, name, () -> machine.statusBytes("VmRSS") / MIB));
     series.add(new Series(Quantity.HEAP, name, () -> machine.liveHeapBytes() / MIB));
     series.add(new Series(Quantity.DESCRIPTORS, name, machine::descriptors));
@@ -153,7 +154,7 @@ public final class SoakMain implements Callable<Integer> {
     }
   }
 
-  /** Keeps the latest histogram of the member's heap. The difference of two names the classes that leak. */
+  /** Saves the latest class histogram of the member's heap. Comparing two histograms shows which classes leak. */
   private void keepHistogram(ClusterMember member, String moment) {
     String histogram = Trees.unchecked(() -> Files.readString(member.dir().resolve("heap.txt")));
     Trees.replace(out.resolve("heap-" + member.name() + "-" + moment + ".txt"), histogram);

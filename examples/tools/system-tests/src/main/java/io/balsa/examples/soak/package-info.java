@@ -1,4 +1,7 @@
-/** The soak test: the churn of a long life in a short time, during which a member's use of resources must stay level. */
+/**
+ * The soak test: causes as many changes in a short time as a cluster sees in a long life, and checks that a member's use of
+ * resources doesn't grow.
+ */
 @NullMarked
 package io.balsa.examples.soak;
 

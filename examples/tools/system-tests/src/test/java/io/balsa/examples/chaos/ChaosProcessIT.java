@@ -31,7 +31,7 @@ final class ChaosProcessIT {
     return ChaosMain.execute(new PrintWriter(out, true), args);
   }
 
-  /** The quick build's test of three real processes. */
+  /** The one chaos run with three real processes that the quick build includes. */
   @Test
   void historyIsLinearizableWhileMembersAreKilled() {
     StringWriter out = new StringWriter();

@@ -94,8 +94,8 @@ final class ClusterLifeProcessIT {
     start("n3", "n4");
     settle("n3", "n4", "n5");
 
-    // A restore loses what isn't archived yet. The locks aren't restored, because they would grant
-    // nothing for a minute.
+    // Wait for the archive first, because a restore loses what isn't archived yet. The group of the
+    // locks isn't restored, because it would then grant no lock for a minute.
     stopWriters();
     awaitArchive();
     admin("delete-group", GROUP);
@@ -106,7 +106,10 @@ final class ClusterLifeProcessIT {
     assertJournalHasExactlyTheReceipts();
   }
 
-  /** Each call has waited for its outcome, so the journal contains nothing else. */
+  /**
+   * Checks that the journal contains exactly the acknowledged commands. It can't contain others, because each call has waited for
+   * its outcome.
+   */
   private void assertJournalHasExactlyTheReceipts() {
     List<Receipt> ordered =
         receipts.stream().sorted(Comparator.comparing(Receipt::position)).toList();
@@ -160,7 +163,7 @@ final class ClusterLifeProcessIT {
         .containsExactly(hosts);
   }
 
-  /** An election on a busy machine makes the cluster unready again, so the exit code doesn't matter. */
+  /** Returns the status as JSON. Ignores the exit code, because an election on a busy machine can make the cluster unready again. */
   private String status() {
     return execute("app", "status", "--json").output();
   }

@@ -71,7 +71,7 @@ final class JournalServer {
             client -> client.flatMap(CertificateNames::commonName).equals(Optional.of("admin")))
         .logStore(path -> FileLogStore.on(Disk.ofSystem(), path, 1 << 20))
         .archive(root.resolve("archive"))
-        // New replicas must need snapshots.
+        // The log is kept short, so that new replicas need snapshots.
         .refillEmptyDirectory()
         .config(RaftConfig.builder().snapshotEveryEntries(20).keepEntries(5).build())
         .start();

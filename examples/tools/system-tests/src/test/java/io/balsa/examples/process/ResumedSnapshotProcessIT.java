@@ -187,7 +187,10 @@ final class ResumedSnapshotProcessIT {
     }
   }
 
-  /** Drops the last tenth of a snapshot until it is opened, and counts all chunks after it has first dropped one. */
+  /**
+   * A transport that drops the last tenth of a snapshot until {@code isOpen} is set. Counts the bytes of the chunks that pass
+   * after the first drop.
+   */
   private static final class Gate implements Transport {
     private final Transport tcp;
     final AtomicLong laterBytes = new AtomicLong();

@@ -19,7 +19,7 @@ class SimulateProcessIT {
   private static final Duration DEADLINE = Duration.ofMinutes(2);
   private static final Map<String, String> NO_BUILD = Map.of("BALSA_BUILD", "never");
 
-  /** A few seeds end before the optimizing compiler pays off. */
+  /** Skips the build, and disables the optimizing JIT compiler, which doesn't pay off for a few seeds. */
   private static final Map<String, String> QUICK =
       Map.of("BALSA_BUILD", "never", "JDK_JAVA_OPTIONS", "-XX:TieredStopAtLevel=1");
 

@@ -36,7 +36,8 @@ final class ZooTest {
       try {
         assertThat(PatchCompiler.compile(new PlantedBug("a batch", "", "", edits))).isNotEmpty();
       } catch (IllegalStateException e) {
-        // Names the broken bug, unless the bugs only conflict with each other.
+        // Compile each bug alone, to name the broken one. This passes if the bugs only conflict
+        // with each other.
         assertThat(batch).allSatisfy(bug -> assertThat(PatchCompiler.compile(bug)).isNotEmpty());
       }
       remaining.removeAll(batch);

@@ -7,7 +7,7 @@ import java.util.function.IntToDoubleFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** The judgement of an hour's samples. */
+/** Tests which series of an hour's samples count as level, and which as growing. */
 final class SeriesTest {
   private static final int SAMPLES = 180;
 

@@ -11,7 +11,7 @@ import java.util.OptionalLong;
 
 /** Iterates over the elements of a bucket in ascending order of their keys. Not thread-safe. */
 public final class BboltCursor {
-  /** A tree of two billion pages with two elements each has 31 levels. */
+  /** The maximum depth of a tree. Even two billion pages with two elements each need only 31 levels. */
   private static final int DEPTH_MAX = 32;
 
   private final BboltFile file;
@@ -58,7 +58,10 @@ public final class BboltCursor {
     return false;
   }
 
-  /** Returns the highest key, or no bytes if there is none. Reads one page per level, and uses up a new cursor. */
+  /**
+   * Returns the highest key, or no bytes if there is none. Reads one page per level. Must be called on a new cursor, which is
+   * unusable afterwards.
+   */
   public byte[] findLastKey() throws IOException {
     while (true) {
       BboltNode node = current();

@@ -24,7 +24,8 @@ record BboltMeta(int pageBytes, long root, long pages, long transaction) {
   static Optional<BboltMeta> findCurrent(FileChannel file) throws IOException {
     BboltMeta first = read(file, 0);
     BboltMeta second = null;
-    // The page size is only known from a meta page.
+    // The offset of the second meta page is the page size. If the first meta page is damaged, that
+    // size is unknown, so try all sizes.
     int pageBytes = first == null ? PAGE_BYTES_MIN : first.pageBytes;
     do {
       second = read(file, pageBytes);

@@ -59,7 +59,7 @@ final class BboltNode {
     }
     readHeader();
     if (!isLeaf) {
-      // The reader reuses the memory of this page for the children.
+      // Copy a branch page, because the reader reuses its buffer for the children.
       in = ByteBuffer.allocate(in.capacity()).put(in).flip().order(ByteOrder.LITTLE_ENDIAN);
     }
   }

@@ -11,7 +11,7 @@ import java.nio.ByteOrder;
 final class PageReader {
   private static final int WINDOW_BYTES = 128 << 10;
 
-  /** The memory of a larger window, which contains a large value, isn't kept. */
+  /** The size of the largest read-ahead buffer that is reused. A larger one, which a large value has needed, is dropped. */
   private static final int REUSED_BYTES_MAX = 2 << 20;
 
   private final BboltFile file;
@@ -33,7 +33,8 @@ final class PageReader {
     if (offset < windowAt || offset + size > windowAt + window.limit()) {
       boolean isNext = offset >= windowAt && offset <= windowAt + window.limit();
       if (!isNext && offset != lastSingle) {
-        // Such as a branch between two leaves. The window remains valid for the next leaf.
+        // Read an out-of-sequence page, such as a branch between two leaves, on its own. The window
+        // then remains valid for the next leaf.
         lastSingle = offset + size;
         return read(offset, ByteBuffer.allocate(size));
       }

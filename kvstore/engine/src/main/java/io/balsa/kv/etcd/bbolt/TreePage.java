@@ -7,13 +7,22 @@ import java.util.List;
 
 /** An unfinished branch or leaf page. Not thread-safe. */
 final class TreePage {
-  /** A branch page with a single child would crash bbolt when it later merges pages. See {@link #split}. */
+  /**
+   * The number of children that a branch page accepts regardless of their size. {@link #split} takes one away, and a page with a
+   * single child would crash bbolt when it later merges pages.
+   */
   private static final int CHILDREN_MIN = 3;
 
-  /** As in files that bbolt writes. Two values that don't fit into one page waste less space together. */
+  /**
+   * The number of entries that a leaf accepts even if they exceed a page, as in files that bbolt writes. Two oversized values
+   * waste less space together.
+   */
   private static final int ENTRIES_MIN = 2;
 
-  /** Larger values get a leaf each, because a page is encoded as a whole. */
+  /**
+   * The maximum size of a leaf with several entries. Larger values get a leaf each, because a page is encoded in memory as a
+   * whole.
+   */
   private static final int PAIR_BYTES_MAX = 256 << 10;
 
   private final boolean isLeaf;

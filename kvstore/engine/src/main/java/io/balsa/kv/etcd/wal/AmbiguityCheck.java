@@ -99,7 +99,7 @@ final class AmbiguityCheck {
 
   private void attach(PutRequest put) {
     if (put.getLease() != 0) {
-      // The copy releases the entry's other bytes.
+      // Copy the key, so that it doesn't keep the whole entry in memory.
       attachedKeys
           .computeIfAbsent(put.getLease(), lease -> new HashSet<>())
           .add(ByteString.copyFrom(put.getKey().asReadOnlyByteBuffer()));
@@ -115,7 +115,10 @@ final class AmbiguityCheck {
     }
   }
 
-  /** Releases differ in how they combine alarms and permissions. */
+  /**
+   * Returns whether the outcome may depend on how alarms and permission checks are combined, which differs between releases of
+   * etcd.
+   */
   private boolean isAmbiguousDuringAlarm(KvCommand command) {
     if (alarms.isEmpty() || !auth.enabled()) {
       return false;
@@ -129,7 +132,10 @@ final class AmbiguityCheck {
     return succeeds(() -> Permissions.ofEtcdCaller(auth, caller).requireRoot());
   }
 
-  /** Releases differ in their rules for nested transactions, and for the lease and the previous value of a put. */
+  /**
+   * Returns whether older releases of etcd permit a transaction that the newest may deny. They differ in their rules for nested
+   * transactions, and for the lease and the previous value of a put.
+   */
   private boolean isAmbiguousTxn(KvCommand command) throws IOException {
     TxnRequest.Builder checked = command.getTxn().toBuilder().clearSuccess().clearFailure();
     for (RequestOp op : ops(command.getTxn()).toList()) {
@@ -179,14 +185,17 @@ final class AmbiguityCheck {
     return leases;
   }
 
-  /** Releases differ in the auth revision that root needs to revoke a lease. */
+  /**
+   * Returns whether the caller is root, but has an old auth revision. Releases of etcd differ in whether such a caller may revoke
+   * a lease.
+   */
   private boolean isOutdatedRoot(Caller caller) {
     return auth.enabled() && caller.getAuthRevision() < auth.revision() && isRoot(caller);
   }
 
   /**
-   * Older releases accept any range. A grant replaces only the first permission with its key, and the order of several
-   * such permissions is unspecified.
+   * Returns whether a grant's effect is uncertain. Older releases of etcd accept an invalid range. Also, a grant replaces only
+   * the first permission with its key, and the order of several such permissions is unspecified.
    */
   private boolean isAmbiguousGrant(AuthRoleGrantPermissionRequest request) {
     Permission granted = request.getPerm();

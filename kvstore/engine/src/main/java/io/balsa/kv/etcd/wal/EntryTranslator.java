@@ -25,7 +25,10 @@ import java.util.Set;
  * state machine refuses them again. Not thread-safe.
  */
 public final class EntryTranslator {
-  /** etcd's default. The flag isn't used, because it can differ between members. */
+  /**
+   * The bcrypt cost for passwords in the log: etcd's default. The configured cost isn't used, because it can differ between
+   * members.
+   */
   private static final int BCRYPT_COST = 10;
 
   private static final int PASSWORD_BYTES_MAX = 72;
@@ -78,7 +81,8 @@ public final class EntryTranslator {
       case PUT -> command.setPut(request.getPut());
       case DELETE_RANGE -> command.setDeleteRange(request.getDeleteRange());
       case TXN -> command.setTxn(request.getTxn());
-      // etcd authorizes these two before it proposes them.
+      // etcd authorizes compactions and alarms before it proposes them, so they become commands
+      // that need no permission.
       case COMPACTION -> command.setAutoCompaction(request.getCompaction());
       case ALARM -> command.setAutoAlarm(request.getAlarm());
       case LEASE_GRANT -> {
@@ -120,7 +124,10 @@ public final class EntryTranslator {
     };
   }
 
-  /** The paths below {@code /0} describe the cluster. All others belong to clients. */
+  /**
+   * Fails if a request of API version 2 writes a client's key. The paths below {@code /0} are allowed, because they describe the
+   * cluster.
+   */
   static void requireNoData(WalEntry entry, WalV2Request request) throws WalException {
     boolean isWrite = !Set.of("QGET", "SYNC").contains(request.getMethod().toStringUtf8());
     if (isWrite && !request.getPath().toStringUtf8().startsWith("/0/")) {
@@ -146,7 +153,7 @@ public final class EntryTranslator {
     return request.toBuilder().clearPassword().setHashedPassword(hash).build();
   }
 
-  /** etcd 3.4 logs the password itself, and later versions its hash in Base64. */
+  /** Returns the hash of a logged password. etcd 3.4 logs the password itself, and later versions log its hash in Base64. */
   private String hash(WalEntry entry, String password, String base64Hash) throws WalException {
     if (!base64Hash.isEmpty()) {
       try {

@@ -50,7 +50,10 @@ final class EtcdMembers {
     removed.add(id);
   }
 
-  /** In etcd, the client URLs show that a member has started. In Balsa, the name does. */
+  /**
+   * Adds a member, without its name if it has never started. In etcd, the client URLs show that a member has started; in Balsa,
+   * the name does.
+   */
   private void add(MemberChange member) {
     members.put(
         member.id(),

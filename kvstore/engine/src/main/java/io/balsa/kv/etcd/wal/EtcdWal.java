@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  * keeps none open. Not thread-safe.
  */
 public final class EtcdWal {
-  /** A sequence number, and the index that followed the last entry when the segment was created. */
+  /** The name of a segment file: a sequence number, and the index that followed the last entry when the segment was created. */
   private static final Pattern SEGMENT_NAME = Pattern.compile("[0-9a-f]{16}-[0-9a-f]{16}\\.wal");
 
   private final Path directory;
@@ -91,8 +91,8 @@ public final class EtcdWal {
       }
       case HARD_STATE -> {
         WalHardState next = WalHardState.parseFrom(record.getData());
-        // The checksum doesn't cover a record's type, and an entry looks like a hard state of term
-        // 0.
+        // This also detects a damaged record type, which the checksum doesn't cover: an entry would
+        // decode as a hard state of term 0.
         if (next.getTerm() < Math.max(1, state.getTerm())) {
           throw new WalException(directory, "contains a term that decreases");
         }

@@ -23,7 +23,10 @@ final class LogOutline {
   private long lastIndex;
   private EntryId snapshot = EntryId.ZERO;
 
-  /** A snapshot counts only once a later record builds on it, because etcd may have crashed before installing it. */
+  /**
+   * A snapshot that is recorded, but not accepted yet. It counts only once a later record builds on it, because etcd may have
+   * crashed before installing it.
+   */
   private @Nullable EntryId pendingSnapshot;
 
   void addEntry(EntryId id) {
@@ -46,7 +49,8 @@ final class LogOutline {
   }
 
   void addSnapshot(EntryId id) {
-    // The record of a local snapshot can follow that of a newer one from the leader.
+    // Ignore an outdated snapshot: the record of a local snapshot can follow the record of a newer
+    // one from the leader.
     if (id.index() > snapshot.index() && (pendingSnapshot == null || id.index() > lastIndex)) {
       pendingSnapshot = id;
     }

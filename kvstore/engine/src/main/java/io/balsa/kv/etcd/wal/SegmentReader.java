@@ -68,8 +68,8 @@ final class SegmentReader {
         throw damaged("the preceding record can't be decoded");
       }
     }
-    // etcd flushes a segment's first records before it names the file, and trims the file before it
-    // begins the next.
+    // Only the end of the last segment may be torn. etcd flushes a segment's first records before
+    // it names the file, and trims the file before it begins the next.
     if (offset == 0 || (isLast ? isFlushedLater() : offset < size)) {
       throw damaged("a record that was flushed is incomplete");
     }
@@ -129,7 +129,10 @@ final class SegmentReader {
     return (int) crc.getValue() == record.getCrc() ? record : null;
   }
 
-  /** Runs the CRC backwards over four bytes, because {@link CRC32C} accepts no initial value. */
+  /**
+   * Returns four bytes whose CRC-32C is the given checksum, by running the CRC backwards. They seed a {@link CRC32C}, which
+   * accepts no initial value.
+   */
   private static ByteBuffer bytesWithChecksum(int checksum) {
     int register = ~checksum;
     for (int bit = 0; bit < Integer.SIZE; bit++) {

@@ -51,7 +51,8 @@ public final class StoppedMember implements AutoCloseable {
     this.database = new EtcdDatabase(file);
     this.wal = wal;
     EntryId stored = database.readApplied();
-    // A follower can apply an entry before its log contains it, or while it holds an older one.
+    // Fail unless the log has the database's last entry. A follower of etcd can apply an entry
+    // before its log contains it, or while the log has an older entry at that index.
     this.applied =
         stored.index() == 0
             ? EntryId.ZERO
@@ -110,7 +111,8 @@ public final class StoppedMember implements AutoCloseable {
       long index = snapshot.map(V2Snapshot::index).orElse(0L);
       String version =
           database.readTexts(EtcdSchema.CLUSTER).getOrDefault(EtcdSchema.CLUSTER_VERSION, "3.0.0");
-      // After a restore, the indexes are equal, and the version is that of the old cluster.
+      // From etcd 3.6 on, the database's member list is reliable. Directly after a restore, when
+      // both indexes are equal, the version is still that of the old cluster and says nothing.
       if (index < applied && !version.matches("3\\.[0-5]\\..*")) {
         return new SavedMembers(EtcdMembers.of(database), applied);
       }
@@ -132,7 +134,8 @@ public final class StoppedMember implements AutoCloseable {
             return;
           }
           boolean isApplied = entry.getIndex() <= applied.index();
-          // The limit may have changed since. The database shows which learners were accepted.
+          // The limit of learners may have changed since etcd applied the entry, so let the
+          // database show which learners were accepted.
           int limit =
               inDatabase.knows(change.get().id()) ? Integer.MAX_VALUE : isApplied ? 1 : learnersMax;
           if (members.apply(change.get(), limit)

@@ -25,7 +25,7 @@ record V2Snapshot(Path file, long index) {
    */
   private static final Pattern NAME = Pattern.compile("[0-9a-f]{16}-[0-9a-f]{16}\\.snap");
 
-  /** Only keys can make a file larger. */
+  /** The maximum size of a file that is read. A larger file must contain clients' keys. */
   private static final long BYTES_MAX = 4 << 20;
 
   /** Returns the newest snapshot at or before an index. */
@@ -87,7 +87,7 @@ record V2Snapshot(Path file, long index) {
     return all;
   }
 
-  /** The children of a key are null, unlike those of an empty directory. */
+  /** Returns whether the node is a key or contains one. A key has null for its children, unlike an empty directory. */
   private static boolean hasKeys(JsonElement node) {
     return JsonNull.INSTANCE.equals(node.getAsJsonObject().get("Children"))
         || children(node).values().stream().anyMatch(V2Snapshot::hasKeys);

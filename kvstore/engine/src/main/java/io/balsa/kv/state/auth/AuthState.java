@@ -41,11 +41,15 @@ public final class AuthState {
       new AuthState(
           AuthSettings.newBuilder().setRevision(1).build(), new TreeMap<>(), new TreeMap<>());
 
-  // The objects of a user or role, and of each of its roles or permissions.
+  // The heap size of the objects of a user or role. The next constant is that of each of its roles
+  // or permissions.
   private static final int ROW_BYTES = 256;
   private static final int ELEMENT_BYTES = 128;
 
-  /** Users can share large roles, so the cache is limited to this size plus that of the state. */
+  /**
+   * The cache of permissions may use this size plus that of the users and roles. It needs a limit, because many users can share a
+   * large role.
+   */
   private static final int CACHE_BYTES_MIN = 256 << 10;
 
   private final AuthSettings settings;
@@ -170,7 +174,10 @@ public final class AuthState {
     return computed;
   }
 
-  /** Trusts only callers of the current revision, because etcd doesn't record when a password has changed. */
+  /**
+   * Returns this state as an import from etcd needs it: it trusts only callers of the current auth revision, because etcd doesn't
+   * record when a password has changed.
+   */
   public AuthState asImported() {
     if (revision() == INITIAL.revision()) {
       return this; // A new member that replays etcd's whole log must reach the same state.

@@ -16,7 +16,10 @@ public final class HoldChecker {
     this.findings = findings;
   }
 
-  /** No hold becomes valid again, so those that remain were all valid when the new one was added. */
+  /**
+   * Checks a new hold against the other valid holds and the last fencing token. An invalid hold never becomes valid again, so the
+   * holds that are still valid were all valid when the new one was added.
+   */
   public synchronized void onAcquired(String name, LockHold hold) {
     findings.checked();
     valid.add(hold);

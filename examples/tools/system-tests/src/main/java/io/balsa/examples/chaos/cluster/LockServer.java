@@ -78,7 +78,7 @@ public final class LockServer {
     cluster.awaitReady(cluster.members());
   }
 
-  /** Returns the endpoint by which the members know this one. Only they can resolve it. */
+  /** Returns the endpoint under which the other members know this member. Only members can resolve it. */
   public static String endpoint(ClusterMember member) {
     return member.peerUrl().replace("http://", "");
   }

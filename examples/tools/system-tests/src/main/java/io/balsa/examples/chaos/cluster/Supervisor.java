@@ -46,7 +46,7 @@ public final class Supervisor implements AutoCloseable {
   private final Repeater renewals;
   private final ServerProgram server;
 
-  /** The initial members keep this flag when the membership changes. */
+  /** The flag {@code --initial-cluster} with which the initial members start, even after the membership has changed. */
   private final String initialCluster;
 
   // All guarded by this.
@@ -65,7 +65,8 @@ public final class Supervisor implements AutoCloseable {
 
   /** Creates a cluster whose members aren't running yet. */
   public Supervisor(ServerProgram server, Path dir, int size, boolean tls) {
-    // Unlike a simple token, a signed token outlives a restart, so only the users decide on access.
+    // Use JWTs. Unlike a simple token, a JWT stays valid across restarts, so access depends only on
+    // changes of the users.
     Path key =
         Trees.replace(dir.resolve("token.key"), "the key that signs the tokens of all members");
     String tokens = "--auth-token=jwt,sign-method=HS256,ttl=1000h,priv-key=" + key;
@@ -105,7 +106,7 @@ public final class Supervisor implements AutoCloseable {
     return cluster.allMembers().stream().filter(each -> !cluster.members().contains(each)).toList();
   }
 
-  /** Returns whether the members run the regular store, on which the next build is based. */
+  /** Returns whether an upgrade can be tested. The members must run the regular store, because the next build is derived from it. */
   public boolean canUpgrade() {
     return server.equals(ServerProgram.balsa());
   }

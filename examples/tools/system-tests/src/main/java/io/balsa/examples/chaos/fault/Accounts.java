@@ -18,15 +18,18 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
 
-/** Changes users and authentication, and tells the intruders when they may read. Called by the nemesis thread. */
+/**
+ * Changes users and authentication, and tells the intruders (clients that are locked out at times) when they may read. Called by
+ * the nemesis thread.
+ */
 public final class Accounts {
   private static final String ROOT = "root";
   private static final String PASSWORD = "chaos";
 
-  /** Long, so that an abandoned attempt doesn't take effect after a later change. */
+  /** The deadline of calls to the Auth service. It is long, so that an abandoned attempt doesn't take effect after a later change. */
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  /** The time in which an intruder opens watches and calls while it has permission. */
+  /** How long an intruder keeps its permission, so that it can open watches and calls before it is locked out. */
   private static final Duration ADMITTED = Duration.ofSeconds(3);
 
   private final Token root = new Token();
@@ -57,7 +60,10 @@ public final class Accounts {
     deleteUser(world, addUser(world));
   }
 
-  /** Alternates between the two kinds of changes, so that a short run has both. Returns what it has done. */
+  /**
+   * Alternately adds and deletes a user, or disables and enables authentication, so that a short run has both changes. Returns a
+   * description of the change.
+   */
   String nextChange(FaultContext world) {
     return changes++ % 2 == 0 ? addAndDeleteUser(world) : disableAndEnable(world);
   }

@@ -126,7 +126,7 @@ final class DiskFaults {
     try (Stream<Path> all = Files.walk(dir)) {
       List<Path> files = new ArrayList<>();
       for (Path file : all.sorted().toList()) {
-        // RocksDB never reads its LOG files.
+        // Skip RocksDB's LOG files. It never reads them, so corrupting them would have no effect.
         boolean isRead = !file.getFileName().toString().startsWith("LOG");
         if (Files.isRegularFile(file) && Files.size(file) > 0 && isRead) {
           files.add(file);

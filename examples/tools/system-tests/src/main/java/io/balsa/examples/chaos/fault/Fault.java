@@ -46,7 +46,10 @@ public record Fault(
     return new Fault(name, meaning, injector, requirement, isPossible, true);
   }
 
-  /** Returns this fault as one that takes a member away, so that the others must form a majority. */
+  /**
+   * Returns a copy of this fault that is injected alone and needs at least three members. For faults that take one member away,
+   * so that the others must form a majority.
+   */
   Fault costingMember() {
     return exclusive().needing("at least three members", w -> w.supervisor().initialSize() >= 3);
   }

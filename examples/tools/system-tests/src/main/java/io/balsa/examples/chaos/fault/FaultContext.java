@@ -48,7 +48,7 @@ public sealed class FaultContext permits LibraryContext {
   private final Accounts accounts;
   private final Consumer<String> log;
 
-  /** The members with corrupted files, and their record of repairs at that time. */
+  /** The members with corrupted files, each with its record of repairs from before the corruption. A changed record shows a repair. */
   private final Map<ClusterMember, String> corrupted = new HashMap<>();
 
   /** Whether an alarm may be active. */

@@ -27,7 +27,7 @@ public final class Faults {
     return ALL;
   }
 
-  /** Returns the faults of a run that names none. An upgrade would leave the rest of the run to the next build. */
+  /** Returns the default faults: all except the upgrade, after which the rest of the run would test only the next build. */
   public static List<Fault> usual() {
     return ALL.stream().filter(fault -> !fault.equals(UpgradeFaults.UPGRADE)).toList();
   }

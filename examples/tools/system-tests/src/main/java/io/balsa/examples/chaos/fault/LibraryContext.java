@@ -43,11 +43,11 @@ public final class LibraryContext extends FaultContext {
     }
   }
 
-  /** The cluster refills a member without data by itself. */
+  /** Does nothing, because the cluster refills a member without data by itself. */
   @Override
   void replace(ClusterMember member) {}
 
-  /** The health check of {@link #restore} has already written through each member. */
+  /** Does nothing, because the health check of {@link #restore} has already written through each member. */
   @Override
   void awaitProgress() {}
 }

@@ -153,7 +153,7 @@ final class LinkFaults {
         world, random, (everywhere ? "all links" : "links of " + world.text(victim)) + ", " + how);
   }
 
-  /** The connections never recover, so the members must replace them. */
+  /** Stalls the open connections of one member or of all. These connections never recover, so the members must open new ones. */
   private static Injection stall(FaultContext world, SplittableRandom random) {
     List<String> names =
         random.nextBoolean() ? world.names() : List.of(world.victim(random).name());

@@ -68,7 +68,8 @@ public final class Mounts implements AutoCloseable {
     requireOwn(dir);
     Path ballast = dir.resolve("ballast");
     long bytes = dir.toFile().getUsableSpace() - freeBytes;
-    // If the member takes some of the space first, the command fails, but keeps the rest.
+    // Ignore the exit code. If the member uses some of the space first, fallocate fails, but keeps
+    // the space that it has allocated.
     var unused =
         ExternalTools.succeeds(
             List.of("fallocate", "-l", Long.toString(bytes), ballast.toString()));
@@ -78,7 +79,10 @@ public final class Mounts implements AutoCloseable {
     return () -> Trees.delete(ballast);
   }
 
-  /** Without its mount, a directory belongs to a file system of the machine. */
+  /**
+   * Fails unless this object has mounted a file system at the directory. Otherwise, a fault would hit one of the machine's own
+   * file systems.
+   */
   private void requireOwn(Path dir) {
     if (!mounted.contains(dir) || !isMounted(dir)) {
       throw new HarnessException(dir + " isn't a file system of this run");

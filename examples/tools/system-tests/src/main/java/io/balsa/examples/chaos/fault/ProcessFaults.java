@@ -64,7 +64,8 @@ final class ProcessFaults {
         () -> {
           for (ClusterMember member : order) {
             world.supervisor().launch(member);
-            // A new member opens no port before it has reached the others.
+            // Wait only for a member that has run before. A new member opens no port until it has
+            // reached the others.
             if (random.nextInt(3) > 0 && DataDirectory.hasIdentity(member.dataDir())) {
               world.awaitPort(member);
               world.pause(FaultContext.between(random, 0, 3_000));
@@ -169,7 +170,7 @@ final class ProcessFaults {
     for (ClusterMember member : order) {
       member.stop();
       world.supervisor().launch(member);
-      // A failpoint or a cut link can prevent the recovery.
+      // Ignore the result, because a failpoint or a cut link can prevent the recovery.
       var unused = world.awaitRecovery(member, RECOVERY_DEADLINE);
     }
     return new Injection("all, one after the other");

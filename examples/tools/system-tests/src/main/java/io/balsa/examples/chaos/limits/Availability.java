@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Checks that each healthy member keeps serving small writes and linearizable reads. Thread-safe. */
 final class Availability {
-  /** Enough to detect a sick leader, to elect another, and to let a call to the old one time out. */
+  /**
+   * The longest tolerated outage. It suffices to detect a faulty leader, to elect another, and to let a call to the old leader
+   * time out.
+   */
   private static final Duration OUTAGE_MAX = Duration.ofSeconds(30);
 
   private final Testbed testbed;
@@ -27,7 +30,7 @@ final class Availability {
     probes.forEach(probe -> testbed.repeat("availability", probe::run));
   }
 
-  /** Names the one member that may refuse calls because other clients have reached its limits, or none. */
+  /** Sets the one member that may refuse probes because other clients have exhausted its limits; null for none. */
   void setFlooded(@Nullable MemberCalls member) {
     flooded = member;
   }

@@ -26,13 +26,16 @@ final class CancellationLoad {
   private static final int KEYS = 100_000;
   private static final int COMMANDS_MAX = 16;
 
-  /** The most ranges of one transaction that may overlap. */
+  /** The number of ranges in the long command. A transaction that writes may not have more overlapping ranges. */
   private static final int RANGES = 16;
 
   private static final int CONNECTIONS = 16;
   private static final int WINDOW_MAX = 200;
 
-  /** More requests would be cancelled while they wait for memory, before their work begins. */
+  /**
+   * The maximum size of the requests in flight. Further requests would be cancelled while they wait for memory, before their work
+   * begins.
+   */
   private static final int WINDOW_BYTES = 512 << 10;
 
   private static final Duration DEADLINE = Duration.ofMillis(30);
@@ -74,7 +77,10 @@ final class CancellationLoad {
     }
   }
 
-  /** The put makes every member count the keys. */
+  /**
+   * Returns a slow transaction that counts the keys many times. It includes a put, so that it passes through the log and every
+   * member executes it.
+   */
   private static TxnRequest longCommand(KeySpan keys) {
     var count = RequestOp.newBuilder().setRequestRange(keys.range().setCountOnly(true)).build();
     var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(Load.PREFIX));

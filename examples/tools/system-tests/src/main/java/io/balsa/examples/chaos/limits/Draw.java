@@ -17,8 +17,8 @@ final class Draw {
   }
 
   /**
-   * Returns a number from 1 to {@code max}, log-uniformly. Every third draw uses only the last two octaves, where the
-   * limits are, because a run has too few draws to reach them otherwise.
+   * Returns a number from 1 to {@code max}, log-uniformly. One draw in three starts at {@code max / 4} instead, because a run has
+   * too few draws to reach the store's limits otherwise.
    */
   int size(String name, int max) {
     double min = random.nextInt(3) == 0 ? Math.max(1, max / 4) : 1;
@@ -27,7 +27,10 @@ final class Draw {
     return size;
   }
 
-  /** Like {@link #size(String, int)}, for a factor of a product that must not exceed {@code total}. */
+  /**
+   * Like {@link #size(String, int)}, but lowers the maximum so that the result times {@code otherFactors} doesn't exceed {@code
+   * total}.
+   */
   int size(String name, int max, long total, long otherFactors) {
     return size(name, (int) Math.min(max, total / otherFactors));
   }

@@ -61,7 +61,7 @@ final class KeyLoads {
   static String manyKeys(Load.Context context) {
     Draw draw = context.draw();
     int count = draw.size("keys", KEYS_MAX);
-    // The state holds several copies of a key.
+    // The keys get only half of the total size, because the state holds several copies of a key.
     int keyBytes = draw.size("key-bytes", Load.VALID_KEY_BYTES, Load.TOTAL_BYTES / 2, count);
     int valueBytes =
         draw.size("value-bytes", Load.VALID_BYTES - keyBytes, Load.TOTAL_BYTES / 2, count);
@@ -155,7 +155,10 @@ final class KeyLoads {
     }
   }
 
-  /** The put makes every member evaluate the transaction. */
+  /**
+   * Returns a transaction that reads all keys many times. It includes a put, so that it passes through the log and every member
+   * evaluates it.
+   */
   private TxnRequest rangesInTxn() {
     int ranges = draw.size("ranges", Load.TXN_OPS, 2L * KEYS_MAX, keys.count());
     testbed.expectCommandsOf((long) ranges * keys.count());
@@ -175,7 +178,7 @@ final class KeyLoads {
         .build();
   }
 
-  /** Each put copies the value that its key already has. */
+  /** Returns a small transaction of puts with {@code ignore_value}, each of which copies the value that its key already has. */
   private TxnRequest putsWithoutValue() {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
     var put =

@@ -14,7 +14,10 @@ final class Levels {
   private static final Duration DEADLINE = Duration.ofMinutes(3);
   private static final Duration PAUSE = Duration.ofSeconds(5);
 
-  /** The margins leave room for full caches, compiled code, and the log that a member keeps for its followers. */
+  /**
+   * The measured resources, each with its permitted growth. These margins leave room for full caches, compiled code, and the log
+   * that a member keeps for its followers.
+   */
   private static final List<Gauge> GAUGES =
       List.of(
           new Gauge("MiB of state", 64, machine -> machine.usedBytes(machine.dataDisk()) >> 20),

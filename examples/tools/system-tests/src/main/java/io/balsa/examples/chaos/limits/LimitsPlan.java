@@ -48,7 +48,7 @@ public record LimitsPlan(
     return meanings;
   }
 
-  /** Returns the command that repeats the draws of this run. */
+  /** Returns the command that repeats this run with the same random sizes and choices. */
   public String replay() {
     return String.format(
         Locale.ROOT,
@@ -76,7 +76,7 @@ public record LimitsPlan(
     return shuffled.get(position % kinds.size());
   }
 
-  /** Returns numbers that don't depend on earlier rounds. */
+  /** Returns a random generator for one round and purpose. Its numbers don't depend on earlier rounds. */
   SplittableRandom random(int round, String purpose) {
     return new SplittableRandom(
         new SplittableRandom(seed).nextLong() + ((long) purpose.hashCode() << 32) + round);

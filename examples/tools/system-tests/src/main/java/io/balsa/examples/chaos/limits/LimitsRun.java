@@ -29,7 +29,7 @@ import java.util.concurrent.Future;
  * empties the store. One thread runs the rounds.
  */
 public final class LimitsRun {
-  /** Five times the quota, as docs/store/disk.md advises. */
+  /** The size of a member's disk: five times the quota, as docs/store/disk.md advises. */
   private static final String DISK_SIZE = "1280M";
 
   private static final List<String> FLAGS =
@@ -38,7 +38,10 @@ public final class LimitsRun {
   private static final int ROUNDS_PER_LEVELS = 20;
   private static final int FAULT_DELAY_MILLIS_MAX = 5_000;
 
-  /** A member notices a sick disk only when it needs another memtable or log segment. */
+  /**
+   * The number of puts during a fault. Many are needed, because a member notices a faulty disk only when it needs another
+   * memtable or log segment.
+   */
   private static final int FAULT_PUTS = 80;
 
   private static final int FAULT_PUT_BYTES = 256 << 10;
@@ -66,7 +69,7 @@ public final class LimitsRun {
   public static Report run(LimitsPlan plan, ServerProgram server, Path dir, PrintWriter out) {
     Cluster.Builder builder =
         Cluster.of(Machine.program(server, dir)).dir(dir).size(plan.nodes()).flags(FLAGS);
-    // The disks are thawed before the members are killed.
+    // Resources close in reverse order, so frozen disks are thawed before the members are killed.
     try (FileChannel ports = lockPorts();
         Cluster cluster = builder.build();
         Mounts mounts = new Mounts()) {
@@ -176,7 +179,10 @@ public final class LimitsRun {
     log("round " + round + ": " + draw + ": " + result);
   }
 
-  /** The fault lasts until the others have served the whole load, so a cluster that waits for its end fails. */
+  /**
+   * Runs a load while one member has a fault. The fault lasts until the other members have served the whole load, so a cluster
+   * that waits for the faulty member fails the test.
+   */
   private void runLoadWithFault(int round, Availability availability) {
     Shortage fault = plan.deal(plan.faults(), round / ROUNDS_PER_FAULT - 1, "faults");
     SplittableRandom random = plan.random(round, "fault");

@@ -37,7 +37,8 @@ public record Machine(ClusterMember member) {
   static ServerProgram program(ServerProgram server, Path dir) {
     List<String> command =
         new ArrayList<>(List.of("bash", "-c", "cd \"$0\"; " + THROUGH_PIPE, dir.toString()));
-    // A JVM that crashes writes its reports to the working directory.
+    // The server runs in dir, because a JVM that crashes writes its reports to the working
+    // directory.
     command.add(server.executable().toAbsolutePath().toString());
     return new ServerProgram(command, Map.of("BALSA_HEAP", "32m"));
   }
@@ -88,7 +89,7 @@ public record Machine(ClusterMember member) {
     };
   }
 
-  /** Asks on a new connection, as the kubelet does. */
+  /** Returns whether {@code /livez} answers with 200. Asks on a new connection, as the kubelet does. */
   boolean passesLivenessProbe() {
     HttpRequest probe =
         HttpRequest.newBuilder(URI.create(member.clientUrl() + "/livez"))
@@ -127,7 +128,10 @@ public record Machine(ClusterMember member) {
     return descriptorsByKind().values().stream().mapToLong(count -> count).sum();
   }
 
-  /** Counts descriptors by their targets without numbers. Omits the first of each data file that exists, which is no leak. */
+  /**
+   * Counts the open file descriptors by target, with each number in the target replaced by N. Omits the first descriptor of each
+   * existing data file, because it is no leak.
+   */
   Map<String, Long> descriptorsByKind() {
     Set<Path> seen = new HashSet<>();
     Map<String, Long> kinds = new TreeMap<>();

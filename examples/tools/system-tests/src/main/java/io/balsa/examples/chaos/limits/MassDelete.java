@@ -172,7 +172,10 @@ public final class MassDelete implements Callable<Integer> {
     Testbed.require(deleted == count, "the call deleted %d of %d keys", deleted, count);
   }
 
-  /** Measures the progress in CPU time, which doesn't depend on how busy the machine is. */
+  /**
+   * Waits until the member is in the middle of the deletion. Measures the progress in CPU time, which doesn't depend on how busy
+   * the machine is.
+   */
   private static void awaitMiddleOfDeletion(
       Testbed testbed, MemberCalls victim, StatusResponse before, Duration cpu) {
     Await.until(

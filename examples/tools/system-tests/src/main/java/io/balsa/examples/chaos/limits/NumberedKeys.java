@@ -17,7 +17,7 @@ import java.util.SplittableRandom;
 record NumberedKeys(String prefix, int count, int paddingBytes, int valueBytes) {
   private static final int TXN_BYTES = 256 << 10;
 
-  /** Gives all numbers the same length. */
+  /** Added to each key's number, so that all numbers have the same number of digits. */
   private static final long FIRST_NUMBER = 1_000_000_000;
 
   /** Returns bytes that can't be compressed. */
@@ -45,7 +45,8 @@ record NumberedKeys(String prefix, int count, int paddingBytes, int valueBytes) 
    * @param lease 0 for none
    */
   long write(Testbed testbed, int putsPerTxn, long lease) {
-    // The marker fences off a transaction that timed out, but is still on its way.
+    // Each transaction requires that this key doesn't exist. Writing it at the end fences off a
+    // transaction that timed out, but is still in flight.
     String marker = prefix.substring(0, prefix.length() - 1) + "-written";
     Compare isOpen =
         Compare.newBuilder().setKey(ByteString.copyFromUtf8(marker)).setVersion(0).build();

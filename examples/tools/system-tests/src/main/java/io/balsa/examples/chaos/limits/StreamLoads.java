@@ -38,7 +38,7 @@ final class StreamLoads {
 
   private StreamLoads() {}
 
-  /** All watches cover the same key, so each put is multiplied by their number. */
+  /** Opens many watches of the same key and overwrites that key, so that each put causes one event per watch. */
   static String watches(Load.Context context) {
     Draw draw = context.draw();
     int watches = draw.size("watches", WATCHES_MAX);

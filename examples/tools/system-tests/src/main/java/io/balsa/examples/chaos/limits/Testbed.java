@@ -148,7 +148,7 @@ final class Testbed implements AutoCloseable {
     return members.stream().filter(member -> member != excluded).toList();
   }
 
-  /** Names the one member that needn't run or serve, or none. */
+  /** Sets the member that has a fault, and therefore needn't run or serve; null for none. */
   void setSick(@Nullable MemberCalls member) {
     sick = member;
   }

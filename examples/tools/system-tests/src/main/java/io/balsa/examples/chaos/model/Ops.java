@@ -35,7 +35,7 @@ public final class Ops {
         .build();
   }
 
-  /** Returns a condition that needs its operand. Its relation is equality, unless another one is set. */
+  /** Returns a condition to which the caller adds the operand. Its relation is equality, unless the caller sets another one. */
   public static Compare.Builder compare(String key, Compare.CompareTarget target) {
     return Compare.newBuilder().setKey(ByteString.copyFromUtf8(key)).setTarget(target);
   }

@@ -26,7 +26,10 @@ public final class Replay {
     return keys;
   }
 
-  /** Returns what the reference model expects of a request in this state. Any lease exists, and no history is needed. */
+  /**
+   * Returns the outcome that the reference model expects of a request in this state. Assumes that every lease exists, and that
+   * the request reads no history.
+   */
   public RequestModel.Outcome evaluate(KvRequest request) {
     RequestModel.Keys current =
         (key, end, at) ->

@@ -16,7 +16,10 @@ public final class Intruder {
   private final Token token = new Token();
   private final Set<String> reported = ConcurrentHashMap.newKeySet();
 
-  /** All later revisions were written after the lockout. */
+  /**
+   * The last revision that this client may see, because all later ones were written after its lockout. Unlimited while it has
+   * permission.
+   */
   private volatile long lastPermitted = Long.MAX_VALUE;
 
   public Intruder(String name, Findings findings) {

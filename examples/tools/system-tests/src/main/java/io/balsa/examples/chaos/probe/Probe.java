@@ -82,7 +82,8 @@ public final class Probe {
             calls.channel(),
             revision -> {
               if (revision > 0) {
-                // A new watch starts after the member's revision.
+                // The events of a new watch must come after the member's known revision, so
+                // subtract 1.
                 revisions.check(member, read.name(), known, watches ? revision - 1 : revision);
               }
             },

@@ -47,7 +47,7 @@ public record EventHistory(
     return new EventHistory(revisions, seen, gaps);
   }
 
-  /** Returns the state after all events. {@code KvChecker} reports those that contradict each other. */
+  /** Returns the state after all events. Ignores contradictions between events, which {@code KvChecker} reports. */
   public Replay finalState() {
     Replay replay = new Replay();
     revisions.values().forEach(replay::advance);

@@ -15,13 +15,16 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The oracle for order. It compares what clients have called and were told with the effects in one group. */
+/**
+ * Checks the order of commands in one group: compares the clients' calls and responses with the sequence of effects in the
+ * group's state.
+ */
 final class CallOrder {
   private final Map<String, Sent> calls = new LinkedHashMap<>();
 
   private final List<Probe> probes = new ArrayList<>();
 
-  /** The highest position that a client has received. */
+  /** The highest position in the sequence of effects that any client has received in a response. */
   private long acknowledged;
 
   private record Sent(
@@ -38,7 +41,10 @@ final class CallOrder {
       this.call = call;
     }
 
-    /** Repeats a failed call, because the faults may have ended the caller's session. */
+    /**
+     * Returns whether the call has succeeded. Starts it if necessary, and repeats it after a failure, because the faults may have
+     * ended the caller's session.
+     */
     boolean hasSucceeded() {
       if (attempt == null || attempt.isCompletedExceptionally()) {
         attempt = call.get();

@@ -11,7 +11,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The oracle for events. It records the changes within the replicas' objects, before the library sees them. */
+/**
+ * The expected events, against which subscribers are checked. It records each change as a replicated object publishes it, before
+ * the library sees it.
+ */
 final class ChangeHistory {
   /** The change with the revision r is at the index r - 1. */
   private final List<Map.Entry<String, Setting>> changes = new ArrayList<>();
@@ -92,7 +95,10 @@ final class ChangeHistory {
   final class Subscriber {
     private final String prefix;
 
-    /** The revisions at which it may be. A state can fit several. */
+    /**
+     * The revisions at which the subscriber may be. There can be several, because the state that it received can match several
+     * revisions.
+     */
     private List<Long> revisions = List.of();
 
     Subscriber(String prefix) {

@@ -39,7 +39,7 @@ public final class ConfigWorkload {
 
   private final Map<String, String> registrations = new TreeMap<>();
 
-  /** The values that a comparison has set, as far as their callers know. */
+  /** The values that were set by a compare-and-set whose caller has learned of its success. No value may be set twice. */
   private final Set<String> counted = new HashSet<>();
 
   private int processes;

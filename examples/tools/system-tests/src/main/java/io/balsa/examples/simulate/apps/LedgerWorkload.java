@@ -20,7 +20,7 @@ import java.util.random.RandomGenerator;
 public final class LedgerWorkload {
   private static final List<String> ACCOUNTS = List.of("bank", "alice", "bob");
 
-  /** One query must return all rows of a tenant. */
+  /** The maximum number of calls. It is low enough for one query to return all rows of a tenant. */
   private static final int CALLS_MAX = 900;
 
   private LedgerWorkload() {}
