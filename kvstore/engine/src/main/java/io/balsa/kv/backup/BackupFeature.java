@@ -302,7 +302,10 @@ public final class BackupFeature implements Feature {
             });
   }
 
-  /** @param isUncontested whether a restore would use this timeline to its end. The leader notices a competing writer only when it writes its next proof */
+  /**
+   * @param isUncontested whether a restore would use this timeline to its end. The leader notices a competing writer only when it
+   *     writes its next proof
+   */
   private record Owner(String timeline, boolean isUncontested) {}
 
   private static boolean isUncontested(Archive archive) throws IOException {

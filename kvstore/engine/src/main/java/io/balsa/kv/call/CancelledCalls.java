@@ -27,7 +27,8 @@ public final class CancelledCalls {
   private volatile int total;
 
   /**
-   * @param openCallsMax the limit of open calls. All of them can be cancelled at once, so the total limit is twice as high, and one RPC alone can't reach it
+   * @param openCallsMax the limit of open calls. All of them can be cancelled at once, so the total limit is twice as high, and
+   *     one RPC alone can't reach it
    */
   public CancelledCalls(int openCallsMax, Supplier<CompletableFuture<Void>> readBarrier) {
     this.oneRpcMax = Math.max(1, openCallsMax / 2);

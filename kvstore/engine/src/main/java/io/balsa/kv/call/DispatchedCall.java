@@ -178,7 +178,8 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
     if (rpc.has(Rpc.Trait.BIDI)) {
       dispatcher.handlers().run(Empty.getDefaultInstance(), this);
     } else {
-      transport.pull(2); // The second one detects a faulty client.
+      // Pull two, to detect a faulty client that sends a second request.
+      transport.pull(2);
     }
   }
 

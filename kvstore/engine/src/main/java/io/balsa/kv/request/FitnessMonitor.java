@@ -190,7 +190,9 @@ public final class FitnessMonitor implements Feature {
     }
     long peerAge = now - peerServedAt;
     if (leaderSeenAt != now && node.problem().isPresent()) {
-      letClientsGo(State.CUT_OFF); // Even its serializable reads may come from a history that ends.
+      // Even serializable reads are unsafe, because this member's history may contradict the
+      // cluster's.
+      letClientsGo(State.CUT_OFF);
     } else if (peerAge >= requestTimeoutNanos) {
       outdoneSince = null;
       if (fitness.state().isUnfit()) {

@@ -9,11 +9,11 @@ import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 
 /**
- * Limits the bytes of large commands in flight, when more of them would only queue for the network or the disk (decision 90). The log is first in, first out, so
- * this is the last place where a small command can overtake them. Thread-safe.
+ * Limits the bytes of large commands in flight, when more of them would only queue for the network or the disk (decision 90). The
+ * log is first in, first out, so this is the last place where a small command can overtake them. Thread-safe.
  *
- * <p>The window has no limit until commits have been late for a while, as in CoDel. It then admits the bytes that commit within the
- * target time, by Little's law. That is twice the time of a commit without load, so the link or the disk stays busy.
+ * <p>The window has no limit until commits have been late for a while, as in CoDel. It then admits the bytes that commit within
+ * the target time, by Little's law. That is twice the time of a commit without load, so the link or the disk stays busy.
  */
 final class ProposalWindow {
   /** The size of the smallest window, as a multiple of the size from which a command counts as large. */
@@ -115,7 +115,9 @@ final class ProposalWindow {
       lateSince = OptionalLong.empty();
       windowBytes = Math.max(windowBytes, fittingBytes);
     } else if (wasUnloaded && fittingBytes < unloadedBytes) {
-      open(); // Its size doesn't explain the delay, so the path itself has become slower.
+      // The bytes in flight don't explain the delay, so the link or the disk itself has become
+      // slower.
+      open();
     } else if (lateSince.isEmpty()) {
       lateSince = OptionalLong.of(now);
     } else if (now - lateSince.getAsLong() >= STANDING_NANOS) {

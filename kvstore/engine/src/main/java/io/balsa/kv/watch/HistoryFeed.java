@@ -38,12 +38,15 @@ import org.slf4j.LoggerFactory;
  * </ul>
  *
  * <p>A read that needs the disk is repeated on another thread. Meanwhile, its stream makes no other read, so its first watcher stays
- * where it is. The sharers go on, and take from the result what they still need.
+ * where it is. The other watchers that share the read can advance meanwhile, and take from its result what they still need.
  */
 final class HistoryFeed {
   private static final Logger LOG = LoggerFactory.getLogger(HistoryFeed.class);
 
-  /** As in etcd, a watcher that accepts fragments receives more revisions at once: this number of full fragments. */
+  /**
+   * The size of one read for a watcher that accepts fragments, in full fragments. As in etcd, such a watcher receives more
+   * revisions at once than others.
+   */
   private static final int FRAGMENTS_MAX = 8;
 
   /** The maximum number of watchers that join a read. Limits its duration and its memory. */
@@ -68,12 +71,15 @@ final class HistoryFeed {
   /** The positions at which the running reads of the disk have started. */
   private final Set<HistoryPosition> diskReads = new HashSet<>();
 
-  /** The streams that try again when one of these reads ends. */
+  /** The streams that try to read again when a running read of the disk ends. */
   private final Set<WatchStream> parked = new LinkedHashSet<>();
 
   private boolean isTurnOfOldest;
 
-  /** The kind of the latest read of the disk. The kinds must also alternate if only one read at a time can start. */
+  /**
+   * Whether the latest read of the disk started at the oldest position, instead of serving the next stream in turn. These two
+   * kinds must also alternate if only one read at a time can start.
+   */
   private boolean wasDiskTurnOfOldest;
 
   /** The number of unsynced watchers on all streams. Any thread may read it. */
@@ -144,7 +150,10 @@ final class HistoryFeed {
     schedule(stream);
   }
 
-  /** Returns the watchers that can share a read. Of a larger crowd, returns those whose turns come next. */
+  /**
+   * Returns the watchers that can share a read. If there are more than {@link #SHARERS_MAX}, returns those that are next in the
+   * queue.
+   */
   private Stream<Watcher> readyWatchers() {
     return queue.stream()
         .filter(stream -> stream.canReadHistory() && stream.canShareRead())
@@ -184,7 +193,8 @@ final class HistoryFeed {
     SharedRead shared = new SharedRead();
     shared.add(first);
     sharers.forEach(shared::add);
-    // etcd's client keeps the header of the first fragment, so no later revision may join it.
+    // A read that continues a fragmented revision ends with that revision, because etcd's client
+    // keeps the header of the first fragment.
     long last = from.isInsideRevision() ? from.revision() : Long.MAX_VALUE;
     long bytesMax = Math.min(wanted, reserved.bytes() / copies);
     read(
@@ -198,7 +208,8 @@ final class HistoryFeed {
           }
           sendToSharers(sharers, shared, batch.next());
         });
-    // The next readers keep what they have waited for. A crowd would take the whole budget.
+    // A parked stream keeps its memory only if it had to wait for it and few streams are parked.
+    // Many parked streams would take the whole budget.
     if (parked.contains(first.stream) && (!hasWaitedForMemory || parked.size() > DISK_READS_MAX)) {
       reserved.release(); // A stream with a reservation shares no reads.
     }
@@ -250,7 +261,10 @@ final class HistoryFeed {
     }
   }
 
-  /** Applies the limits that a read of the watcher's own would have. */
+  /**
+   * Reserves memory for a watcher's events from a shared read. Returns false if they exceed the limits that a read for this
+   * watcher alone would have.
+   */
   private boolean tryReserve(Watcher watcher, List<Event> events) {
     WatchStream stream = watcher.stream;
     return (events.size() == 1 || RevisionEvents.sizeOf(events) <= responseBytesMax(watcher))
@@ -355,7 +369,10 @@ final class HistoryFeed {
     return bytes;
   }
 
-  /** Reports the revision as compacted. Clients then list their keys again; after any other error, they would retry it. */
+  /**
+   * Cancels a watcher whose next revision is too large for one response. Reports the revision as compacted, so that the client
+   * lists its keys again; after any other error, it would retry the same revision.
+   */
   private void cancelTooLarge(Watcher watcher) {
     String reason =
         "etcdserver: the events of revision "

@@ -29,7 +29,7 @@ import java.util.function.Supplier;
  * serves all watchers that it concerns little or not at all.
  *
  * <p>A watcher that needs a previous value from the disk becomes unsynced, too. The feed waits for the disk only if the events
- * themselves are there, because it can't tell whom they concern.
+ * themselves are there, because it can't tell which watchers they concern.
  */
 final class LiveFeed {
   private final WatchDispatcher dispatcher;
@@ -66,7 +66,7 @@ final class LiveFeed {
     return !index.isEmpty();
   }
 
-  /** Returns whether the feed has yet to pass all events that the watcher needs. */
+  /** Returns whether the watcher can join this feed without missing events: the feed hasn't begun the watcher's next revision yet. */
   boolean canServe(Watcher watcher) {
     if (index.isEmpty()) {
       skipThrough(source.currentRevision()); // The inbox is disabled without synced watchers.
@@ -155,7 +155,7 @@ final class LiveFeed {
     return next.revision() > revision;
   }
 
-  /** Selects all events, because the watchers change during the read. */
+  /** Starts a read of the history on another thread. It selects all events, because the set of watchers can change during the read. */
   private void readDisk(HistoryPosition from, long last) {
     isReadingDisk = true;
     disk.start(

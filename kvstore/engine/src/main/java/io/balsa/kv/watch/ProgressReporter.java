@@ -18,7 +18,8 @@ final class ProgressReporter {
   /** How long a request subscribes its stream to updates. A Kubernetes API server doesn't ask again in this time. */
   private static final long SUBSCRIPTION_NANOS = 100_000_000;
 
-  // The pause after a batch of updates limits them to 1,000 a second for all streams together.
+  // The fixed part of the pause after a batch of progress updates. With the part per update, it
+  // limits all streams together to 1,000 updates a second.
   private static final long PAUSE_NANOS = 2_000_000;
   private static final long PAUSE_NANOS_PER_UPDATE = 1_000_000;
 
@@ -63,7 +64,10 @@ final class ProgressReporter {
     }
   }
 
-  /** A client resumes its watches after the reported revision, which must not move the start of one backwards. */
+  /**
+   * Returns whether a progress request gets no response: the stream has no watches, or one that starts in the future. A client
+   * resumes its watches after the reported revision, which would move that start backwards.
+   */
   private static boolean isUnanswerable(WatchStream stream) {
     for (Watcher watcher : stream.watchers.values()) {
       if (watcher.startRevision > stream.progressRevision + 1) {
@@ -108,7 +112,7 @@ final class ProgressReporter {
     wakeHub.run();
   }
 
-  /** Returns whether the client is reading, and has a watcher to which the position is news. */
+  /** Returns whether the client is reading, and has a watcher that doesn't know yet that it has reached this revision. */
   private static boolean needsUpdate(WatchStream stream, long position) {
     if (position > stream.progressRevision && stream.outboxBytes() == 0) {
       for (Watcher watcher : stream.watchers.values()) {
@@ -126,7 +130,9 @@ final class ProgressReporter {
     }
     for (Watcher watcher : stream.watchers.values()) {
       if (watcher.nextRevision > position + 1) {
-        return false; // Resumed after the position, it would receive events twice or too early.
+        // This watcher is ahead. If its client resumed it after the position, it would receive
+        // events twice or too early.
+        return false;
       }
     }
     return true;

@@ -10,7 +10,10 @@ import java.util.List;
 final class ResponseFragmenter {
   private ResponseFragmenter() {}
 
-  /** A fragment with a single event may exceed the limit. The last one keeps the fragment flag of the response. */
+  /**
+   * Splits a response into fragments below a size. A fragment with a single event may exceed it. The last fragment keeps the
+   * fragment flag of the response.
+   */
   static List<WatchResponse> split(WatchResponse whole, long fragmentBytes) {
     if (whole.getSerializedSize() < fragmentBytes || whole.getEventsCount() < 2) {
       return List.of(whole);

@@ -38,7 +38,7 @@ public record WatchConfig(
     positive(progressInterval.toNanos(), "progressInterval");
   }
 
-  /** As in etcd, a fragment may be 512 KiB larger than a request. */
+  /** Returns the settings for a memory plan. As in etcd, a fragment may be 512 KiB larger than a request. */
   public static WatchConfig of(MemoryPlan memory, long requestBytesMax, Duration progressInterval) {
     return new WatchConfig(
         20_000,

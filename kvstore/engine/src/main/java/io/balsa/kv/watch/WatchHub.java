@@ -36,7 +36,10 @@ public final class WatchHub implements ApplyListener, AutoCloseable {
   /** The maximum time for history reads before the hub checks the live feed again. One read is always allowed. */
   private static final long HISTORY_NANOS_MAX = 5_000_000;
 
-  /** One more than unsynced watchers can occupy, so that the live feed never waits for them. */
+  /**
+   * The number of threads that read the disk: one more than unsynced watchers can occupy, so that the live feed never waits for a
+   * thread.
+   */
   static final int DISK_THREADS = HistoryFeed.DISK_READS_MAX + 1;
 
   private final EventSource source;

@@ -34,7 +34,8 @@ public record WatchService(WatchHub hub, WatchAuthorizer authorizer) {
                   if (failure == null) {
                     stream.onRequest(request, owner);
                   } else {
-                    // Clients repeat their watches on another member only if the stream ends.
+                    // End the whole stream, because only then do clients retry their watches on
+                    // another member.
                     stream.onFailure(
                         KvException.unwrap(failure) instanceof KvException refusal
                             ? refusal.error()

@@ -68,7 +68,10 @@ public final class WatchStream {
   /** Whether the first unsynced watcher's read of the disk is running, or waits for another one. */
   boolean isWaitingForDisk;
 
-  /** Whether the stream had no room at its last turn. It then shares no reads, which could fill it before each of its turns. */
+  /**
+   * Whether the stream's buffer was full at its last turn to read the history. It then joins no reads of other streams, which
+   * could fill its buffer before each of its own turns.
+   */
   boolean hasMissedTurn;
 
   /** An unsynced watcher that is served ahead of its turn. */
@@ -87,7 +90,7 @@ public final class WatchStream {
   /** The watcher whose last fragment is still to come. */
   private @Nullable Watcher fragmenting;
 
-  /** The responses that wait for that fragment. They have no events. */
+  /** The responses that wait for the last fragment of {@link #fragmenting}. They have no events. */
   private final List<WatchResponse> deferred = new ArrayList<>();
 
   /** The memory of the response that the sink buffers because the client hasn't read it. */
@@ -151,7 +154,10 @@ public final class WatchStream {
     }
   }
 
-  /** Ids aren't reused, because a client could attribute late events of a cancelled watch to a new watch. */
+  /**
+   * Returns the id for a new watch. Ids aren't reused, because a client could attribute late events of a cancelled watch to a new
+   * watch.
+   */
   long nextId() {
     do {
       lastId++;

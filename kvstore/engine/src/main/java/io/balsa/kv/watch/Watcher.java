@@ -99,7 +99,7 @@ final class Watcher {
     return accepts(type) && range.contains(key) ? Selection.event(prevKv) : Selection.NONE;
   }
 
-  /** What decides the events of a watcher. */
+  /** The keys and options that determine which events a watcher receives. */
   record Interest(KeyRange range, boolean puts, boolean deletes, boolean prevKv) {}
 
   Interest interest() {

@@ -49,7 +49,7 @@ final class KeyFoldersTest {
     }
   }
 
-  /** A separator at the start of a name in a folder belongs to the name. */
+  /** Returns the expected entries of a folder. A separator at the start of a name belongs to the name. */
   private List<String> expected(String prefix) {
     boolean isFolder = prefix.isEmpty() || prefix.endsWith("/");
     String name = isFolder ? "(/?+[^/]*+/).*" : "([^/]*+/).*";

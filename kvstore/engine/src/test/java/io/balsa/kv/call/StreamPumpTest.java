@@ -185,7 +185,8 @@ final class StreamPumpTest {
     call.notReady.take();
     reads.close();
     call.ready = true;
-    // If the first drain is still running, it is the one that fails on the closed pool.
+    // This schedules a drain, which fails because the pool is closed. If the first drain is still
+    // running, that drain hits the failure instead.
     call.events.onReady();
     assertThat(call.end.get(30, TimeUnit.SECONDS).text()).isEqualTo(KvError.SERVER_STOPPED.text());
     assertThat(numbers.closed.get(30, TimeUnit.SECONDS)).isEqualTo(1);

@@ -83,7 +83,10 @@ final class EtcdSnapshotTest {
     }
   }
 
-  /** HashKV reads only the history. The keys are read from other tables. */
+  /**
+   * Compares the keys at each revision with those that follow from etcd's events. An equal HashKV wouldn't prove this, because it
+   * covers only the history, and keys are read from other tables.
+   */
   private static void assertKeysAtEveryRevision(KvStateMachine state, EtcdDatabase database)
       throws IOException {
     List<StoredEvent> events = new ArrayList<>();
@@ -192,7 +195,10 @@ final class EtcdSnapshotTest {
     }
   }
 
-  /** A database without a hash can only be checked by its structure. No damage may cause another exception. */
+  /**
+   * Damage in a database without a hash can be detected only by its structure. It must never cause an exception of an unexpected
+   * type.
+   */
   @Test
   void damagedPagesAreNamed() throws IOException {
     Path file = dir.resolve("db");

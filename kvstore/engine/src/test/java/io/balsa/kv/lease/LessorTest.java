@@ -132,7 +132,7 @@ class LessorTest {
     assertThat(exists(7)).isFalse();
   }
 
-  /** The renewals of its clients may be waiting in the socket. */
+  /** A lease must not expire when the leader's process resumes, because its renewals may be waiting in the socket. */
   @Test
   void leaseSurvivesSuspensionOfTheProcess() {
     lead();
@@ -188,7 +188,7 @@ class LessorTest {
     assertThat(lessor.timeToLive(7).join()).hasValue(new TimeToLive(3601, 3600));
   }
 
-  /** Clients of a standby cluster's leases renew them in the followed cluster. */
+  /** Clients renew their leases in the followed cluster, so a standby sees no renewals before its promotion. */
   @Test
   void promotionKeepsLeasesThatWereNotRenewedOnStandby() {
     HeapStore store = new HeapStore();
@@ -390,7 +390,8 @@ class LessorTest {
     advance(Duration.ofMinutes(21).toMillis());
     assertThat(log.commands).filteredOn(KvCommand::hasLeaseCheckpoint).hasSize(4);
     lead();
-    // The checkpoint after 20 minutes plus an election timeout.
+    // The new leader continues with the 40 minutes that remained at the last checkpoint, plus an
+    // election timeout.
     assertThat(lessor.timeToLive(7).join())
         .hasValueSatisfying(
             remaining -> assertThat(remaining.remainingSeconds()).isBetween(2400L, 2402L));

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 final class LoadMeterTest {
-  /** The time stands still, so the rates refer to the shortest window. */
+  /** The seconds by which the meter divides its counts. The test's clock stands still, so this is the meter's shortest window. */
   private static final int SECONDS = 8;
 
   private final LoadMeter meter = new LoadMeter(() -> 0, ClientMemory.UNLIMITED);

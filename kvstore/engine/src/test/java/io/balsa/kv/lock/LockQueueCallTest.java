@@ -466,7 +466,7 @@ final class LockQueueCallTest {
 
     observer.ready = true;
     observer.events.onReady();
-    // On the only read thread, so that no read uses the manual runtime at the same time.
+    // Advance the manual runtime on the only read thread, so that no read uses it at the same time.
     resultOf(
         kv.readApplied(
             new TestCall(), (view, memory) -> manual.runUntil(() -> false, Duration.ofMillis(1))));

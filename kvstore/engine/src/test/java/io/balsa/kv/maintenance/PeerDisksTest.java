@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** When members with tight disks and broken links refuse writes. The first member is the leader. */
+/** Tests when members refuse writes, with nearly full disks and broken links. The first member is the leader. */
 final class PeerDisksTest {
   private record Member(NodeId id, LoopbackNetwork network, PeerDisks disks, Space space) {}
 

@@ -191,7 +191,10 @@ class QuotaEnforcerTest {
     done(put("again"));
   }
 
-  /** No further revision can follow, so no later compaction could remove the deletions. */
+  /**
+   * The deletions of the compacted revision must not count against the quota. A full store creates no further revision, so no
+   * later compaction could remove them.
+   */
   @Test
   void storeFullOfKeysWithoutValuesRecoversWithOneDeletionAndOneCompaction() {
     QuotaEnforcer enforcer = enforcer(10_000, false);

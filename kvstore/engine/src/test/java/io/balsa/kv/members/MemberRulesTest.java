@@ -100,7 +100,7 @@ final class MemberRulesTest {
     assertThat(refusal(() -> rules.remove(id('L')))).as("learners don't count").isEmpty();
   }
 
-  /** Holds even without the strict check. */
+  /** This rule applies even if etcd's strict check of membership changes is disabled. */
   @ParameterizedTest
   @CsvSource({
     "A, false",

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 final class TokenBucketsTest {
   private static final long SECOND = 1_000_000_000;
 
-  /** The clock overflows during the tests. */
+  /** A start time so late that the nanosecond clock overflows during the tests. */
   private final long start = Math.subtractExact(Long.MAX_VALUE, SECOND / 2);
 
   private static final String ADA = "ada";

@@ -109,7 +109,7 @@ final class ProposalWindowTest {
     assertThat(large.millis.getCount()).isGreaterThan(490);
   }
 
-  /** Without a window, each writer commits once in two flushes. */
+  /** The mean latency must stay close to two flushes, which is what a commit takes without a window. */
   @ParameterizedTest
   @CsvSource({"300, 301", "100, 400", "500, 1500", "20, 1000"})
   void diskThatBecomesSlowStillGetsLargeBatches(int flushMin, int flushMax) {

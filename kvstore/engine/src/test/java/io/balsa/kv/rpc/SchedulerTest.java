@@ -164,7 +164,7 @@ final class SchedulerTest {
     assertThat(scheduler.load().running()).isZero();
   }
 
-  /** Leaves the bandwidth in use for 100 ms. */
+  /** Records some writes and uses up the unpaced burst, so that the next long response must wait for 100 ms. */
   private void exhaustBurstBesideWrites() {
     for (int write = 0; write < 4; write++) {
       runtime.advance(Duration.ofMillis(50));

@@ -119,7 +119,10 @@ class ReclaimTest {
     }
   }
 
-  /** Their tombstones are too few for a rewrite, but the room for deleting them again could keep the store from accepting writes. */
+  /**
+   * A few long keys leave too few tombstones to trigger a rewrite. But while they count, the space that is reserved for their
+   * deletion could keep the store from accepting writes.
+   */
   @Test
   void deletedLongKeysStopCountingUnderPressure() {
     try (KvStateMachine machine = KvStateMachine.open(dir, CONFIG)) {

@@ -322,7 +322,7 @@ public final class RequestModel {
     return response.setMore(passed.size() > limit).build();
   }
 
-  /** etcd reads the whole key only to sort by value. Otherwise, the lease is missing, too. */
+  /** Returns a key as {@code keys_only} does. As in etcd, it lacks its lease too, unless the request sorts by value. */
   private static KeyValue keyOnly(KeyValue kv, RangeRequest.SortTarget target) {
     KeyValue.Builder key = kv.toBuilder().clearValue();
     return (target == RangeRequest.SortTarget.VALUE ? key : key.clearLease()).build();

@@ -194,7 +194,7 @@ class SnapshotTest {
     }
   }
 
-  /** Otherwise, a backup could be sent to a user whose deletion it contains. */
+  /** Without this wait, a backup that contains the deletion of a user could still be sent to that user. */
   @Test
   void backupWaitsUntilItsCommandsArePublished() throws Exception {
     CompletableFuture<Void> written = new CompletableFuture<>();

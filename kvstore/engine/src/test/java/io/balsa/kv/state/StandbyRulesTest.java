@@ -166,7 +166,7 @@ final class StandbyRulesTest {
     assertThat(machine.auth().revision()).isEqualTo(9);
   }
 
-  /** Otherwise, the history of a long migration would fill the store. */
+  /** A standby must accept compactions, or the history of a long migration would fill its store. */
   @Test
   void historyCanBeCompacted() {
     assertThat(follow(revision(2, 2, 1), revision(3, 2, 2))).isEqualTo(3L);

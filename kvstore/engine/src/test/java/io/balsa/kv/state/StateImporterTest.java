@@ -13,7 +13,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code EtcdSnapshotTest} imports complete databases. */
+/** Tests the importer with made-up data. {@code EtcdSnapshotTest} imports complete databases. */
 final class StateImporterTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("key");
 

@@ -161,7 +161,7 @@ final class SteppedWriteTest {
 
   private static RangeResponse allKeys(KvStateMachine machine) {
     try (ReadView view = machine.view()) {
-      // With a limit, the range cache counts the other keys.
+      // Set a limit, so that the remaining keys are counted through the range cache.
       return view.range(
           RangeRequest.newBuilder()
               .setKey(bytes("\0"))

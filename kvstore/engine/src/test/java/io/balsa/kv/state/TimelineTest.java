@@ -13,7 +13,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The archiver polls the timeline on threads that can't handle a failed read. */
+/**
+ * The state must return its timeline even if reads of the store fail, because the archiver polls it on threads that can't handle
+ * a failure.
+ */
 final class TimelineTest {
   @Test
   void timelineIsKnownAlthoughReadsFindDamage(@TempDir Path dir) {

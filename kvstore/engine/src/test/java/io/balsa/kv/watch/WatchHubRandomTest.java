@@ -138,7 +138,7 @@ class WatchHubRandomTest {
       }
     }
 
-    /** The end of a read of the disk wakes the hub once more. */
+    /** Runs two iterations of the hub, because the end of a read of the disk wakes it once more. */
     private boolean runHubTwice() {
       runHubOnce();
       return runHubOnce();
@@ -304,7 +304,10 @@ class WatchHubRandomTest {
     }
   }
 
-  /** The hub reads large previous values later from the history. */
+  /**
+   * Returns whether a compaction may have removed the event's previous value. For a large value, any later compaction may have,
+   * because the hub reads it from the history afterwards.
+   */
   private static boolean mayLackPrevKv(Event event, Set<Long> compactions) {
     long revision = event.getKv().getModRevision();
     return compactions.contains(revision)

@@ -71,7 +71,7 @@ public final class CommandAuthorizer {
     }
   }
 
-  /** etcd refuses a change of keys if any user or role has changed since the caller was authenticated. */
+  /** Applies etcd's rule, which refuses a change of keys if any user or role has changed since the caller was authenticated. */
   private static void requireCurrentRevision(KvCommand command, AuthState auth) {
     boolean changesKeys =
         command.hasPut()

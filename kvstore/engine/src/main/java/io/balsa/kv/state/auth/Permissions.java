@@ -81,7 +81,10 @@ public final class Permissions {
     return of(auth, caller.toBuilder().setAuthRevision(auth.revision()).build());
   }
 
-  /** A user with the role {@code root} has all permissions, even if that role isn't stored. */
+  /**
+   * Combines the permissions of a user's roles. A user with the role {@code root} has all permissions, even if that role isn't
+   * stored.
+   */
   public static Permissions of(UserRow row, AuthState auth) {
     List<String> roles = row.getUser().getRolesList();
     List<Permission> permissions = new ArrayList<>();

@@ -37,7 +37,8 @@ final class CompactionHashes {
   /**
    * Returns the checksum for a request, and enables the checksums of the next compactions.
    *
-   * <p>In a request, revision 0 means the current one. In etcd, it means 0 once that revision has been compacted.
+   * <p>Revision 0 always means the current revision, so the result is empty. etcd differs: after a compaction at revision 0, it
+   * returns the checksum of that compaction.
    */
   Optional<HashKv> request(long revision) {
     compactionsEnabled.set(HASHES_MAX);

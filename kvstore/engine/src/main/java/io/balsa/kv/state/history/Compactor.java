@@ -45,7 +45,7 @@ public final class Compactor {
    * superseded. After a crash, a repeated scan therefore finds all remaining removable versions.
    * The next compaction scans the events of R again, because it may remove them.
    */
-  /** Ends a step early if the keys of its index rows are long. */
+  /** The maximum size of a step's deletions. It ends a step early if the keys of its index rows are long. */
   private static final long STEP_BYTES_MAX = 512 << 10;
 
   private final OrderedStore store;
@@ -63,7 +63,7 @@ public final class Compactor {
   /** See {@link #keptDeletionBytes()}. Stored with {@link #removedBefore}. */
   private volatile long keptDeletionBytes;
 
-  /** Stored with {@link #removedBefore}. */
+  /** The times of those removed revisions that reveal a wrong clock. Stored with {@link #removedBefore}. */
   private RemovedTimes times = new RemovedTimes();
 
   /** The position after a step, and the new value of {@link #keptDeletionBytes}. */
@@ -99,7 +99,8 @@ public final class Compactor {
     removedBefore = stored.before();
     times = stored.times();
     isFinished = removedBefore >= publisher.state().compacted();
-    // An unfinished scan is repeated, and counts the deletions again.
+    // Start at 0 after an unfinished scan, because the scan is repeated and counts the deletions
+    // again.
     keptDeletionBytes = isFinished ? stored.keptDeletionBytes() : 0;
     hashes.clear();
     scanTarget = removedBefore;
@@ -175,7 +176,10 @@ public final class Compactor {
     return !closed && removedBefore < publisher.state().compacted();
   }
 
-  /** A failed step is repeated, so the progress advances only after its write has succeeded. */
+  /**
+   * Removes one batch of history, and returns whether more remains. The progress advances only after the write has succeeded, so
+   * that a failed step is repeated.
+   */
   private synchronized boolean removeBatch() {
     if (!hasWork()) {
       waiters.onRemoved(removedBefore); // The last step may have failed after its write.
@@ -183,7 +187,7 @@ public final class Compactor {
     }
     Failpoints.at(KvFailpoint.COMPACTION_BEFORE_BATCH);
     long target = publisher.read(this::scan);
-    // The published snapshot would keep the deleted rows on disk.
+    // Refresh the published snapshot, which would otherwise keep the deleted rows on disk.
     publisher.refresh(store::snapshot);
     Failpoints.at(KvFailpoint.COMPACTION_AFTER_BATCH);
     waiters.onRemoved(removedBefore);
@@ -235,7 +239,8 @@ public final class Compactor {
         byte[] row = header.isIndexed() ? cursor.value() : Tables.EMPTY_VALUE;
         addDeletions(at, header.isIndexed() ? EventRow.decode(row) : header, writes);
         if (header.isDelete()) {
-          // A scan first removes the deletions that the previous one has kept.
+          // Add the deletions of the target revision, which are kept. Subtract earlier ones,
+          // because a scan begins by removing those that the previous scan has kept.
           kept = at.revision() == scanTarget ? kept + row.length : Math.max(0, kept - row.length);
         }
       }

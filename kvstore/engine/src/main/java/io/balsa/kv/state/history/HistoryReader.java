@@ -73,7 +73,7 @@ public final class HistoryReader implements EventSource {
   @Override
   public @Nullable KeyValue readVersion(HistoryPosition position) {
     byte[] key = Tables.log(position.revision(), position.sub());
-    // Watchers need superseded versions, which would only evict current ones from the cache.
+    // Bypass the cache. Watchers read superseded versions, which would only evict current ones.
     byte[] row = publisher.read(now -> readerOf(now).rows().uncachedGet(key));
     return row == null ? null : EventRow.decode(row).toKeyValue(position.revision());
   }
@@ -139,14 +139,18 @@ public final class HistoryReader implements EventSource {
       boolean withPrev = selection == Selection.EVENT_WITH_PREV_KV;
       Event event = toEvent(row, at.revision(), withPrev);
       if (withPrev && row.value().size() > VersionRow.SMALL_VALUE_BYTES_MAX) {
-        // Otherwise, the key's next event would leave the watcher behind again.
+        // Cache this value as the prev_kv of the key's next event. If that had to be read from the
+        // disk, the watcher would fall behind again.
         reader.cache().keep(Tables.latest(row.key()), at, row.value());
       }
       bytes += RevisionEvents.sizeOf(event);
       return (events.isEmpty() || bytes <= bytesMax) && events.add(event);
     }
 
-    /** Events of the compacted revision have no {@code prev_kv}: the previous versions may have been removed. */
+    /**
+     * Converts a row to an event. Events of the compacted revision get no {@code prev_kv}, because the previous versions may have
+     * been removed.
+     */
     private Event toEvent(EventRow row, long revision, boolean withPrev) {
       Event.Builder event = row.toEvent(revision);
       if (withPrev && revision > reader.compacted()) {

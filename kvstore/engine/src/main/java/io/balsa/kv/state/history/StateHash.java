@@ -69,7 +69,7 @@ public final class StateHash {
    * @param previous the revision of the previous compaction; -1 if there was none
    */
   static HashKv beforeCompaction(PublishedState now, long previous) {
-    // Here, etcd has no exception for a revision without keys.
+    // Unlike for an ordinary HashKV, etcd has no special case here for a revision without keys.
     long through = now.state().compacted();
     return new StateHash(now.reader(), previous, SupersededVersions.FILTER_BITS)
         .compute(through, through);

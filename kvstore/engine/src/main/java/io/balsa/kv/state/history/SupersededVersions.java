@@ -10,10 +10,13 @@ import java.util.BitSet;
  * saves the look-up for most of the other versions. Not thread-safe.
  */
 final class SupersededVersions {
-  /** 512 KiB. */
+  /** The size of the Bloom filter in bits (512 KiB). */
   static final int FILTER_BITS = 1 << 22;
 
-  /** Odd, and above the usual limit for the operations of a transaction, so that neighbours don't collide. */
+  /**
+   * The multiplier of the revision in the filter's hash. It is odd, and above the usual limit for the operations of a
+   * transaction, so that neighbouring positions don't collide.
+   */
   private static final int REVISION_FACTOR = 131;
 
   private final BitSet filter = new BitSet();

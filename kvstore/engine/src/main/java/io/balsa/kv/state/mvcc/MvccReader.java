@@ -68,7 +68,8 @@ public record MvccReader(
     byte[] row = Tables.latest(key);
     ByteString value = newest.knownValue();
     if (value == null) {
-      // The store needn't cache the value, too.
+      // If the version cache has room for the value, bypass the store's cache, so that the value
+      // isn't cached twice.
       value =
           cache.hasRoomFor(row)
               ? EventRow.readUncached(rows, newest.position()).value()

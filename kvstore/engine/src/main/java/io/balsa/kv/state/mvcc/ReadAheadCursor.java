@@ -13,11 +13,15 @@ import java.util.function.Function;
  * is at another place. The window grows with the scan, so a short page loads little that it doesn't need. Not thread-safe.
  */
 final class ReadAheadCursor implements VersionCursor {
-  // A read from memory takes less than this, including the decompression.
+  // The duration above which a read counts as slow. A read from memory takes less, including the
+  // decompression.
   private static final long SLOW_NANOS = 200_000;
   private static final long SLOW_NANOS_PER_BYTE = 2;
 
-  /** A single slow read may only have lost its processor. Two within this number of reads indicate the disk. */
+  /**
+   * Prefetching starts after two slow reads within this number of reads. A single slow read may only mean that the thread was
+   * descheduled.
+   */
   private static final int SLOW_DISTANCE_MAX = 4;
 
   private static final int WINDOW_KEYS_MAX = 128;

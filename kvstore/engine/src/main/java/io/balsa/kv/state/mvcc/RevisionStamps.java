@@ -36,13 +36,16 @@ public final class RevisionStamps {
    * @return points whose indexes are revisions. Without a point before the time, the store was still empty
    */
   public static LogTimes.Span locate(long timeMillis, long nowMillis, MvccReader reader) {
-    // The history may begin while a clock was behind, which only earlier times reveal.
+    // Start with the saved times of compacted revisions. The remaining history may begin while a
+    // clock was behind, which only these earlier times reveal.
     RemovedHistoryRow removed = RemovedHistoryRow.load(reader.rows());
     NavigableMap<Long, Long> times = removed.times().toMap();
-    if (timeMillis <= nowMillis) { // A clock that was far ahead must not cast doubt forever.
+    // Ignore saved times in the future, or a clock that was far ahead would keep results ambiguous.
+    if (timeMillis <= nowMillis) {
       times.values().removeIf(time -> time - Entry.SKEW_MILLIS > nowMillis);
     }
-    // For each sampled revision, the lowest one that leads to it. No event lies between them.
+    // For each sampled revision, the lowest revision from which a search has found it. No event
+    // lies between the two.
     Map<Long, Long> soughtFrom = new HashMap<>();
     long low = Math.max(1, removed.before());
     long high = reader.revision();

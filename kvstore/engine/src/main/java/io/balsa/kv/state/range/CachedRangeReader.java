@@ -234,7 +234,10 @@ final class CachedRangeReader {
     }
   }
 
-  /** A stream caches values only if it finds them unchanged, because most streams are the only list of a starting client. */
+  /**
+   * Begins a new segment at this row. A page of a range stream caches the values only if an earlier read has left this segment
+   * cached and unchanged, because most streams are a starting client's only list.
+   */
   private void startSegment(byte[] row, boolean isPage) {
     segmentStart = row;
     countAtStart = count;

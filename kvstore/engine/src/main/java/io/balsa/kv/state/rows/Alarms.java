@@ -15,7 +15,10 @@ import java.util.Optional;
  * when a command is proposed and when it is applied. Immutable.
  */
 public final class Alarms {
-  /** Decides the result of a command, so it must be equal on all members. */
+  /**
+   * The number of active alarms at which clients can't add more. It decides the result of a command, so it must be equal on all
+   * members.
+   */
   private static final int ALARMS_MAX = 128;
 
   public static final Alarms NONE = new Alarms(List.of(), false);
@@ -128,7 +131,10 @@ public final class Alarms {
     };
   }
 
-  /** Returns a client's request, unless it would add an alarm beyond the limit. Clients may name any member id. */
+  /**
+   * Returns the request, or throws if it would add an alarm beyond the limit. The limit is needed because clients may name any
+   * member id.
+   */
   public AlarmRequest requireRoomFor(AlarmRequest request) {
     if (request.getAction() == AlarmRequest.AlarmAction.ACTIVATE
         && active().size() >= ALARMS_MAX

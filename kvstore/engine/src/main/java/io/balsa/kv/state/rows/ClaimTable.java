@@ -12,8 +12,8 @@ import java.util.function.Function;
 
 /**
  * The claims of lock calls on their keys (decision 38). They are stored in the row that attaches a key to its lease, and
- * disappear with it. An empty row pins the key, so that no withdrawal deletes it: a client has put the key itself, or it
- * has had too many claims. Confined to the apply thread.
+ * disappear with it. An empty row means that withdrawing a claim never deletes the key. That is the case if a client has put the
+ * key directly, or if the key has had too many claims. Confined to the apply thread.
  */
 public final class ClaimTable {
   public static final int CLAIMS_PER_KEY_MAX = 256;

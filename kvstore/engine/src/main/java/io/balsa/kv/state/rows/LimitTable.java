@@ -17,14 +17,15 @@ import java.util.TreeMap;
 
 /** The rate limits of clients and the quotas of key prefixes, which share one row. Immutable. */
 public final class LimitTable {
-  /** Stands for each client without a limit of its own. */
+  /** The client name whose rate limit applies to each client without a limit of its own. */
   public static final String OTHER_CLIENTS = "*";
 
   public static final long UNLIMITED = -1;
   public static final long BLOCKED = 0;
   public static final LimitTable EMPTY = new LimitTable(LimitsRow.getDefaultInstance());
 
-  // These decide the result of a command, so they must be equal on all members.
+  // The maximum size of the row. This limit and the next decide the result of a command, so they
+  // must be equal on all members.
   private static final int ROW_BYTES_MAX = 16 << 10;
   private static final int QUOTAS_MAX = 256;
 

@@ -6,8 +6,9 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * The few times of compacted revisions that show where a clock was wrong: the last one, the one before each step back, and between
- * such steps the one before the largest jump ahead. Not thread-safe.
+ * Keeps the timestamps of a few compacted revisions, which show where a clock was wrong. These are the last compacted revision,
+ * the revision before each backward step of the clock, and between such steps the revision before the largest forward jump. Not
+ * thread-safe.
  */
 public final class RemovedTimes {
   private static final int POINTS_MAX = 32;

@@ -67,7 +67,8 @@ public final class TimelineTable {
     if (old.getId().isEmpty()) {
       next.setHistory(start.getId());
     } else {
-      // A forced cluster keeps its log, and only an upper bound of its branch point is known.
+      // After --force-new-cluster, the log continues without a recorded end of the old timeline, so
+      // index - 1 is only an upper bound of the branch point.
       next.setHistory(old.getHistory())
           .setParent(old.getId())
           .setBranchIndex(old.getEndIndex() == 0 ? index - 1 : old.getEndIndex());

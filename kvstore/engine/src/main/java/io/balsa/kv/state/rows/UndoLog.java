@@ -39,7 +39,10 @@ public final class UndoLog {
   private final OrderedStore store;
   private final long stepBytes;
 
-  /** Whether the store is known to contain neither the mark nor old rows. */
+  /**
+   * Whether the store is known to contain neither the marker of an unfinished batch ({@link Tables#UNFINISHED}) nor rows saved
+   * for a rollback.
+   */
   private boolean isClean;
 
   private UndoLog(OrderedStore store, long stepBytes) {
@@ -93,7 +96,7 @@ public final class UndoLog {
   }
 
   /**
-   * Rolls an unfinished batch back, and deletes the old rows of a committed one.
+   * Rolls an unfinished batch back, and deletes the rows that a committed one has saved for a rollback.
    *
    * @param onProgress called for each row
    */
@@ -145,7 +148,10 @@ public final class UndoLog {
     }
   }
 
-  /** Deletes the old rows. A rollback also puts them back in their places, and finally deletes the mark. */
+  /**
+   * Deletes the rows that were saved for a rollback. A rollback also restores them, and finally deletes the marker of the
+   * unfinished batch.
+   */
   private void removeOldRows(OrderedReader rows, boolean rollsBack, Runnable onProgress) {
     Span saved = Tables.allUndo();
     StoreWrites writes = new StoreWrites();

@@ -26,7 +26,10 @@ final class VersionShard {
 
   private static final int FIELDS = 5;
 
-  /** Marks a version whose row contains no value, so that reading this row would reveal nothing new. */
+  /**
+   * The flag of a version whose value is only in the history. Reading its version row from the store would add nothing to what
+   * the slot contains.
+   */
   private static final long IN_HISTORY = 1L << Integer.SIZE;
 
   private final int slotsMax;

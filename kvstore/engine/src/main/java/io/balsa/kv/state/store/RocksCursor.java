@@ -110,7 +110,8 @@ final class RocksCursor implements StoreCursor {
     byte[] none = new byte[0];
     byte[] current = none;
     for (byte[] key : keys) {
-      // Seeking a missing row steps over tombstones, so no seek may go back.
+      // Seek only forwards. Seeking a missing row steps over tombstones, and going back would step
+      // over them again.
       if (Arrays.compareUnsigned(current, key) < 0) {
         rows.seek(key);
         if (!rows.isValid() && !checkEnd()) {

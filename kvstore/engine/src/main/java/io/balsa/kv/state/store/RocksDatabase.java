@@ -119,12 +119,12 @@ final class RocksDatabase extends Database implements Prefetcher {
     return columns;
   }
 
-  /** The caller must hold a reference. */
+  /** Returns the measurements of deleted rows. The caller must hold a reference to this database. */
   RocksGarbage garbage() {
     return garbage;
   }
 
-  /** The keys come first, because each write looks up its key on the apply thread. */
+  /** Starts to load the files into the page cache. The keys come first, because each write looks up its key on the apply thread. */
   void preload() {
     loader.preload(columns.general());
   }
@@ -168,7 +168,10 @@ final class RocksDatabase extends Database implements Prefetcher {
     adjustBaseLevel();
   }
 
-  /** Also called between flushes of the Raft node, because a few entries can fill hundreds of memtables. */
+  /**
+   * Resizes the {@link BaseLevel} if necessary. Also called between the flushes that the Raft node requests, because a few
+   * entries can fill hundreds of memtables.
+   */
   private void adjustBaseLevel() {
     unadjustedBytes.set(0);
     baseLevel.adjust(db(), columns.general());

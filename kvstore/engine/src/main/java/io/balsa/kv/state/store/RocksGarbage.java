@@ -17,7 +17,8 @@ import org.rocksdb.Slice;
  * they occupy space, and each scan of their range steps over their tombstones. Thread-safe.
  */
 final class RocksGarbage {
-  // Without slow scans, tombstones remain while they are few and the files are small.
+  // While the files are small, fewer tombstones than this cause no rewrite, unless they slow down
+  // scans.
   private static final long TOMBSTONES_MIN = 20_000;
   private static final long FILE_BYTES_MIN = 16 << 20;
 

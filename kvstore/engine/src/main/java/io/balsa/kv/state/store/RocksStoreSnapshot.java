@@ -56,7 +56,7 @@ final class RocksStoreSnapshot implements StoreSnapshot {
     }
   }
 
-  /** An iterator reads each block once for neighbouring rows, whereas each lookup would read it again. */
+  /** Sums the sizes with an iterator, which reads a block once for neighbouring rows. Separate lookups would each read it again. */
   @Override
   public long valueBytes(SortedMap<byte[], ?> rows) {
     if (rows.isEmpty()) {
@@ -134,7 +134,10 @@ final class RocksStoreSnapshot implements StoreSnapshot {
           : RocksStoreSnapshot.this.get(key, readOptions);
     }
 
-    /** A microsecond slower than a plain read, but needs no native exception to report a cache miss. */
+    /**
+     * Reads a row that is unlikely to be in memory. This is a microsecond slower than a plain read, but needs no native exception
+     * to report a cache miss.
+     */
     private byte @Nullable [] getRarelyCached(byte[] key) {
       Holder<byte[]> value = new Holder<>();
       retain();

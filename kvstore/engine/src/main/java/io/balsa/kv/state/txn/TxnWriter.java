@@ -127,7 +127,10 @@ public final class TxnWriter implements TxnEvaluator.Ops {
     return !isResponseDropped;
   }
 
-  /** A small response needs none of the batch's memory, so other commands can't cause its loss. */
+  /**
+   * Reserves memory for more bytes of the response. A small response needs none of the batch's memory, so other commands can't
+   * cause it to be dropped.
+   */
   private void growResponse(long bytes) {
     batchMemory.reserve(counted(responseBytes + bytes) - counted(responseBytes));
     responseBytes += bytes;

@@ -104,7 +104,10 @@ class EntryTranslatorTest {
                 CompactionRequest.newBuilder().setRevision(state.events().currentRevision())));
   }
 
-  /** If the database ends at index 0, a new member gets the whole log instead of a snapshot. */
+  /**
+   * The two states must be equal, because a new member replays the whole log instead of receiving a snapshot if etcd's database
+   * ends at index 0.
+   */
   @Test
   void importWithoutUsersEqualsTheStateOfANewMember() {
     assertThat(AuthState.INITIAL.asImported().settings()).isEqualTo(AuthState.INITIAL.settings());

@@ -43,7 +43,7 @@ final class CachedRangeReaderTest {
     assertThat(rowsReadFor(false)).isLessThan(KEYS / 3);
   }
 
-  /** The size of a pod in Kubernetes. */
+  /** The values have the size of a pod in Kubernetes. */
   @Test
   void repeatedRangeReadsFewRowsOfLargeValues() {
     String value = "v".repeat(5_000);

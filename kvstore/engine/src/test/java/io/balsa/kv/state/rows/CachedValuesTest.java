@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 final class CachedValuesTest {
   private static final int MIB = 1 << 20;
 
-  /** Two pages. A mebibyte has room for 2,048 of these values. */
+  /** The size of a value that takes two pages of the cache. A mebibyte has room for 2,048 of these values. */
   private static final int LEASE_BYTES = 450;
 
   private static final int POD_BYTES = 4_000;
@@ -95,7 +95,7 @@ final class CachedValuesTest {
     assertThat(cache.read(row("a"), revision)).isEqualTo(next);
   }
 
-  /** The store's own cache must then keep them. */
+  /** The cache must report that it has no room for these values, so that readers keep them in the store's own cache instead. */
   @Test
   void cacheHasNoRoomForLongKeysAndRejectedValues() {
     VersionRow huge = nextVersion(MIB);

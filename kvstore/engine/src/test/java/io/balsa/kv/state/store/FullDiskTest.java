@@ -67,7 +67,10 @@ final class FullDiskTest {
     return links;
   }
 
-  /** The member must repeat the call. It would discard its data after a DataCorruptionException. */
+  /**
+   * Asserts that the call reports a full disk as a retryable failure. After a DataCorruptionException, the member would discard
+   * its data instead.
+   */
   private void assertFull(ThrowingCallable call) {
     assertThatThrownBy(call)
         .isInstanceOf(StorageException.Retryable.class)

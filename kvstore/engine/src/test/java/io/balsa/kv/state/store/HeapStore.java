@@ -26,7 +26,7 @@ public final class HeapStore implements OrderedStore {
   /** The name of the file with the flushed rows. */
   public static final String FILE = "rows";
 
-  /** Decides what depends on sizes, caches and hardware in RocksDB. */
+  /** Lets a test choose the behaviour that, in RocksDB, depends on sizes, caches and hardware. */
   public interface Faults {
     Faults NONE = new Faults() {};
 
@@ -86,7 +86,10 @@ public final class HeapStore implements OrderedStore {
   /** The size of the overwritten and deleted rows since the last {@link #reclaim}. */
   private long garbageBytes;
 
-  /** The values in the table L, and those that it has lost since it was counted; -1 if it must be counted. */
+  /**
+   * The size of the values in the history table ('L'), including those that were deleted since it was counted; -1 if it must be
+   * counted.
+   */
   private long historyBytes = -1;
 
   /** Creates an empty store without a file. */

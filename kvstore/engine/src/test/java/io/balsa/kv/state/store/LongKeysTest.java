@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** RocksDB 11.8 keeps the first and the last key of each file in its metadata, and in its MANIFEST. */
+/** Tests keys of 1 MiB. RocksDB 11.8 keeps the first and the last key of each file in its metadata, and in its MANIFEST. */
 @Tag("slow")
 final class LongKeysTest {
   private static final int KEY_BYTES = 1 << 20;

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class StoreSizeTest {
   private static final int TOTAL_BYTES = 2_100_000;
 
-  /** Otherwise, a small store reports mostly unused space. */
+  /** With a larger overhead, the reported size of a small store would be mostly unused space. */
   @ParameterizedTest
   @ValueSource(ints = {5_000, 50_000, 700_000})
   void unflushedRowsCountWithLittleOverhead(int valueBytes, @TempDir Path dir) {

@@ -20,7 +20,7 @@ public final class BaseLevel {
   private static final int RATIO_TO_LEVEL_0 = 2;
   private static final long BYTES_MIN = 2 << 20;
 
-  /** RocksDB's default. */
+  /** The initial and maximum size of the base level, which is RocksDB's default. */
   private static final long BYTES_MAX = 256 << 20;
 
   private long bytes = BYTES_MAX;
@@ -42,7 +42,10 @@ public final class BaseLevel {
     }
   }
 
-  /** A level that has never had files has no statistics. The decimal separator is that of the process's locale. */
+  /**
+   * Parses one of RocksDB's statistics, whose decimal separator depends on the locale. Returns 0 if it is missing, as for a level
+   * that has never had files.
+   */
   private static long number(Map<String, String> stats, String name) {
     return (long) Double.parseDouble(stats.getOrDefault(name, "0").replace(',', '.'));
   }

@@ -44,7 +44,10 @@ public final class ColumnOptions {
 
   private ColumnOptions() {}
 
-  /** The hash index speeds up point lookups. {@link BaseLevel} sizes the levels. */
+  /**
+   * Returns the options for all tables except the append-only one. The hash index speeds up point lookups. {@link BaseLevel}
+   * sizes the levels.
+   */
   public static ColumnFamilyOptions general(long memtableBytes, Cache cache, Filter filter) {
     return common(new Properties(), memtableBytes)
         .setLevel0FileNumCompactionTrigger(FLUSHED_FILES_MAX)
@@ -56,8 +59,8 @@ public final class ColumnOptions {
   }
 
   /**
-   * Files of new rows overlap no others, so RocksDB moves them to the last level without rewriting them.
-   * Compactions are small, so that RocksDB can pick the files with the most deleted rows.
+   * Returns the options for the append-only table. Files of new rows overlap no others, so RocksDB moves them to the last level
+   * without rewriting them. Compactions are small, so that RocksDB can pick the files with the most deleted rows.
    */
   public static ColumnFamilyOptions appendOnly(long memtableBytes, Cache cache, Filter filter) {
     return common(withDelayedRewrites(), memtableBytes)
@@ -69,9 +72,9 @@ public final class ColumnOptions {
   }
 
   /**
-   * RocksDB rewrites each bottommost file once no snapshot needs the file's sequence numbers. Without a delay, this
-   * doubles the bytes written, although most history is compacted soon. But only such a rewrite drops the deleted rows
-   * that a compaction had to keep for a snapshot.
+   * Returns properties that delay the rewriting of bottommost files, which RocksDB starts once no snapshot needs a file's
+   * sequence numbers. Without a delay, this doubles the bytes written, although most history is compacted soon. The rewrite is
+   * still needed, because it alone drops the deleted rows that a compaction had to keep for a snapshot.
    */
   private static Properties withDelayedRewrites() {
     Properties properties = new Properties();
