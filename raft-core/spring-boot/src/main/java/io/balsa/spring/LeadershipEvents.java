@@ -25,7 +25,10 @@ final class LeadershipEvents implements SmartLifecycle {
   private final ApplicationContext context;
   private volatile List<LeaderElection> elections = List.of();
 
-  /** Shared while a grant is published. A role must not be released while its listeners are starting to work. */
+  /**
+   * Read-locked while the event for a granted role is published, and write-locked to stop. A role must not be released while its
+   * listeners are starting to work.
+   */
   private final ReadWriteLock granting = new ReentrantReadWriteLock();
 
   LeadershipEvents(ReplicatedLocks locks, RaftProperties properties, ApplicationContext context) {
@@ -39,7 +42,10 @@ final class LeadershipEvents implements SmartLifecycle {
     elections = properties.leaderRoles().stream().map(this::campaign).toList();
   }
 
-  /** Different applications can be clients of the same group, and each has its own leader. */
+  /**
+   * Starts the election for a role. Its name includes the application's name, because different applications can use the same
+   * cluster, and each has its own leader.
+   */
   private LeaderElection campaign(String role) {
     String application =
         context.getEnvironment().getProperty("spring.application.name", "application");

@@ -65,7 +65,10 @@ public class RaftAutoConfiguration {
     return new RaftHealth();
   }
 
-  /** A runner, because Spring Boot sets the liveness to {@code CORRECT} before it calls them. */
+  /**
+   * Sets the liveness to {@code BROKEN} when the server fails. This is an {@link ApplicationRunner}, because Spring Boot sets the
+   * liveness to {@code CORRECT} before it calls the runners.
+   */
   @Bean
   @Order(Ordered.HIGHEST_PRECEDENCE)
   ApplicationRunner raftLiveness(

@@ -13,7 +13,10 @@ final class RaftHealth {
   /** @param status {@code UP}, {@code OUT_OF_SERVICE} while the server isn't ready, or {@code DOWN} after a failure */
   record Report(String status, Map<String, Object> details) {}
 
-  /** Calls the listener when the server fails, even in the past. A stopped replica doesn't count, because a restart would interrupt all groups. */
+  /**
+   * Calls the listener when the server fails, or has already failed. A stopped replica doesn't count, because a restart would
+   * interrupt all groups.
+   */
   void onFailure(RaftServer server, Consumer<Throwable> listener) {
     var unused =
         server.stopped().handle((closed, cause) -> cause != null && failure.complete(cause));

@@ -59,7 +59,10 @@ public class RaftLockProvider implements ExtensibleLockProvider {
     return request.copy().completeOnTimeout(false, CLOSING_WAIT_SECONDS, TimeUnit.SECONDS).join();
   }
 
-  /** Created before its request is sent, so that its age is an upper bound for that of the lease. */
+  /**
+   * ShedLock's lock for one lease. It is created before its request is sent, so that its age is an upper bound for that of the
+   * lease.
+   */
   private final class JobLock extends AbstractSimpleLock {
     private final String holder;
     private final long createdNanos = System.nanoTime();

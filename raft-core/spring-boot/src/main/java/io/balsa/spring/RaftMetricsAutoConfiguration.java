@@ -31,7 +31,7 @@ public class RaftMetricsAutoConfiguration {
     };
   }
 
-  /** Has a registry of its own, because replicas can open before the application's registry exists. */
+  /** Collects the replicas' meters in a registry of its own, because replicas can open before the application's registry exists. */
   static final class ReplicaMeters implements MeterBinder, RaftServerCustomizer {
     private final CompositeMeterRegistry meters = new CompositeMeterRegistry();
 

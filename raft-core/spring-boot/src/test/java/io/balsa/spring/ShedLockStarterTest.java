@@ -64,7 +64,7 @@ final class ShedLockStarterTest {
     }
   }
 
-  /** Unlike an application, the other tests share the package of the adapters. */
+  /** Checks that the adapters are public. The other tests wouldn't notice, because they are in the same package. */
   @Test
   void applicationsCanCreateTheAdapters() {
     assertThat(List.of(RaftLockProvider.class, RaftLockRegistry.class))

@@ -12,7 +12,7 @@ import java.util.TreeSet;
 
 /** Compares the endpoints at which the hosts run with their seeds and with the metadata. */
 record AddressProblems(ClusterView view) {
-  /** Returns sentences for operators. */
+  /** Returns the mismatches, as sentences for operators. */
   List<String> list() {
     Metadata metadata = view.metadata();
     SortedSet<String> hosts = new TreeSet<>(metadata.hosts().keySet());
@@ -41,7 +41,8 @@ record AddressProblems(ClusterView view) {
     } else if (report.getConfined() && report.getMetadata().getVersion() > 0) {
       return Optional.of(" has moved, and waits until the metadata has the endpoints of its seeds");
     }
-    // A host that the cluster doesn't find may have no metadata, so the others' copies count.
+    // Compares the host's endpoint with the other hosts' copies of the metadata, because a host
+    // that the cluster can't reach may have no copy.
     return endpointOf(report.getName())
         .flatMap(
             own ->

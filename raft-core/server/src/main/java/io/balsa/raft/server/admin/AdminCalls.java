@@ -61,7 +61,10 @@ public final class AdminCalls {
     return Objects.requireNonNull(metadata.get());
   }
 
-  /** The report also tells the client its cluster, so that no other one executes a request. */
+  /**
+   * Repeats an attempt with fresh reports, each time that a host has current metadata. The reports also tell the client its
+   * cluster id, so that no other cluster executes a request.
+   */
   private void repeatOnCurrent(Function<ClusterView, String> attempt) {
     repeat(
         client.timeout(),
@@ -73,7 +76,10 @@ public final class AdminCalls {
         });
   }
 
-  /** Asks all known hosts, and then those that their metadata names. An incomplete view has only the metadata group. */
+  /**
+   * Collects the reports of all known hosts, and then of the further hosts that their metadata names. Unless {@code isComplete},
+   * the reports cover only the metadata group.
+   */
   public ClusterView observe(boolean isComplete) {
     Calls.requireMayBlock();
     ClusterView view =
@@ -166,7 +172,10 @@ public final class AdminCalls {
     return endpoint + ": it knows no leader of the metadata group";
   }
 
-  /** Like {@link CompletableFuture#join}, but in limited time: no dialer ends a request to the server in this process. */
+  /**
+   * Like {@link CompletableFuture#join}, with a timeout. A request to the server in this process bypasses the dialer and its
+   * timeout.
+   */
   private Outcome<Bytes> await(CompletableFuture<Outcome<Bytes>> answer) {
     try {
       if (runtime.await(answer, REQUEST_TIMEOUT)) {
@@ -185,7 +194,7 @@ public final class AdminCalls {
         .thenApply(Response::outcome);
   }
 
-  /** Repeats an attempt until it returns "" instead of an obstacle. */
+  /** Repeats an attempt until it succeeds. The attempt returns "" for success, and otherwise the reason why it must be repeated. */
   public void repeat(Duration timeout, Supplier<String> attempt) {
     long start = runtime.nanoTime();
     long loggedAt = start;

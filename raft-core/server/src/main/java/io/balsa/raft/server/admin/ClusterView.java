@@ -32,13 +32,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What the hosts that answer report, at about the same time. Immutable once all reports are added.
+ * The status reports of all hosts that answer, collected at about the same time. Immutable once all reports are added.
  *
  * @param reports the reports of the hosts of the client's cluster, by name
  * @param replicas the replicas in these reports, by group and host
  * @param endpoints the endpoint at which each of them has answered
  * @param problems why other endpoints haven't contributed
- * @param foreign those of them at which another cluster has answered last
+ * @param foreign the endpoints in {@code problems} at which another cluster has answered last
  */
 public record ClusterView(
     SortedMap<String, HostReport> reports,
@@ -46,7 +46,10 @@ public record ClusterView(
     Map<String, String> endpoints,
     SortedMap<String, String> problems,
     SortedSet<String> foreign) {
-  /** Terms that are further apart come from different recoveries (decision 75). */
+  /**
+   * The largest difference between two terms that elections can explain. Terms that are further apart come from different
+   * recoveries (decision 75).
+   */
   private static final long ELECTIONS_MAX = 100_000_000;
 
   private static final String ADVICE_WITHOUT_LEADER =
@@ -58,7 +61,10 @@ public record ClusterView(
       return source.getName();
     }
 
-    /** Returns whether this is the directory with which the host votes in these members, or may do so. */
+    /**
+     * Returns whether this replica's host is a voter in the membership, and the membership records either its present data
+     * directory or none.
+     */
     boolean isVoterIn(Membership members) {
       NodeId id = NodeId.of(host());
       return members.isVoter(id)
@@ -69,7 +75,10 @@ public record ClusterView(
       return GroupTags.of(membership()).getTimeline();
     }
 
-    /** Returns whether this replica was emptied, but still has a term that the other's recovery never reaches. */
+    /**
+     * Returns whether this replica has an empty log, but has kept a term from another recovery, far above the term of {@code
+     * other}.
+     */
     boolean hasKeptTermBeyond(Copy other) {
       return report.getLastIndex() == 0
           && report.getTerm() - other.report.getTerm() > ELECTIONS_MAX;
@@ -79,7 +88,10 @@ public record ClusterView(
       return !report.getDivergence().isEmpty();
     }
 
-    /** Returns whether this directory may begin the group, and has no entry yet. An emptied one knows no voters. */
+    /**
+     * Returns whether this replica is an initial voter of its group, and has no entry yet. False for a replica that was emptied,
+     * because it knows no voters.
+     */
     boolean isUnusedFirstVoter() {
       return report.getFailure().isEmpty() && report.getLastIndex() == 0 && isVoterIn(membership());
     }
@@ -206,7 +218,8 @@ public record ClusterView(
             group.getHoldersList() + " haven't stopped the deleted group " + group.getName());
       }
     }
-    // The leader of the metadata group is about to make these changes.
+    // The cluster isn't ready while replicas or leaders still need to move, because the leader of
+    // the metadata group is about to move them.
     Placement placement = new Placement(metadata, host -> true);
     if (pending.isEmpty()
         && (metadata.live().stream()
@@ -220,7 +233,7 @@ public record ClusterView(
     return pending;
   }
 
-  /** Explains why no host knows any metadata. A new cluster gets no advice that is meant for a loss. */
+  /** Explains why no host knows any metadata. For a cluster that is clearly new, omits the advice on lost data. */
   private void addStart(List<String> pending) {
     List<Copy> copies = copies(Metadata.GROUP);
     if (reports.isEmpty()) {
@@ -250,12 +263,18 @@ public record ClusterView(
         && leader(group.getId()).isEmpty();
   }
 
-  /** Returns whether the cluster is ready without this group: waiting wouldn't help it, and no restart has caused its failure. */
+  /**
+   * Returns whether the cluster's readiness ignores this group: the group has failed, so waiting wouldn't help, and no restart
+   * has caused the failure.
+   */
   public boolean isLeftOut(GroupRecord group) {
     return hasFailed(group) && new Stops(group).hasFailedInService();
   }
 
-  /** Returns the sentences about one group, also if it {@linkplain #isLeftOut is left out}. */
+  /**
+   * Returns the problems of one group as sentences for operators, also if the cluster's readiness {@linkplain #isLeftOut ignores}
+   * it.
+   */
   public List<String> problemsOf(Metadata metadata, GroupRecord group) {
     List<String> sentences = new ArrayList<>();
     addPending(metadata, group, sentences);
@@ -271,7 +290,10 @@ public record ClusterView(
     return List.copyOf(sentences);
   }
 
-  /** Adds what the configurations of all hosts ask for. A rolling update can therefore wait for readiness between its restarts. */
+  /**
+   * Adds the changes of groups and hosts that all hosts' configurations ask for, but that haven't happened yet. A rolling update
+   * can therefore wait for readiness between its restarts.
+   */
   private void addConfiguredChanges(Metadata metadata, List<String> pending) {
     List<HostReport> staying =
         reports.values().stream()
@@ -381,7 +403,10 @@ public record ClusterView(
         .orElse(Membership.NONE);
   }
 
-  /** Names the voters that a host can't tell from clients, and refuses, unless its seeds or a running peer name them. */
+  /**
+   * Reports the voters of the metadata group whose addition this host has missed. The host can't tell them from clients, and
+   * refuses them until its seeds or a running peer name them.
+   */
   private void addUnknownVoters(HostReport host, List<String> pending) {
     List<Copy> copies = copies(Metadata.GROUP);
     for (Copy own : copies) {
@@ -397,7 +422,10 @@ public record ClusterView(
     }
   }
 
-  /** Names the voters of the newest replica that answer with another directory. */
+  /**
+   * Returns the advice for a group without a leader. It names the voters that now run with another data directory than the newest
+   * membership records.
+   */
   private String adviceOnLostVoters(List<Copy> copies) {
     List<NodeId> lost = new ArrayList<>();
     newestMembership(copies)
@@ -425,14 +453,20 @@ public record ClusterView(
         : ". " + lost + " have lost their data. If no majority with data can return, call recover";
   }
 
-  /** An emptied host can join the other cluster again through any of its seeds, also one that was removed from this cluster. */
+  /**
+   * Returns the advice for hosts that belong to another cluster. They must all be stopped together, because an emptied host can
+   * rejoin that cluster through any of its seeds, also one that was removed from this cluster.
+   */
   private String adviceOnForeignHosts() {
     return ". Correct the address. If the other cluster's data isn't needed, stop all of "
         + foreign
         + ", and start them with empty directories";
   }
 
-  /** Names the places that a lost or abandoned recovery still binds: by a fence, which a restart ends, or by a term, which never falls. */
+  /**
+   * Reports the replicas that can't follow the leader because of a lost or abandoned recovery. A fenced replica needs a restart.
+   * A replica with that recovery's higher term needs an empty directory, because terms never fall.
+   */
   private void addLostRecoveries(GroupRecord group, Copy leader, List<String> pending) {
     for (Copy copy : copies(group.getId())) {
       ReplicaReport report = copy.report();
@@ -464,7 +498,8 @@ public record ClusterView(
                 pending.add(
                     "%s leads %s, but isn't a host. Add it".formatted(host, group.getName())));
     leader.ifPresent(current -> addLostRecoveries(group, current, pending));
-    // An undeletion or a recovery can bring back the place of a host that was removed meanwhile.
+    // After an undeletion or a recovery, the group can still be assigned to hosts that were removed
+    // meanwhile.
     List<String> removed =
         group.getPlacesList().stream().filter(host -> !metadata.hosts().containsKey(host)).toList();
     if (hasFailed(group)) {
@@ -515,7 +550,8 @@ public record ClusterView(
     if (!copy.report().getFailure().isEmpty()) {
       pending.add(replica + " has stopped: " + copy.report().getFailure());
       if (!ready(Metadata.GROUP).isEmpty() && !metadata().hosts().containsKey(copy.host())) {
-        // No leader contacts this host, so none would confirm a repair.
+        // The host isn't in the metadata, so no leader contacts it, and its replica would wait for
+        // a repair forever.
         pending.add(
             copy.host()
                 + " is no host of the cluster. Stop it. To add "

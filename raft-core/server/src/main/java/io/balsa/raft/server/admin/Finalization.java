@@ -23,15 +23,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call of {@code RaftAdmin.finalizeUpgrade}. The first finalized group ends the way back for its hosts, so all replicas
- * rehearse first: their heaps differ. Not thread-safe.
+ * One call of {@code RaftAdmin.finalizeUpgrade}. Once a group is finalized, its hosts can't return to the former release. So
+ * every replica first rehearses the finalization, which may fail on just one host for lack of memory. Not thread-safe.
  */
 public final class Finalization {
   private final ClusterClient client;
   private final AdminCalls calls;
   private final long start;
 
-  /** The failures from before this call, whose causes may have been cured since. Null until the first step. */
+  /**
+   * The rehearsals that had failed before this call. They are repeated, because their causes may have been corrected. Null until
+   * the first step.
+   */
   private @Nullable Set<Rehearsal> formerFailures;
 
   private record Upgrade(long group, String name, int version) {}
@@ -66,7 +69,8 @@ public final class Finalization {
           ? unrehearsed.size() + " groups are rehearsing the finalization"
           : obstacle;
     } else if (raised.hasFactoryVersion() || raised.getDeclaredVersionsCount() > 0) {
-      // The next attempt sees all groups that were created with the old version.
+      // Raises the version for new groups first, so that the next step sees every group that was
+      // created with the old version.
       AdminRequest.Builder request = AdminRequest.newBuilder().setFinalizeNewGroups(raised);
       String obstacle =
           calls.sendToAny(view.current(), request.setVersion(view.metadata().version()));
@@ -97,7 +101,10 @@ public final class Finalization {
     return upgrades;
   }
 
-  /** Returns the versions of the state machines that are newer than those with which their groups would begin. */
+  /**
+   * Returns the initial versions for new groups that must be raised, because the hosts' state machines are newer than the
+   * metadata records.
+   */
   private static AdminRequest.FirstVersions raisedFirstVersions(
       ClusterView view, List<String> obstacles) {
     Metadata metadata = view.metadata();
@@ -177,7 +184,10 @@ public final class Finalization {
         : calls.sendToAny(view.current(), request.setVersion(metadata.version()));
   }
 
-  /** The replicas of a group take turns, so that code that hangs blocks only one of them. */
+  /**
+   * Returns the host that should rehearse the group's finalization next; empty while a rehearsal runs. The replicas take turns,
+   * so that code that hangs blocks only one of them.
+   */
   private Optional<String> nextToRehearse(ClusterView view, Upgrade upgrade) {
     List<ClusterView.Copy> remaining = unrehearsed(view, upgrade);
     for (ClusterView.Copy copy : remaining) {

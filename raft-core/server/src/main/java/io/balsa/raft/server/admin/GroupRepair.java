@@ -18,7 +18,10 @@ public final class GroupRepair {
   private final String name;
   private final String kept;
 
-  /** The hosts that have accepted a replacement, and those of them whose former replica has been seen gone. */
+  /**
+   * {@code requested} has the hosts that have agreed to replace their diverged replica. {@code replaced} has those that were
+   * later seen without it.
+   */
   private final Set<String> requested = new HashSet<>();
 
   private final Set<String> replaced = new HashSet<>();

@@ -29,7 +29,7 @@ public record Recovery(ClusterView view, Set<String> lost) {
 
   public record Send(String host, AdminRequest.Builder request) implements Step {}
 
-  /** Returns a host that may have newer data than all that answer. */
+  /** Describes a host that neither answers nor was named as lost. It blocks the recovery, because it may have the newest data. */
   public Optional<String> unexcusedSilence() {
     return view.metadata().hosts().values().stream()
         .filter(
@@ -43,7 +43,8 @@ public record Recovery(ClusterView view, Set<String> lost) {
     long epoch = all.stream().mapToLong(copy -> copy.report().getEpoch()).max().orElse(0);
     List<Copy> current = all.stream().filter(copy -> copy.report().getEpoch() == epoch).toList();
     if (current.stream().anyMatch(copy -> copy.report().getReady())) {
-      // The metadata tells all other replicas when they are left behind.
+      // Only the metadata group's outdated replicas must be discarded explicitly. Replicas of other
+      // groups learn from the metadata that a recovery has replaced their history.
       return view.leftBehind().stream()
           .filter(copy -> group == Metadata.GROUP)
           .findFirst()
@@ -53,8 +54,8 @@ public record Recovery(ClusterView view, Set<String> lost) {
     } else if (current.stream().anyMatch(copy -> !copy.report().getLeader().isEmpty())) {
       return new Wait("a replica of " + name + " still hears a leader");
     }
-    // The survivor fills all others, so it should not have diverged. If that costs entries, the
-    // administrator chooses.
+    // Chooses the surviving replica, which all other replicas will copy, so it should not have
+    // diverged. If only a diverged replica has the newest entries, the administrator must choose.
     List<Copy> candidates = current.stream().filter(copy -> !isWitness(copy)).toList();
     List<Copy> kept = candidates.stream().filter(copy -> !lost.contains(copy.host())).toList();
     if (candidates.stream().anyMatch(Copy::hasDiverged) && !kept.isEmpty()) {
@@ -94,7 +95,8 @@ public record Recovery(ClusterView view, Set<String> lost) {
             .filter(copy -> copy.isVoterIn(members))
             .map(Copy::host)
             .collect(Collectors.toSet());
-    // A replica that can't run may be a voter that the survivor doesn't know of.
+    // Hosts whose replica has failed must also be named as lost, because they may be voters that
+    // the survivor doesn't know of.
     Stream<String> failed =
         view.copies(survivor.report().getGroup()).stream()
             .filter(copy -> !copy.report().getFailure().isEmpty())
@@ -128,7 +130,10 @@ public record Recovery(ClusterView view, Set<String> lost) {
             .setRecover(replica(survivor).setKnownEpoch(knownEpoch(survivor.report().getGroup()))));
   }
 
-  /** The survivor may have missed a recovery. If it repeated that epoch, the metadata would take it for a rival, and replace it. */
+  /**
+   * Returns the group's highest epoch in the metadata and in all reports. The survivor may have missed a recovery. If it reused
+   * that recovery's epoch, it would count as a conflicting history, and be replaced.
+   */
   private long knownEpoch(long group) {
     long recorded =
         view.metadata().groups().getOrDefault(group, GroupRecord.getDefaultInstance()).getEpoch();
@@ -137,7 +142,10 @@ public record Recovery(ClusterView view, Set<String> lost) {
         .reduce(recorded, Math::max);
   }
 
-  /** A replica that has, or has had, a longer log denies its vote, also if it is a witness. */
+  /**
+   * Returns whether the candidate could win an election among these replicas. A replica that has, or has had, a longer log denies
+   * its vote, also if it is a witness.
+   */
   private static boolean canBeElected(Copy candidate, List<Copy> copies) {
     Membership members = candidate.membership();
     Predicate<NodeId> votes =

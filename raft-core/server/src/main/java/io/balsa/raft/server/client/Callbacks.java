@@ -22,7 +22,10 @@ final class Callbacks {
   private static final Duration INTERVAL = Duration.ofMillis(5);
   private static final Duration FIRST_INTERVAL = Duration.ofMillis(80);
 
-  /** A runner with fewer turns in an interval has slow callbacks. */
+  /**
+   * If the runner threads each start fewer callbacks than this between two checks, the callbacks count as slow, and more runners
+   * start.
+   */
   private static final int TURNS_MIN = 20;
 
   private static final int THREADS_MAX = 1024;
@@ -61,7 +64,7 @@ final class Callbacks {
 
   private enum State {
     OPEN,
-    /** Discards events, because the subscriber must read the state first. */
+    /** The mailbox discards events, because the subscriber must read the state first. */
     SUSPENDED,
     CLOSED
   }
@@ -71,7 +74,7 @@ final class Callbacks {
     this.timers = timers;
   }
 
-  /** The tasks of one subscriber, which run one at a time. It begins suspended. */
+  /** The queue of one subscriber's callbacks, which run one at a time. A new mailbox is suspended. */
   final class Mailbox {
     private final Queue<Task> tasks = new ArrayDeque<>(1);
     private final Runnable readAgain;
@@ -90,7 +93,7 @@ final class Callbacks {
       return state == State.CLOSED;
     }
 
-    /** Ends the suspension with this task. */
+    /** Lets a suspended mailbox accept events, and queues this task as its first. */
     void open(Runnable first) {
       synchronized (Callbacks.this) {
         if (state == State.SUSPENDED) {
@@ -148,7 +151,10 @@ final class Callbacks {
     }
   }
 
-  /** Adds the tasks of open mailboxes. If the memory is full, the subscribers with the most waiting events lose them. */
+  /**
+   * Queues each task whose mailbox is open. Above the memory limit, drops the waiting events of the subscribers with the largest
+   * backlogs.
+   */
   void addAll(List<Task> tasks) {
     synchronized (this) {
       for (Task task : tasks) {
@@ -185,7 +191,10 @@ final class Callbacks {
     }
   }
 
-  /** Returns whether the caller must start a runner. Watches the mailboxes that must wait for another one. */
+  /**
+   * Returns whether the caller must start a runner thread. If a mailbox has to wait behind another, also schedules a check for
+   * slow callbacks.
+   */
   private boolean claimRunner() {
     boolean isNeeded = !hasRunner && !ready.isEmpty();
     hasRunner |= isNeeded;
@@ -222,7 +231,10 @@ final class Callbacks {
     }
   }
 
-  /** An error ends the runner, which is then replaced like one that blocks. */
+  /**
+   * Runs callbacks until no mailbox is ready. If a callback throws an error, this runner ends, and the check for slow callbacks
+   * replaces it.
+   */
   private void run() {
     for (Task task = next(); task != null; task = next()) {
       try {

@@ -37,7 +37,10 @@ public final class Calls {
     this.lane = lane;
   }
 
-  /** Returns the size of a call. The locks limit their own calls, and the application's load must not stop their renewals. */
+  /**
+   * Returns the memory that a call counts towards the client's limit. Calls of the locks count as 0: the locks limit their own
+   * calls, and the application's load must not stop their renewals.
+   */
   static long memoryOf(String group, int bytes) {
     return group.equals(GroupNames.LOCKS) ? 0 : bytes + OVERHEAD_BYTES;
   }
@@ -115,7 +118,10 @@ public final class Calls {
     }
   }
 
-  /** A future whose continuations can't wait for another one, because their own thread would have to complete it. */
+  /**
+   * A future whose continuations must not wait for another call of the client, because their own thread would have to complete
+   * that call.
+   */
   static final class Result<T> extends CompletableFuture<T> {
     @Override
     public <U> CompletableFuture<U> newIncompleteFuture() {

@@ -17,7 +17,10 @@ import java.util.stream.Stream;
 
 /** What the groups of a client share: its connections, hosts, pending calls and sessions. Thread-safe. */
 public final class ClusterClient {
-  /** An idle client also learns of new hosts, before all that it knows are replaced. */
+  /**
+   * The interval at which the client refreshes its list of hosts. Even an idle client must learn of new hosts before all known
+   * hosts are replaced.
+   */
   private static final Duration DISCOVERY_PAUSE = Duration.ofSeconds(5);
 
   final Calls calls;

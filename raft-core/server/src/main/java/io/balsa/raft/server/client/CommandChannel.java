@@ -69,14 +69,17 @@ final class CommandChannel implements OrderedProposer.Channel<Bytes> {
     return CompletableFuture.allOf();
   }
 
-  /** A removed replica is final only for a member's session. A client finds another one. */
+  /** Decodes an outcome, and turns NOT_A_MEMBER into NO_LEADER, so that the session retries: a client can use another replica. */
   private static Outcome<SessionResult<Bytes>> decode(WireOutcome wire) {
     return wire.getRejected() == Rejection.NOT_A_MEMBER
         ? Response.rejected(RejectReason.NO_LEADER)
         : SessionCodec.decode(wire);
   }
 
-  /** The renewals of the locks must not wait behind the application's continuations. */
+  /**
+   * Completes the futures of the locks' commands at once, and all others on the completion thread. The renewals of the locks must
+   * not wait behind the application's continuations.
+   */
   @Override
   public void complete(List<Runnable> completions) {
     if (group.equals(GroupNames.LOCKS)) {
@@ -86,7 +89,10 @@ final class CommandChannel implements OrderedProposer.Channel<Bytes> {
     }
   }
 
-  /** Each listener has a lane of its own, so that one that blocks doesn't keep a suspension from another. */
+  /**
+   * Gives each session listener a lane of its own, so that a blocked listener doesn't keep the others from learning that the
+   * session is suspended.
+   */
   @Override
   public Executor newListenerExecutor() {
     return client.runtime().lane("balsa-session-listener");

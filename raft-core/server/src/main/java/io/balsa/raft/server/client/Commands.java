@@ -16,7 +16,7 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The commands and sessions of a client in one group. {@code RaftGroup} has the contracts. Thread-safe. */
+/** The commands and sessions of a client in one group. {@code RaftGroup} documents their behavior. Thread-safe. */
 public final class Commands {
   private static final Logger log = LoggerFactory.getLogger(Commands.class);
 
@@ -59,7 +59,10 @@ public final class Commands {
         });
   }
 
-  /** One successful run serves all sessions that have ended before it began. */
+  /**
+   * Runs a task of {@code onSessionEnded}, and repeats it each second while it fails. One successful run covers all sessions that
+   * have ended before it began.
+   */
   private void runWhileDue(Runnable task, AtomicBoolean isDue) {
     while (!closed.isDone() && isDue.getAndSet(false)) {
       try {

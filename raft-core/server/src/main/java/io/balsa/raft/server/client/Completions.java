@@ -113,7 +113,10 @@ final class Completions implements Executor {
     watch();
   }
 
-  /** Waits briefly for the submitted tasks, and otherwise replaces the runner. A client that is closing can't wait for the timer. */
+  /**
+   * Waits briefly for the submitted tasks. If they are stuck, continues them on a new thread at once, because a closing client
+   * can't wait for the timer that usually does this.
+   */
   void flush() {
     synchronized (this) {
       if (runner == null) {

@@ -30,7 +30,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fetches the events of one group for all subscribers of a client, with one poll. Each subscriber has its own position in the
+ * Fetches the events of one group for all subscribers of a client, with one long poll. Each subscriber has its own position in the
  * log, so any replica can answer, and a repeated or late response does no harm. Thread-safe.
  */
 final class EventStream {
@@ -43,7 +43,7 @@ final class EventStream {
    */
   private static final Logger log = LoggerFactory.getLogger(EventStream.class);
 
-  /** Grows after repeated timeouts, so that a large response can pass a slow link. */
+  /** The initial timeout of a long poll. It doubles after repeated timeouts, so that a large response can pass a slow link. */
   private static final Duration POLL_TIMEOUT = EventFeed.PATIENCE.plusSeconds(2);
 
   private static final int TIMEOUTS_PER_DOUBLING = 3;
@@ -77,10 +77,13 @@ final class EventStream {
 
   private WireHistory history = WireHistory.getDefaultInstance();
 
-  /** The subscribers whose next events a replica has lacked, with the probe that asks all hosts for them. */
+  /**
+   * The subscribers whose next events the polled replica no longer has, each with the request that asks the other hosts for these
+   * events.
+   */
   private final Map<Subscriber, Poll> probing = new HashMap<>();
 
-  /** The latest poll, whose last response causes the next one. */
+  /** The latest long poll. Its last response starts the next poll. */
   private @Nullable Poll latest;
 
   private boolean isScheduled;
@@ -88,7 +91,7 @@ final class EventStream {
   private int timeouts;
   private long polls;
 
-  /** The consecutive responses with events. The next poll asks for as many. */
+  /** The number of consecutive responses that contained events. The next poll requests this many responses in advance. */
   private int streak;
 
   private static final class Poll {
@@ -161,7 +164,7 @@ final class EventStream {
     }
   }
 
-  /** Call it after the lane was shut down, which closes all later subscribers. */
+  /** Closes all subscribers. Call it after the lane was shut down, so that subscribers that are added later are closed too. */
   void close() {
     subscribers().forEach(Subscriber::close);
   }
@@ -329,7 +332,10 @@ final class EventStream {
     }
   }
 
-  /** Asks all other hosts for the events that one lacks. Meanwhile, the poll continues for the other subscribers. */
+  /**
+   * Asks all other hosts for the events that the host {@code lacking} no longer has. Meanwhile, the poll continues for the other
+   * subscribers.
+   */
   private void probe(String lacking, List<Subscriber> behind) {
     Poll probe = new Poll(history, behind);
     behind.forEach(subscriber -> probing.put(subscriber, probe));
@@ -410,7 +416,10 @@ final class EventStream {
     return behind;
   }
 
-  /** Copies the events, so that a slow subscriber doesn't keep whole responses alive. */
+  /**
+   * Groups the events of a response by the filters that match them. Copies them, so that a slow subscriber doesn't keep whole
+   * responses in memory.
+   */
   private Map<Filter, List<Published>> sort(WireEvents news) {
     Map<Filter, List<Published>> byFilter = new HashMap<>();
     for (WireEvents.Event wire : news.getEventsList()) {

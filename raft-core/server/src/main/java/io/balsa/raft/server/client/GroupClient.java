@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** Sends the commands and queries of one group, and keeps their session. {@code RaftGroup} has the contracts. Thread-safe. */
+/** Sends the commands and queries of one group, and keeps their session. {@code RaftGroup} documents their behavior. Thread-safe. */
 public final class GroupClient {
   private final Commands commands;
   private final Queries queries;
@@ -18,7 +18,8 @@ public final class GroupClient {
   GroupClient(ClusterClient client, String name, Route route, ReadRoute reads) {
     this.commands = new Commands(client, name, route);
     this.queries = new Queries(name, client.calls, client.completions, reads);
-    // The reads of subscribers don't wait behind the application's continuations.
+    // The event stream's queries complete directly, so that they don't wait behind the
+    // application's continuations.
     this.events =
         new EventStream(client, name, new Queries(name, client.calls, Runnable::run, reads), reads);
   }

@@ -31,18 +31,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The hosts that a client knows: its seeds, and those that any host has named recently. The client keeps to the cluster that
- * it meets first. Thread-safe.
+ * The hosts that a client knows: its seeds, and those that any host has named recently. The client uses only the first cluster
+ * that answers. Thread-safe.
  */
 public final class Hosts {
   private static final Logger log = LoggerFactory.getLogger(Hosts.class);
   private static final Duration LOCATE_TIMEOUT = Duration.ofSeconds(3);
   private static final long FORGET_NANOS = Duration.ofMinutes(1).toNanos();
 
-  /** The requests of the application's groups leave a quarter of a connection to the locks, whose renewals can't wait. */
+  /**
+   * The limit of the application's bytes in flight to one host. It leaves a quarter of the connection's capacity to the locks,
+   * whose renewals can't wait.
+   */
   private static final long IN_FLIGHT_BYTES_MAX = Transport.ClientHandler.BYTES_MAX * 3L / 2;
 
-  /** Covers the header of a request, and what a connection counts for it. */
+  /** The bytes that each request counts besides its body: its header, and the overhead that the connection charges for it. */
   private static final long OVERHEAD_BYTES = 1280;
 
   private final Map<String, Long> inFlightBytes = new ConcurrentHashMap<>();
@@ -54,7 +57,10 @@ public final class Hosts {
   private final Set<String> foreign = ConcurrentHashMap.newKeySet();
   private final Map<String, Long> namedAt = new HashMap<>();
 
-  /** What the leader of a group has named last. Other hosts may have been removed long ago. */
+  /**
+   * The hosts' endpoints, as the leader of a group has last listed them. Only leaders count, because another host that answers
+   * may have been removed long ago.
+   */
   private volatile List<String> namedByLeader = List.of();
 
   /** @param local the server in this process, which is called without the network */
@@ -153,7 +159,7 @@ public final class Hosts {
         wasExpected ? new ConnectException(problem) : new IOException(problem));
   }
 
-  /** Asks a host for its part in the group, and learns of the other hosts. */
+  /** Asks a host for its role in the group, and for the endpoints of the other hosts. */
   CompletableFuture<Response> locate(String host, String group) {
     return send(host, new Request(Kind.LOCATE, group, Bytes.EMPTY), LOCATE_TIMEOUT)
         .thenApply(response -> learn(host, response));
@@ -169,7 +175,10 @@ public final class Hosts {
     return response;
   }
 
-  /** Adds the endpoints that a host has named. Forgets others only here, so that a disconnected client keeps all of them. */
+  /**
+   * Adds the endpoints that a host has listed, and drops those that no host has listed for a long time. Endpoints expire only
+   * here, so that a disconnected client keeps them all.
+   */
   public synchronized void learn(List<String> endpoints) {
     long now = runtime.nanoTime();
     endpoints.forEach(endpoint -> namedAt.put(endpoint, now));

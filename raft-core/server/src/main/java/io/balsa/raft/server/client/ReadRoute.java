@@ -28,7 +28,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * recently been slow. Thread-safe.
  */
 final class ReadRoute {
-  /** Longer than a node's default timeouts, whose outcomes are more precise. */
+  /** The timeout of one attempt. It exceeds a node's default timeouts, so that the node's more precise outcome arrives first. */
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(10);
 
   private static final Duration SILENCE = Duration.ofMillis(600);
@@ -61,7 +61,7 @@ final class ReadRoute {
 
   /** Makes one attempt of a query. The future never fails. */
   CompletableFuture<Outcome<Bytes>> send(Kind kind, Bytes body) {
-    // Only a leader has a lease.
+    // A lease read must go to the leader. Other reads use a near replica.
     Optional<String> host = kind == Kind.LEASE ? Optional.empty() : choose();
     if (host.isEmpty()) {
       return kind == Kind.LEASE || hasAnyAnswer()
@@ -101,7 +101,10 @@ final class ReadRoute {
     return outcome;
   }
 
-  /** Gives the attempt up only if its host is lost, cut off or behind, because a query that is slow itself would occupy all replicas. */
+  /**
+   * Handles a slow attempt. Abandons it only if its host is down, cut off or lagging, because retrying a query that is itself
+   * slow would occupy all replicas.
+   */
   private void onSilence(String host, CompletableFuture<Outcome<Bytes>> attempt) {
     avoid(host);
     ask(host);
@@ -137,7 +140,10 @@ final class ReadRoute {
     }
   }
 
-  /** Asks in a random order, so that clients spread over hosts that are equally near. */
+  /**
+   * Asks all known hosts for their roles in the group. The order is random, so that clients spread over hosts that are equally
+   * near.
+   */
   private void search() {
     List<String> known = new ArrayList<>(hosts.known());
     synchronized (this) {

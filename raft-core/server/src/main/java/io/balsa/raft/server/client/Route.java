@@ -24,13 +24,19 @@ import org.jspecify.annotations.Nullable;
  * silent host doesn't delay the search. Meanwhile, a follower forwards the requests. Thread-safe.
  */
 final class Route {
-  /** Longer than a node's default timeouts, whose outcomes are more precise. */
+  /** The timeout of one attempt. It exceeds a node's default timeouts, so that the node's more precise outcome arrives first. */
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(10);
 
-  /** A frozen or disconnected leader sends no error, and leases can't wait for the timeout. */
+  /**
+   * The time without a response after which the client looks for another leader. A frozen or disconnected leader sends no error,
+   * and lease renewals can't wait for the attempt's timeout.
+   */
   private static final Duration SILENCE = Duration.ofMillis(500);
 
-  /** The rounds of a search after the last request, which outlast the backoff of a session. */
+  /**
+   * How many times the search for the leader asks the hosts after the last request. Together, these rounds outlast a session's
+   * backoff.
+   */
   private static final int ROUNDS = 12;
 
   private static final String NO_REPLICA = "has no replica that serves";
@@ -87,7 +93,7 @@ final class Route {
     return seenIndex;
   }
 
-  /** Doubts that the host still leads, and ends the attempt as soon as another host does. */
+  /** Handles an overdue response: searches for the leader again, and ends the attempt as unknown once another host leads. */
   private void onSilence(String host, CompletableFuture<Outcome<Bytes>> attempt) {
     synchronized (this) {
       if (host.equals(target) && rank == Rank.LEADER) {

@@ -37,7 +37,10 @@ final class StateReads {
   private final Queries queries;
   private final BiConsumer<Subscriber, State> receiver;
 
-  /** A subscriber never joins a read that is under way, which may be older than its call. */
+  /**
+   * The subscribers that wait for a read, by their query. A subscriber never joins a read in flight, whose state may be older
+   * than the subscriber's call.
+   */
   private final Map<Optional<Bytes>, Set<Subscriber>> waiting = new LinkedHashMap<>();
 
   private final Set<Optional<Bytes>> underWay = new HashSet<>();

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One subscription, with its callbacks. {@code GroupEvents} has the contract. Thread-safe. */
+/** One subscription, with its callbacks. {@code GroupEvents} documents their guarantees. Thread-safe. */
 public final class Subscriber {
   private static final Logger log = LoggerFactory.getLogger(Subscriber.class);
 
@@ -100,7 +100,10 @@ public final class Subscriber {
     }
   }
 
-  /** Handles an exception of a callback or of the query. At the start, its cause is most likely a mistake that no retry mends. */
+  /**
+   * Handles an exception of a callback or of the query: restarts the subscriber after a pause. A subscriber that has never
+   * started is closed instead, because the cause is then most likely a programming error.
+   */
   void onFailure(Throwable cause) {
     if (mailbox.isClosed()) {
       return;

@@ -40,13 +40,19 @@ public final class Controller {
   private final Predicate<String> allowsNewGroup;
   private final Liveness liveness;
 
-  /** When this process first saw each deleted group. A jump of the wall clock must not end the retention. */
+  /**
+   * When this process first saw each deleted group. The retention counts from this time, so that a jump of the wall clock can't
+   * end it early.
+   */
   private final Map<Long, Long> deletionSeenAt = new HashMap<>();
 
-  /** The last logged groups that only some hosts declare, with the other hosts. */
+  /** The groups that only some hosts declare, each with the hosts that don't, as last logged. */
   private Map<String, List<String>> lastUndeclared = Map.of();
 
-  /** The metadata that last needed no change, and until when that is trusted. Each look costs time for every group. */
+  /**
+   * The metadata that last needed no change, and the time until which it isn't examined again. Each examination visits every
+   * group.
+   */
   private Metadata idleState = Metadata.EMPTY;
 
   private long idleUntil;
@@ -101,7 +107,7 @@ public final class Controller {
     return liveness.needsProbe() ? probe(metadata, metadata.change()) : metadata.change();
   }
 
-  /** A probe is a change that repeats a setting. */
+  /** Returns a change without an effect, whose log entry the hosts must acknowledge. This shows which of them are running. */
   private static MetadataChange.Builder probe(Metadata metadata, MetadataChange.Builder change) {
     return change.setReplicas(metadata.replicas());
   }
@@ -146,7 +152,8 @@ public final class Controller {
     wanted.forEach(
         (id, endpoint) -> {
           HostRecord host = metadata.host(id.value());
-          // A registered host records its own endpoint, which may be newer than this list.
+          // Takes the endpoint from the configured list only for a new, leaving or unregistered
+          // host. A registered host records its own endpoint, which may be newer.
           if (host.getLeaving()
               || (host.getDirectory() == 0 && !host.getEndpoint().equals(endpoint))) {
             change.addHosts(host.toBuilder().setLeaving(false).setEndpoint(endpoint));
@@ -176,8 +183,8 @@ public final class Controller {
   private void createGroups(Metadata metadata, NewGroups groups, MetadataChange.Builder change) {
     Set<String> recorded =
         metadata.groups().values().stream().map(GroupRecord::getName).collect(Collectors.toSet());
-    // In a rolling update, a group on hosts that can't run it would make all hosts unready, and so
-    // stop the update.
+    // Creates a group only when all data hosts declare it. In a rolling update, a group on hosts
+    // that can't run it would make all hosts unready, and so stop the update.
     List<HostRecord> hosts =
         metadata.hosts().values().stream()
             .filter(host -> host.getDirectory() != 0 && !host.getLeaving() && !host.getWitness())
@@ -223,7 +230,8 @@ public final class Controller {
         change.addRemovedHosts(host.getName());
       }
     }
-    // An undeletion or a recovery can also name former hosts, which can't confirm anything.
+    // Stops waiting for removed hosts to confirm the deletion of a group. That includes hosts that
+    // were removed earlier, which an undeletion or a recovery can list again.
     change.addAllGroups(
         HolderRelease.UNCONFIRMED.apply(
             metadata.groups().values(),

@@ -24,8 +24,8 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * The work of a group's leader: changes the membership towards the recorded places, and reports the result. New places are
- * added as learners, and former ones are removed once all new ones vote.
+ * The work of a group's leader: changes the membership towards the hosts that the metadata assigns to the group (its places), and
+ * reports the result. New hosts are added as learners, and former hosts are removed once all new ones vote.
  *
  * @param metadata this host's copy. The generation in the membership keeps a stale copy from undoing a move
  */
@@ -63,7 +63,10 @@ public record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader)
         : Optional.of(changeTo(voters, learners, promotable));
   }
 
-  /** While a group is deleted, a host can leave, and return as a witness or with data. Its former member must go first. */
+  /**
+   * Returns whether a member's host has changed from a witness to a data host or back, so that the member must first be removed.
+   * That can happen if the host has left and rejoined while the group was deleted.
+   */
   private boolean hasChangedItsKind(NodeId member) {
     HostRecord host = metadata.host(member.value());
     return group.getId() != Metadata.GROUP
@@ -102,8 +105,8 @@ public record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader)
   }
 
   /**
-   * Returns whether a pin or a drain asks for a transfer to the first place. The membership must agree, because the successor ignores
-   * its present priorities for a whole term.
+   * Returns whether a pinned leader or a drained host requires a leadership transfer to the preferred leader. The membership must
+   * already have the new priorities, because the successor ignores the present ones for a whole term.
    */
   public boolean mustHandOver() {
     return Metadata.isSettled(group)
@@ -145,7 +148,10 @@ public record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader)
     return new Stops(report.build()).retain(report.getHoldersList()::contains);
   }
 
-  /** Returns the record of a group whose members are newer than the metadata, because a recovery has lost changes. */
+  /**
+   * Returns the group's record with the places and the generation of its actual membership. The membership can be newer than the
+   * record if a recovery of the metadata has lost changes.
+   */
   public static GroupRecord adopt(GroupRecord group, Membership members) {
     GroupRecord current =
         group.toBuilder()
@@ -167,13 +173,16 @@ public record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader)
     return tag().getGeneration() > group.getGeneration();
   }
 
-  /** Returns false for a leader that a recovery has replaced, and for a recovery that isn't recorded yet. */
+  /**
+   * Returns whether the leader has the epoch and the timeline that the metadata records. False for a leader that a recovery has
+   * replaced, and for a recovery that isn't recorded yet.
+   */
   private boolean countsAsHistory() {
     return Metadata.epochOf(leader) == group.getEpoch()
         && tag().getTimeline().equals(group.getTimeline());
   }
 
-  /** Returns whether the membership has this generation, and the current priorities and endpoints. */
+  /** Returns whether the membership has the generation of the group's record, and the current priorities and endpoints. */
   private boolean isPrepared() {
     return tag().getGeneration() == group.getGeneration()
         && leader.membership().voters().stream()
@@ -188,7 +197,10 @@ public record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader)
                         .equals(leader.membership().endpoints().get(member)));
   }
 
-  /** A change to voters without a running majority would block the group. */
+  /**
+   * Returns whether a majority of these voters has received the current membership entry. A change to voters without a running
+   * majority would block the group.
+   */
   private boolean isMajorityUpToDate(Set<NodeId> voters) {
     long upToDate =
         voters.stream()

@@ -11,10 +11,13 @@ import java.util.OptionalLong;
  * log may have died long ago, so a decision may first need a new entry, a <i>probe</i>. Not thread-safe.
  */
 final class Liveness {
-  /** The election timeouts for which a move waits for a silent target. A restart should not waste a long transfer. */
+  /**
+   * How long a replica's move waits for a silent target host, in election timeouts. A mere restart should not waste a long
+   * transfer.
+   */
   private static final int GONE_ELECTIONS = 30;
 
-  /** The election timeouts between the probes for the target of a move. */
+  /** The interval, in election timeouts, at which a new log entry tests whether the target host of a move still runs. */
   private static final int WATCH_ELECTIONS = 10;
 
   private final long electionNanos;
@@ -87,7 +90,7 @@ final class Liveness {
     return peer != null && now - peer.owesSince.orElse(now) >= GONE_ELECTIONS * electionNanos;
   }
 
-  /** Returns whether a host has had nothing to answer for so long that it may have died unnoticed. */
+  /** Returns whether a host has had no entry to acknowledge for so long that it may have died unnoticed. */
   boolean isUnobserved(String host) {
     Peer peer = peers.get(host);
     return peer != null

@@ -41,16 +41,19 @@ import org.slf4j.LoggerFactory;
 public final class DivergenceCheck implements ComparisonState.Observer {
   private static final Logger log = LoggerFactory.getLogger(DivergenceCheck.class);
 
-  /** The leader waits for missing reports for this many election timeouts, and as many times the cost of its own digest. */
+  /** How long the leader waits for missing digests, as a multiple of one election timeout plus the time that its own digest takes. */
   private static final int PATIENCE = 3;
 
-  /** The same for a replica that has received the round, and so is only slow. */
+  /** Replaces {@link #PATIENCE} if a missing replica has received the entry that begins the round, and so is only slow. */
   private static final int PATIENCE_WITH_SLOW = 30;
 
-  /** Limits how rare a replica that hangs makes the rounds, once the verdict doesn't depend on it. */
+  /**
+   * How often the wait for a slow replica doubles at most, once the verdict doesn't depend on it. A replica that hangs would
+   * otherwise make the comparisons ever rarer.
+   */
   private static final int DOUBLINGS_MAX = 5;
 
-  /** A snapshot is cheap enough for each answer if this many fit into an election timeout. */
+  /** Taking a snapshot before each answer to a client counts as cheap if this many snapshots fit into an election timeout. */
   private static final int CHEAP_SAVES_PER_ELECTION = 50;
 
   private static final long NEVER = Long.MAX_VALUE;
@@ -67,21 +70,27 @@ public final class DivergenceCheck implements ComparisonState.Observer {
   private volatile boolean hasCaughtUp;
   private volatile boolean isClosing;
 
-  /** The first round that covers all answers of a closing replica. The future completes when the wait for its verdict ends. */
+  /**
+   * The first comparison round that covers all results that this closing replica has sent to clients. {@link #lastComparison}
+   * completes when the wait for its verdict ends.
+   */
   private volatile long closingRound = NEVER;
 
   private final CompletableFuture<Void> lastComparison = new CompletableFuture<>();
 
-  /** The loaded states of which the {@link #quarantine} has yet to learn. */
+  /** The number of states that the state machine has loaded, and that the lane has yet to report to the {@link #quarantine}. */
   private final AtomicInteger pendingLoads = new AtomicInteger();
 
-  /** Repeats a move that was refused. */
+  /** The callback that retries the membership change which {@link #allows} has last refused, or null. */
   private final AtomicReference<@Nullable Runnable> refusedMove = new AtomicReference<>();
 
-  /** Null until a round begins after the replica has caught up and loaded its state. Set by the apply thread. */
+  /**
+   * This replica's digest for the latest round. Null until a round begins after the replica has caught up and loaded its state.
+   * Set by the apply thread.
+   */
   private volatile @Nullable OwnDigest own;
 
-  /** The last round or dispute after which this replica has saved the group's history in a snapshot, and how long that took. */
+  /** The index of the last round or dispute for which {@link #saveHistory} has taken a snapshot, and how long that snapshot took. */
   private volatile long savedIndex;
 
   private volatile long saveNanos;
@@ -92,10 +101,16 @@ public final class DivergenceCheck implements ComparisonState.Observer {
   /** The replicas that have agreed with the last verdict, except this one. */
   private volatile List<NodeId> agreeingPeers = List.of();
 
-  /** When this replica first saw results that no round covers. Followers note it too, so that a new leader doesn't wait again. */
+  /**
+   * When this replica first saw command results that haven't been compared. Followers record it too, so that a new leader doesn't
+   * restart the pause before the next round.
+   */
   private long newResultsAt = NEVER;
 
-  /** The consecutive rounds that this leader has ended without a slow replica. Each doubles the time for the next one. */
+  /**
+   * The number of consecutive rounds that this leader has ended without the report of a slow replica. Each doubles the wait in
+   * the next round.
+   */
   private int missedRounds;
 
   DivergenceCheck(
@@ -125,7 +140,10 @@ public final class DivergenceCheck implements ComparisonState.Observer {
     return isEnabled() && (!quarantine.isCompared() || (isQuarantined() && finding().isEmpty()));
   }
 
-  /** Returns whether this start has made the replica diverge, or may have. Its host then isn't ready. */
+  /**
+   * Returns whether the host's latest start, for example with new code, may have made the replica diverge. The host then isn't
+   * ready.
+   */
   public boolean mayBeBrokenByStart() {
     return isEnabled() && quarantine.mayBeBrokenByStart(comparison());
   }
@@ -145,13 +163,17 @@ public final class DivergenceCheck implements ComparisonState.Observer {
     return comparison().disputedAt();
   }
 
-  /** Returns whether an empty replica would receive the group's history from this one, and not compute it again from the log. */
+  /**
+   * Returns whether an empty replica would receive the agreed state from this replica as a snapshot, instead of computing it
+   * again from the log.
+   */
   public boolean canRefill() {
     return savedIndex > 0 && !isQuarantined();
   }
 
   /**
-   * Returns false for a move that would lose the group's history, or would make its quorum depend on a replica under repair.
+   * Returns false for a membership change that would leave no voter with the agreed state, or would make the quorum depend on a
+   * replica under repair.
    *
    * @param retry runs after a refusal, once the comparison has changed. Must not block
    */
@@ -164,7 +186,10 @@ public final class DivergenceCheck implements ComparisonState.Observer {
     return isAllowed;
   }
 
-  /** A new replica may have replayed the log with other code, so it counts only after its comparison. */
+  /**
+   * Returns whether a voter with the agreed state remains after the change. A new replica counts only after its comparison,
+   * because it may have replayed the log with other code.
+   */
   private boolean keepsHistory(MembershipChange change) {
     NodeStatus status = node.status();
     Comparison now = comparison();
@@ -186,7 +211,8 @@ public final class DivergenceCheck implements ComparisonState.Observer {
         && !Collections.disjoint(change.voters(), diverged)) {
       return change.voters().size() > 2;
     }
-    // One of two voters gives up its vote for its repair.
+    // Refuses to promote a diverged learner. In a group of two voters, a diverged replica becomes a
+    // learner on purpose, for its repair.
     return diverged.stream()
         .filter(change.promotable()::contains)
         .noneMatch(id -> members.isNonVotingLearner(id) && !members.promotable().contains(id));
@@ -200,7 +226,7 @@ public final class DivergenceCheck implements ComparisonState.Observer {
         && !now.diverged().contains(replica);
   }
 
-  /** Begins a round in which this replica's state becomes the group's, unless such a round is open. */
+  /** Begins a comparison round that declares this replica's state to be the correct one, unless such a round is already open. */
   public void choose() {
     host.lane.execute(
         () -> {
@@ -264,12 +290,12 @@ public final class DivergenceCheck implements ComparisonState.Observer {
     Optional.ofNullable(refusedMove.getAndSet(null)).ifPresent(Runnable::run);
   }
 
-  /** Returns whether commands await a round. */
+  /** Returns whether this replica has applied commands whose results have yet to be compared. */
   boolean isBusy() {
     return hasNewResults() && !hasNothingToCompare(comparison(), node.status());
   }
 
-  /** Returns what the last round has cost this replica. */
+  /** Returns the time that this replica has spent on the digest and the snapshot of the last comparison round. */
   long costNanos() {
     OwnDigest last = own;
     return saveNanos + (last == null ? 0 : last.costNanos());
@@ -426,9 +452,10 @@ public final class DivergenceCheck implements ComparisonState.Observer {
   }
 
   /**
-   * While another replica differs, a replay of the log can't be trusted. A snapshot lets this replica keep the history when it is
-   * restarted or upgraded. Without the first entry of the log, new replicas receive this snapshot too. After a loss, only the log
-   * can bring the history back.
+   * Takes a snapshot of the agreed state while another replica has diverged, because a replay of the log can't be trusted then.
+   * The snapshot preserves the state across a restart or an upgrade. The log's first entry is compacted, so that new replicas
+   * receive the snapshot too. Does nothing if all replicas have diverged, because only the log can then bring the agreed state
+   * back.
    */
   private void saveHistory(Comparison now, Standing standing) {
     long index = Math.max(now.round(), now.disputedAt());
@@ -450,8 +477,9 @@ public final class DivergenceCheck implements ComparisonState.Observer {
   }
 
   /**
-   * Returns whether an answer must wait for {@link #saveBeforeAnswer}, because a replay in a diverged group may compute another one.
-   * While other replicas agree, all of them would have to crash for that, which doesn't justify slow answers.
+   * Returns whether an answer to a client must wait for a snapshot ({@link #saveBeforeAnswer}), because a replay in a diverged
+   * group may compute another result. While other replicas agree with this one, answers wait only if snapshots are cheap, because
+   * all these replicas would have to crash to lose the result.
    */
   public boolean hasUnsavedHistory() {
     Comparison now = comparison();
@@ -468,14 +496,20 @@ public final class DivergenceCheck implements ComparisonState.Observer {
     return comparison().diverged().containsAll(agreeingPeers);
   }
 
-  /** Saves all applied commands, and tells whether the answer may leave. Concurrent calls share a snapshot. */
+  /**
+   * Takes a snapshot with all applied commands. The future tells whether the answer may be sent to the client. Concurrent calls
+   * share a snapshot.
+   */
   public CompletableFuture<Boolean> saveBeforeAnswer() {
     return node.queryApplied(applied -> machine.comparisonState().results())
         .thenCompose(results -> node.takeSnapshot().thenRun(() -> savedResults = results))
         .handle((saved, failure) -> failure == null || !agreesAlone());
   }
 
-  /** Ends the service, and lets the group compare the last answers, so that a replay finds a verdict on them in the log. */
+  /**
+   * Stops serving clients, and lets the group compare the latest results, so that a replay after the restart can check itself
+   * against a verdict in the log.
+   */
   CompletableFuture<?> compareBeforeClose() {
     if (!isEnabled()
         || isPending()
@@ -496,8 +530,8 @@ public final class DivergenceCheck implements ComparisonState.Observer {
   }
 
   /**
-   * Saves the answers that have no verdict, or all if other replicas differ. Otherwise, the next start should replay the log,
-   * because that finds a changed command at the first host of an upgrade.
+   * Takes a snapshot before closing if the latest results have no verdict, or if another replica has diverged. Otherwise, the
+   * next start should replay the log, because that reveals a changed command on the first upgraded host.
    */
   CompletableFuture<?> saveBeforeClose() {
     boolean hasHistory = isClosing && loss().isEmpty() && !quarantine.holds(comparison());

@@ -19,15 +19,18 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** The checks of a host's replicas, with their threads and their common pace. Thread-safe. */
+/** The divergence checks of all replicas of a host. Provides their threads, and limits how often they compare. Thread-safe. */
 public final class DivergenceChecks implements AutoCloseable {
-  /** The election timeouts from a command until its round. */
+  /** The shortest time from a command until the comparison round that covers it, in election timeouts. */
   private static final int PAUSE_ELECTIONS_MIN = 5;
 
-  /** The rounds of all groups together take a fiftieth of one thread's time; at most twice that if their costs differ. */
+  /**
+   * The pause between comparison rounds, as a multiple of their cost. The rounds of all groups together take a fiftieth of one
+   * thread's time; at most twice that if their costs differ.
+   */
   private static final int PAUSE_PER_COST = 50;
 
-  /** An estimate for the log entries of a round. */
+  /** The estimated time that the log entries of one comparison round cost. */
   private static final long ROUND_COST_NANOS = 500_000;
 
   /** How long a closing host waits for its snapshots, and how long if a group has diverged. */
@@ -39,12 +42,12 @@ public final class DivergenceChecks implements AutoCloseable {
   final RaftRuntime.Lane lane;
   final RaftRuntime.Pool pool;
 
-  /** For the scans of states on disk, which can take hours. */
+  /** The threads that compute digests by scanning a state on disk, which can take hours. */
   final RaftRuntime.Pool scanPool;
 
   private final Map<Long, DivergenceCheck> checks = new ConcurrentSkipListMap<>();
 
-  /** The replicas with commands that await a round, and the sum of their costs. Used on the lane. */
+  /** The number of replicas with commands that await a comparison, and the total cost of their rounds. Used on the lane. */
   private long busyReplicas;
 
   private long busyCostNanos;
@@ -113,15 +116,19 @@ public final class DivergenceChecks implements AutoCloseable {
     checks.values().forEach(DivergenceCheck::onTick);
   }
 
-  /** Returns the time from a command until its round, for a group whose last round had this cost. */
+  /** Returns the time from a command until its comparison round, for a group whose last round had this cost. */
   long pauseNanos(long costNanos) {
     long own = ROUND_COST_NANOS + costNanos;
-    // A cheap group gets an equal share of the time, and an expensive one a turn among all.
+    // A group with cheap rounds gets an equal share of the time budget. A group with expensive
+    // rounds waits only as long as one round of every busy group takes in that budget.
     long shared = Math.max(own, Math.min(own * busyReplicas, busyCostNanos));
     return Math.max(PAUSE_ELECTIONS_MIN * electionNanos(), PAUSE_PER_COST * shared);
   }
 
-  /** Leaves a verdict or a snapshot of all that the replicas have answered. They serve no clients afterwards. Blocks. */
+  /**
+   * Prepares the replicas for closing, so that a verdict or a snapshot covers every result that they have sent to clients. They
+   * serve no clients afterwards. Blocks.
+   */
   public void recordAnswers(RaftRuntime runtime) {
     runtime.awaitQuietly(
         onAll(DivergenceCheck::compareBeforeClose), Duration.ofNanos(electionNanos()));

@@ -5,7 +5,10 @@ import io.balsa.raft.model.NodeId;
 
 /** The texts that tell operators about a divergence. */
 record Findings(String group, String machineClass) {
-  /** Begins the finding of a replica that has never agreed since it started. A later start reads it back. */
+  /**
+   * The prefix of the finding for a replica that has never agreed with its group since it started. A later start looks for this
+   * prefix in the stored finding.
+   */
   static final String AT_START = "at its start, ";
 
   private static final String CAUSES =

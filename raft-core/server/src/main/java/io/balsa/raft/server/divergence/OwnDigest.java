@@ -27,7 +27,7 @@ final class OwnDigest {
   private final StateMachine<?> machine;
   private final RaftRuntime runtime;
 
-  /** Null once it is used or abandoned, because it may hold a copy of the state. */
+  /** Computes the digest of the captured state. Null once it is used or abandoned, because it may hold a copy of the state. */
   private final AtomicReference<@Nullable LongSupplier> captured = new AtomicReference<>();
 
   private final AtomicLong costNanos = new AtomicLong();
@@ -55,7 +55,7 @@ final class OwnDigest {
     return state.isPresent() ? Optional.empty() : digest(OptionalLong.empty(), Kind.CONTENT);
   }
 
-  /** Blocks. */
+  /** Computes the digest of the captured state, unless it was abandoned. Blocks. */
   void compute() {
     LongSupplier state = captured.getAndSet(null);
     if (state != null) {
@@ -91,7 +91,10 @@ final class OwnDigest {
     return Optional.of(new ReplicaDigest(results, state, kind));
   }
 
-  /** Runs a step that may yield the value. A failure would occur on all replicas, so it must stop none. */
+  /**
+   * Runs and times a step that may produce the digest. A failure is only logged and recorded in the digest, because it would
+   * otherwise stop all replicas.
+   */
   private void call(Supplier<Optional<ReplicaDigest>> step) {
     long start = runtime.nanoTime();
     Optional<ReplicaDigest> outcome;

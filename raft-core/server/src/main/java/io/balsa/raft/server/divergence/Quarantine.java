@@ -27,16 +27,19 @@ final class Quarantine {
   /** Whether a comparison has had an outcome since the start. */
   private volatile boolean isCompared;
 
-  /** Whether the replica has neither agreed since this start, nor diverged in service before it. */
+  /**
+   * Whether a divergence would be blamed on this start: true until the replica first agrees, unless it had already diverged in
+   * service before the start.
+   */
   private volatile boolean isOnProbation;
 
-  /** What the replica has earned by agreeing, or has loaded with its state. */
+  /** The standing that the replica has gained by agreeing with a verdict, or has inherited from a loaded state. */
   private volatile Standing earned = Standing.LOADED;
 
-  /** The last dispute that the loaded state already contains. */
+  /** The {@link Comparison#disputedAt} of the state that the replica has last loaded. */
   private volatile long loadedDispute;
 
-  /** Whether the replica hasn't agreed since it has loaded its state. */
+  /** True from the loading of a state until the replica next agrees with a verdict. */
   private boolean isNewlyLoaded;
 
   private long agreedRound;
@@ -56,7 +59,7 @@ final class Quarantine {
     onLoaded(machine.comparisonState().comparison(), machine.comparisonState().loaded());
   }
 
-  /** Returns whether the replica must keep its state to itself. */
+  /** Returns whether the replica is quarantined, so that it must neither answer clients nor send snapshots. */
   boolean holds(Comparison now) {
     return !finding.isEmpty()
         || now.contradiction().isPresent()
@@ -76,7 +79,10 @@ final class Quarantine {
     return isCompared;
   }
 
-  /** A rolling upgrade halts at its first host, so it doesn't explain why other replicas have diverged too. */
+  /**
+   * Returns whether this start may have made the replica diverge. Not if other replicas have diverged too, because a rolling
+   * upgrade halts at its first host.
+   */
   boolean mayBeBrokenByStart(Comparison now) {
     return isOnProbation
         && (finding.isEmpty()
@@ -84,8 +90,8 @@ final class Quarantine {
   }
 
   Standing standing(Comparison now, Membership members) {
-    // A restored group begins with one voter, whose host may have had a diverged replica of the
-    // original.
+    // Ignores the list of diverged replicas for a sole voter. A restored group begins with one
+    // voter, whose host may be listed for its replica of the original group.
     boolean isListed = now.diverged().contains(self) && members.voters().size() > 1;
     if (isContradicted(now)) {
       return Standing.CONTRADICTED;
@@ -94,11 +100,15 @@ final class Quarantine {
     } else if (hasReplayedDispute(now)) {
       return Standing.REPLAYED;
     }
-    // Only a diverged group saves its answers. Elsewhere, the latest snapshot proves nothing.
+    // A standing from a loaded snapshot counts only in a diverged group, because only such a group
+    // takes snapshots of the results that clients have seen.
     return earned.hasAgreed() || !now.diverged().isEmpty() ? earned : Standing.LOADED;
   }
 
-  /** Provisional verdicts don't count against a replica that kept running, until it has been heard. */
+  /**
+   * Returns whether this replica's results contradict a verdict. For a replica that has agreed before and kept running, a
+   * provisional verdict counts only once its own report was considered.
+   */
   private boolean isContradicted(Comparison now) {
     boolean mayObject = earned.hasAgreed() && !now.diverged().contains(self);
     return now.contradiction()
@@ -132,7 +142,10 @@ final class Quarantine {
     agreedRound = loaded.decidedRound();
   }
 
-  /** Draws the conclusions for a replica that has caught up. A replay passes findings that are long past. */
+  /**
+   * Imposes or lifts the quarantine according to the latest verdict. Only for a replica that has caught up, because a replay of
+   * the log passes verdicts that are long outdated.
+   */
   void judge(Comparison now, Optional<ReplicaDigest> own) {
     boolean isUnheard = now.isProvisional() && !now.reports().containsKey(self);
     Optional<Boolean> agrees =

@@ -29,7 +29,9 @@ record VerdictRule(Comparison round, Set<NodeId> voters, NodeId leader) {
   Optional<Report> winner(boolean isLate) {
     Optional<Report> best =
         reports().filter(report -> isChosen(report) || !hasMorePreciseTwin(report)).max(ranking());
-    // A silent replica may be the last one that has the group's history.
+    // While reports are missing, accepts the best report only if it is certain to win, or the time
+    // is up. A diverged replica never wins then, because a silent replica may be the last one with
+    // the state that clients have seen.
     return best.filter(
         report -> missing().isEmpty() || (!losesHistory(report) && (isLate || isCertain(report))));
   }
@@ -47,7 +49,8 @@ record VerdictRule(Comparison round, Set<NodeId> voters, NodeId leader) {
 
   /** Returns whether the winner has diverged like all others, and no administrator has chosen it. */
   boolean losesHistory(Report winner) {
-    // A replay that arrives at the state of a diverged replica may have repeated its mistake.
+    // If a diverged replica has the same digest, a replica that has replayed the disputed commands
+    // doesn't count as sound, because it may have repeated the same mistake.
     Standing needed =
         supporters(winner).allMatch(report -> report.standing().isAtLeast(Standing.REPLAYED))
             ? Standing.REPLAYED
@@ -73,7 +76,10 @@ record VerdictRule(Comparison round, Set<NodeId> voters, NodeId leader) {
     return Arrays.compare(votes(supporters(best), 0), votes(opponents, missing().size())) > 0;
   }
 
-  /** A digest without a state matches all states, so its victory would hide their differences. */
+  /**
+   * Returns whether this report has no digest of the state, while a matching report of at least the same standing has one. Such a
+   * report must not win: it matches all states, and would hide their differences.
+   */
   private boolean hasMorePreciseTwin(Report report) {
     return report.digest().state().isEmpty()
         && supporters(report)
@@ -83,7 +89,10 @@ record VerdictRule(Comparison round, Set<NodeId> voters, NodeId leader) {
                         && other.digest().state().isPresent());
   }
 
-  /** Returns the weights of a side, the greatest first. In lexicographic order, one vote outweighs any number of lesser ones. */
+  /**
+   * Returns the weights of these reports, and of {@code furtherConfirmed} votes with the best standing, the greatest first. The
+   * arrays are compared lexicographically, so one vote outweighs any number of lesser ones.
+   */
   private static long[] votes(Stream<Report> side, int furtherConfirmed) {
     return Stream.concat(
             side.map(Report::standing),
@@ -97,7 +106,10 @@ record VerdictRule(Comparison round, Set<NodeId> voters, NodeId leader) {
     return round.reports().values().stream();
   }
 
-  /** A report without a state doesn't lend its standing to the state of a replica with a lower one. */
+  /**
+   * Returns the reports whose digests match the candidate's. A report without a digest of the state doesn't support the state of
+   * a candidate with a lower standing.
+   */
   private Stream<Report> supporters(Report candidate) {
     return reports()
         .filter(report -> report.digest().matches(candidate.digest()))

@@ -20,7 +20,7 @@ public final class EventBuffer implements EventSink {
 
   /** The events of consecutive entries of a batch, which are kept, evicted and sent together. */
   record Stored(List<Published> events, long bytes, long stamp) {
-    /** Returns the last of these entries. */
+    /** Returns the index of the last entry whose events this block contains. */
     long index() {
       return events.get(events.size() - 1).index();
     }
@@ -32,7 +32,7 @@ public final class EventBuffer implements EventSink {
   private volatile int version;
   private volatile Runnable listener = () -> {};
 
-  // The following fields are guarded by the monitor of the memory.
+  // The following fields are guarded by the monitor of the {@link EventMemory}.
   private final EvictedKeys evicted = new EvictedKeys();
   private long entryBytes;
   private long evictedStamp;
@@ -97,7 +97,7 @@ public final class EventBuffer implements EventSink {
     }
   }
 
-  /** A slice would keep its whole array alive. */
+  /** Copies an event's key and value, because a slice would keep its whole backing array in memory. */
   private static Published copy(Published event) {
     return new Published(
         event.index(),
@@ -142,7 +142,10 @@ public final class EventBuffer implements EventSink {
     return applied;
   }
 
-  /** The first block may also contain earlier events. {@code throughIndex} must be a former value of {@link #applied}. */
+  /**
+   * Returns the blocks with the events of a range of entries. The first block may also contain earlier events. {@code
+   * throughIndex} must be a former value of {@link #applied}.
+   */
   Collection<Stored> between(long afterIndex, long throughIndex) {
     return entries.subMap(afterIndex, false, throughIndex, true).values();
   }
@@ -163,7 +166,7 @@ public final class EventBuffer implements EventSink {
     return memory;
   }
 
-  // The memory calls the remaining methods while it holds its monitor.
+  // EventMemory calls the remaining methods while it holds its monitor.
 
   long bytes() {
     return entryBytes + evicted.bytes();

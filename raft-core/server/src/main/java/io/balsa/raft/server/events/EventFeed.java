@@ -60,7 +60,7 @@ public final class EventFeed {
   /** Whether new events must wake the lane. A group without subscribers never does. */
   private final AtomicBoolean needsWakeUp = new AtomicBoolean();
 
-  /** No event through this entry concerns a poll that is held. */
+  /** The index through which all events have been matched against the waiting polls. */
   private long checkedIndex;
 
   private static final class Poll {
@@ -73,10 +73,10 @@ public final class EventFeed {
 
     int followUps;
 
-    /** The events of all responses, which a slow client may not have read yet. */
+    /** The size of the events in all responses to this poll, which a slow client may not have read yet. */
     long sentBytes;
 
-    /** The client needs no event through this entry. */
+    /** The client needs only the events after this index. */
     long afterIndex;
 
     Poll(WireEventPoll wire) {
@@ -150,7 +150,8 @@ public final class EventFeed {
     if (!buffer.memory().tryReservePoll(bytes)) {
       return CompletableFuture.completedFuture(Response.rejected(RejectReason.OVERLOADED));
     }
-    // Only a replica that has caught up can tell another history from its own lag.
+    // Waits for a read barrier if the client's position doesn't fit this replica's log, or the poll
+    // is a probe. Only a replica that has caught up can tell a different history from its own lag.
     CompletableFuture<?> caughtUp =
         wire.getIsProbe() || !continues(wire, buffer.applied())
             ? node.readBarrier()
@@ -242,7 +243,7 @@ public final class EventFeed {
     }
   }
 
-  /** Answers the polls that the new events concern. The others cost nothing. */
+  /** Answers the waiting polls whose filters match the new events, without visiting the other polls. */
   private void dispatch() {
     if (byStream.isEmpty()) {
       return;
@@ -267,7 +268,7 @@ public final class EventFeed {
     buffer.close();
   }
 
-  /** Tells the clients how far they have come, so that they can continue at another replica. */
+  /** Answers all waiting polls with the position that they have reached, so that their clients can continue at another replica. */
   private void answerAll() {
     List.copyOf(byStream.values()).forEach(this::answer);
   }
@@ -281,7 +282,10 @@ public final class EventFeed {
     serve(poll, mayHold);
   }
 
-  /** Answers the poll, unless it may be held and there is nothing to tell. A poll that may be held continues with its next follow-up. */
+  /**
+   * Answers the poll. With {@code mayHold}, the poll keeps waiting if there is nothing to report, and stays open after the answer
+   * if the client has requested a further response.
+   */
   private void serve(Poll poll, boolean mayHold) {
     EntryId applied = buffer.applied();
     WireEvents.Builder news = WireEvents.newBuilder();
@@ -309,7 +313,7 @@ public final class EventFeed {
     }
   }
 
-  /** Returns the last entry that the response covers. */
+  /** Adds the poll's matching events to the response, and returns the index of the last entry that the response covers. */
   private long addEvents(Poll poll, long throughIndex, WireEvents.Builder news) {
 
     for (EventBuffer.Stored entry : buffer.between(poll.afterIndex, throughIndex)) {

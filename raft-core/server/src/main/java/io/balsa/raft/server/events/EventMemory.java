@@ -18,10 +18,13 @@ public final class EventMemory {
    */
   private static final long POLL_BYTES_MAX = 64L << 20;
 
-  /** Only small polls, such as those of the locks, may use the last quarter. */
+  /** Only polls up to this size, such as those of the locks, may use the last quarter of {@link #POLL_BYTES_MAX}. */
   private static final long SMALL_POLL_BYTES = 4 << 10;
 
-  /** Each held request occupies memory of the transport, which commands need. Clients can do without follow-ups. */
+  /**
+   * The limit of the waiting follow-ups, which request further responses to a poll. Each occupies memory of the transport that
+   * commands need, and clients also work without them.
+   */
   private static final int FOLLOW_UPS_MAX = 4096;
 
   final Semaphore followUps = new Semaphore(FOLLOW_UPS_MAX);
@@ -33,7 +36,7 @@ public final class EventMemory {
   private final AtomicLong pollBytes = new AtomicLong();
   private long bytes;
 
-  /** The bytes that were ever added, by which ages are measured. */
+  /** A logical clock for the ages of events: the total number of bytes that were ever added. */
   private long clock;
 
   public EventMemory(long bytesMax) {
@@ -44,13 +47,13 @@ public final class EventMemory {
     return bytes;
   }
 
-  /** Returns the time of an entry of this size. */
+  /** Advances the logical clock by the size of new events, and returns their timestamp. */
   synchronized long stamp(long size) {
     clock += size;
     return clock;
   }
 
-  /** Runs a change of a buffer, and then restores the limit. */
+  /** Runs a change of a buffer, and then evicts events if the memory limit is exceeded. */
   synchronized void change(EventBuffer buffer, Runnable change) {
     account(buffer, change);
     if (bytes > bytesMax) {
@@ -69,7 +72,10 @@ public final class EventMemory {
     }
   }
 
-  /** Frees more than necessary, because it must look at all buffers. */
+  /**
+   * Evicts events until the memory is slightly below its limit. The margin makes evictions rarer, because each one examines all
+   * buffers.
+   */
   private void evict() {
     Queue<Victim> victims =
         new PriorityQueue<>(Comparator.comparingDouble(Victim::weight).reversed());

@@ -35,12 +35,12 @@ public final class FilterIndex<T> {
     }
   }
 
-  /** Returns a view. */
+  /** Returns a view of the owners that are registered with this filter. */
   public Set<T> ownersOf(Filter filter) {
     return owners.getOrDefault(filter, Set.of());
   }
 
-  /** Returns a view. */
+  /** Returns a view of all registered filters. */
   public Set<Filter> filters() {
     return owners.keySet();
   }

@@ -16,16 +16,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the replicas on a rolled-back disk out of elections until they have caught up (decision 85). One group's leader has proved
- * the rollback, and the others may lack acknowledged entries too. A restart ends these abstentions. Any thread may ask.
+ * Keeps the replicas on a rolled-back disk out of elections until they have caught up (decision 85). Once the leader of one group
+ * has proved the rollback, the host's other replicas may lack acknowledged entries too. A restart ends these abstentions. Any
+ * thread may query them.
  *
- * <p>A host whose metadata has yielded to another history takes no part in any other group. In that history, the group may have
- * none of its present voters, so no replica would notice that both serve.
+ * <p>A host is <i>split off</i> if other hosts have shown its metadata replica a conflicting history. It then takes no part in
+ * any other group. In that history, a group may have entirely different voters, so no replica would notice that two copies of the
+ * group serve.
  */
 final class Abstentions {
   private static final Logger log = LoggerFactory.getLogger(Abstentions.class);
 
-  /** The election timeouts without a leader after which a contradiction in the metadata counts as lasting. */
+  /** The number of election timeouts without a leader after which a conflict between histories of the metadata counts as lasting. */
   private static final int SPLIT_TIMEOUTS = 4;
 
   private final Map<Long, Replica> suspects = new ConcurrentHashMap<>();
@@ -37,7 +39,10 @@ final class Abstentions {
     this.self = self;
   }
 
-  /** Called on the lane of the {@link HostAgent}, with all open replicas. */
+  /**
+   * Starts the abstentions if a replica proves a rollback, and ends them for replicas that have caught up. Called on the lane of
+   * the {@link HostAgent}, with all open replicas.
+   */
   void update(Collection<Replica> replicas) {
     if (!isRolledBack && replicas.stream().anyMatch(Abstentions::provesRollback)) {
       isRolledBack = true;
@@ -49,7 +54,11 @@ final class Abstentions {
     suspects.values().removeIf(replica -> !replica.isRunning() || isCurrent(replica));
   }
 
-  /** Called like {@link #update}. A replica that has yielded votes as if its log were longer; the word of one host doesn't cause that. */
+  /**
+   * Updates whether this host is split off: its metadata replica has yielded to a conflicting history, and has long had no
+   * leader. A replica that has yielded votes as if its log were longer; a single host's claim doesn't cause that. Called on the
+   * lane of the {@link HostAgent}.
+   */
   void updateSplit(@Nullable Replica metadata, long now, long electionNanos) {
     boolean wasSplitOff = isSplitOff;
     isSplitOff =
@@ -67,12 +76,18 @@ final class Abstentions {
     }
   }
 
-  /** A replica that was outvoted proves nothing, because its disk may be the only intact one. */
+  /**
+   * Returns whether the replica's damage proves that the disk was rolled back. Merely being outvoted proves nothing, because this
+   * disk may be the only intact one.
+   */
   private static boolean provesRollback(Replica replica) {
     return replica.damage().orElse(null) instanceof DataCorruptionException.RolledBack;
   }
 
-  /** A witness can't read. With an entry of its leader's term, it has all that earlier leaders have committed. */
+  /**
+   * Returns whether the replica has caught up. A witness has no read barrier, so it counts once it has an entry of its leader's
+   * term, and thus all that earlier leaders have committed.
+   */
   private static boolean isCurrent(Replica replica) {
     NodeStatus status = replica.status();
     return replica.node().isPresent()
@@ -92,7 +107,10 @@ final class Abstentions {
     return suspects.containsKey(group);
   }
 
-  /** Returns whether an incoming message would let an abstaining replica vote or be elected, or a split-off one take part. */
+  /**
+   * Returns whether an incoming message must be dropped: it would let an abstaining replica vote or be elected, or let a
+   * split-off host take part in a group.
+   */
   boolean blocks(GroupMessage received) {
     Message message = received.message();
     if (isSplitOff

@@ -38,15 +38,21 @@ final class AddressBook {
   private final Transport transport;
   private final DirectoryLocation location;
 
-  /** The memberships follow the metadata only later, so they stay ignored until the next start. */
+  /**
+   * Whether the directory had moved or forked at this start. The endpoints in the memberships are then ignored until the next
+   * start, because they are updated later than the metadata.
+   */
   private final boolean hasStartedConfined;
 
-  /** The endpoints from the first three sources. Guarded by this object. */
+  /** The endpoints from the configured list of hosts, the metadata and the seeds. Guarded by this object. */
   private final Map<NodeId, String> known;
 
   private volatile boolean isConfined;
 
-  /** The snapshot of the metadata that ends the confinement. Used on the lane of the {@link HostAgent}. */
+  /**
+   * The pending snapshot of the metadata with the new endpoints, after which a moved host may contact more than its seeds. Used
+   * on the lane of the {@link HostAgent}.
+   */
   private @Nullable CompletableFuture<?> snapshot;
 
   /** Records where the directory runs. Blocks, and throws like {@link DirectoryLocation#arrive}. */
@@ -75,7 +81,10 @@ final class AddressBook {
     return isConfined;
   }
 
-  /** Returns the metadata for clients, which a confined host directs only to its seeds. Other hosts then have no endpoint. */
+  /**
+   * Returns the metadata to show to clients. A host that has just moved or forked replaces the endpoints with those of its seeds;
+   * other hosts then have no endpoint.
+   */
   Metadata forClients(Metadata metadata) {
     if (!isConfined) {
       return metadata;
@@ -88,7 +97,10 @@ final class AddressBook {
     return metadata.with(change.build(), metadata.version());
   }
 
-  /** Returns the endpoint with which this host registers. Unless its configuration has the say, only an administrator changes it. */
+  /**
+   * Returns the endpoint that this host records for itself in the metadata: the configured one after a move or with a configured
+   * list of hosts. Otherwise, it keeps the recorded endpoint, which only an administrator changes.
+   */
   String toRegister(HostRecord own) {
     return isConfined || !settings.wantedHosts().isEmpty()
         ? settings.endpoint()

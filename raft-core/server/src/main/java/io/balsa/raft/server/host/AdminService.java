@@ -34,7 +34,10 @@ import java.util.function.Function;
 /** Executes the requests of {@code RaftAdmin} on a host. Thread-safe; no method blocks. */
 final class AdminService {
 
-  /** After this time, the administrator may have given up, and the lost hosts may have returned. */
+  /**
+   * A request is refused if the status report on which it is based is older than this. The administrator may have given up by
+   * then, and the lost hosts may have returned.
+   */
   private static final long REPORT_AGE_NANOS_MAX = TimeUnit.SECONDS.toNanos(15);
 
   private final ServerContext server;
@@ -221,7 +224,10 @@ final class AdminService {
                     : Bytes.utf8("the finalization isn't confirmed: " + outcome));
   }
 
-  /** The metadata carries the requests, because the administrator may have the permission of only one host. */
+  /**
+   * Records in the metadata which host must rehearse the finalization of each group. The requests go through the metadata,
+   * because only one host may accept the administrator's calls.
+   */
   private static String rehearse(
       Metadata metadata, MetadataChange.Builder change, AdminRequest.Rehearse request) {
     for (GroupRecord group : metadata.live()) {
@@ -277,7 +283,8 @@ final class AdminService {
               MetadataChange.Builder change =
                   metadata.change().setAdministered(metadata.version() + 1);
               String obstacle = decision.decide(metadata, change);
-              // An empty change fences earlier requests, whose outcomes may be unknown.
+              // Commits even an empty change if there is no obstacle. It keeps earlier requests
+              // with unknown outcomes from taking effect later.
               return Metadata.isEmpty(change) && !obstacle.isEmpty()
                   ? CompletableFuture.completedFuture(obstacle)
                   : commit(node, change);
@@ -356,7 +363,10 @@ final class AdminService {
             });
   }
 
-  /** Returns the reason to wait while a process may trust a hold of deleted locks. An empty group would grant it again. */
+  /**
+   * Returns a reason to delay a new group for the locks while a process may still rely on a lock of the deleted group. The new,
+   * empty group would grant that lock again.
+   */
   private Optional<String> formerHolds(Metadata metadata) {
     List<GroupRecord> former = metadata.named(GroupNames.LOCKS).toList();
     long now = server.runtime().nanoTime();
@@ -409,7 +419,8 @@ final class AdminService {
         .obstacle(group)
         .orElseGet(
             () -> {
-              // A move may have been under way, so any host that still has a replica opens it.
+              // Lists all hosts as possible holders of a replica, because a move may have been
+              // under way at the deletion. Each host that still has a replica then opens it.
               GroupRecord live =
                   group.toBuilder()
                       .setState(State.LIVE)
@@ -431,7 +442,10 @@ final class AdminService {
     return "";
   }
 
-  /** A host that runs after all registers again. */
+  /**
+   * Forgets the data directories of lost hosts, and stops waiting for them to confirm deletions. If such a host still runs, it
+   * registers again.
+   */
   private static String declareLost(
       Metadata metadata, MetadataChange.Builder change, List<String> names) {
     names.stream()

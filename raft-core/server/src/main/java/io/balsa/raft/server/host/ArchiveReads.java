@@ -24,7 +24,10 @@ final class ArchiveReads {
   private volatile CompletableFuture<?> overdue = CompletableFuture.completedFuture(null);
   private volatile long overdueAt;
 
-  /** A store has failed, or hasn't answered. Unlike damage or an error of a state machine, this can pass. */
+  /**
+   * Reports that an object store has failed, or hasn't answered. Unlike damage or an error of a state machine, this may be
+   * temporary.
+   */
   static final class UnavailableException extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -35,11 +38,12 @@ final class ArchiveReads {
 
   ArchiveReads(RaftRuntime runtime) {
     this.runtime = runtime;
-    // Twice the calls of a restore that reads ahead, because waiting counts towards a timeout.
+    // The pool has twice as many threads as a restore has parallel reads, because the wait for a
+    // thread counts towards a read's timeout.
     this.pool = runtime.pool("balsa-archive-read", 32);
   }
 
-  /** Returns a read-only view of a store. */
+  /** Returns a read-only view of a store, whose calls time out. */
   ObjectStore limit(ObjectStore store) {
     return new ObjectStore() {
       @Override

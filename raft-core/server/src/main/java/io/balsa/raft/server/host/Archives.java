@@ -45,7 +45,7 @@ final class Archives {
   private final ServerContext server;
   private final Map<String, Archiver> archivers = new ConcurrentHashMap<>();
 
-  /** When the archive last prevented each new group. */
+  /** When the check of its archive last prevented the creation of each group, by the group's name. */
   private final Map<String, Long> refusedAt = new HashMap<>();
 
   Archives(ServerContext server) {
@@ -69,7 +69,9 @@ final class Archives {
                       server.settings().archiverConfig(),
                       () -> GroupTags.target(node).filter(any -> !check.isQuarantined()),
                       () -> Bytes.EMPTY);
-              // After a loss, only a replay with the former release brings the history back.
+              // Archives a snapshot after a divergence, so that a restore doesn't replay the
+              // disputed commands. Not if all replicas have diverged: only a replay with the former
+              // release then brings the correct state back.
               archiver.requireSnapshotFrom(() -> check.loss().isEmpty() ? check.disputedAt() : 0);
               archivers.put(name, archiver);
               var unused =
@@ -99,7 +101,10 @@ final class Archives {
     }
   }
 
-  /** An empty group in place of an archived one would look like a loss of all data. */
+  /**
+   * Throws an exception if the group's archive has data. An empty group in place of an archived one would look like a loss of all
+   * data.
+   */
   void requireEmpty(String name) {
     Optional<Archive> archive = of(name);
     if (archive.isPresent()

@@ -208,7 +208,10 @@ final class ClientService implements ClientHandler, LocalServer {
           : CompletableFuture.completedFuture(outcome);
     }
 
-    /** A request may have waited for the entry that has shown the divergence. */
+    /**
+     * Replaces the outcome with "unknown" if the replica is now quarantined. The request may have waited for the very entry that
+     * revealed the divergence.
+     */
     Outcome<Bytes> unlessQuarantined(Outcome<Bytes> outcome) {
       return check.isQuarantined() ? new Outcome.Unknown<>() : outcome;
     }

@@ -28,7 +28,7 @@ final class CommandResponses {
   /** Leaves room for the other fields of a {@link WireOutcomes}. */
   private static final int OUTCOME_BYTES_MAX = Request.BODY_BYTES_MAX - 16;
 
-  /** While this much is waiting, further remainders are dropped like lost responses. */
+  /** The memory limit for outcomes that clients have yet to fetch. Above it, further ones are dropped like lost responses. */
   private static final long WAITING_BYTES_MAX = Runtime.getRuntime().maxMemory() / 8;
 
   private static final Duration PATIENCE = Duration.ofSeconds(10);
@@ -91,7 +91,10 @@ final class CommandResponses {
     return Protobuf.encode(response);
   }
 
-  /** Returns the id of the remainder, or 0 if there is no room. */
+  /**
+   * Stores the outcomes that didn't fit into a response. Returns the id with which the client fetches them, or 0 if there is no
+   * room.
+   */
   private synchronized long keep(List<WireOutcome> outcomes, boolean wasWaiting) {
     if (!wasWaiting && waitingBytes >= WAITING_BYTES_MAX) {
       return 0;

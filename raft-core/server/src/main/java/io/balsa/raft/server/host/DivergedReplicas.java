@@ -58,7 +58,10 @@ record DivergedReplicas(ServerContext server, Replicas replicas) {
     replicas.giveUp(group, "it has diverged, and an administrator has requested its repair");
   }
 
-  /** The other one of two voters couldn't commit this demotion alone. */
+  /**
+   * Returns whether this replica is one of at most two voters. It must then become a learner before its repair, because the other
+   * voter couldn't commit that demotion alone.
+   */
   private static boolean isNeededForQuorum(Membership members, NodeId self) {
     return members.isVoter(self) && members.voters().size() <= 2;
   }

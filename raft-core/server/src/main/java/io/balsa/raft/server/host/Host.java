@@ -56,7 +56,7 @@ public final class Host implements AutoCloseable {
   private final CompletableFuture<Void> stopped = new CompletableFuture<>();
   private volatile boolean isClosing;
 
-  /** After the start, only {@link #lane} uses it. */
+  /** The application's callbacks for each opened replica. After the start, only {@link #lane} uses this field. */
   private BiConsumer<String, RaftNode<?>> onOpen;
 
   private Host(HostDirectory directory, ServerContext context) {
@@ -136,7 +136,8 @@ public final class Host implements AutoCloseable {
     }
     var unused = opened.exceptionally(this::fail);
     context.host().onFailure(this::onHostFailure);
-    // Only now: an administrator must not act on an incomplete list of replicas.
+    // Serves clients only after the replicas are open, because an administrator must not act on an
+    // incomplete list of replicas.
     context.transport().serveClients(service);
     timers.repeat(context.electionTimeouts(1).dividedBy(2), agent::tick);
   }
@@ -230,7 +231,10 @@ public final class Host implements AutoCloseable {
     timers.close();
   }
 
-  /** If the whole cluster stops, no later leader uploads the last commands. */
+  /**
+   * Waits a limited time for the archivers to upload the last commands. If the whole cluster stops, no later leader would upload
+   * them.
+   */
   private void flushArchives() {
     var flushes =
         archives.archivers().values().stream()

@@ -60,10 +60,16 @@ final class HostAgent {
   /** The pending change of each group's membership, and of the metadata. */
   private final Map<Long, CompletableFuture<?>> moves = new HashMap<>();
 
-  /** The settled records on which this host has acted. Rounds skip them until their replica changes or a {@link #tick} selects them, or each event would cost a look at every replica. */
+  /**
+   * The records of groups without a pending move that this host has already processed. The agent skips them until their replica
+   * changes or a {@link #tick} selects them. Otherwise, each event would make it examine every replica.
+   */
   private final Map<Long, GroupRecord> followed = new ConcurrentHashMap<>();
 
-  /** The generation of each group in which this host has last tried to obey a pin or a drain. */
+  /**
+   * For each group, the generation of its record in which this host last tried a leadership transfer for a pinned leader or a
+   * drain.
+   */
   private final Map<Long, Long> handOvers = new HashMap<>();
 
   private Map<String, HostRecord> followedHosts = Map.of();
@@ -73,7 +79,10 @@ final class HostAgent {
   private long lastProblemAt;
   private long restsUntil;
 
-  /** The version that {@link #proposal} expects. Once it has passed, a proposal that was lost needn't time out first. */
+  /**
+   * The version of the metadata that {@link #proposal} expects. Once the metadata is newer, the agent may propose again without
+   * waiting for a lost proposal to time out.
+   */
   private long proposedVersion;
 
   HostAgent(
@@ -93,7 +102,10 @@ final class HostAgent {
     this.restsUntil = server.runtime().nanoTime();
   }
 
-  /** Runs a round soon that repeats failed steps. With many groups, each tick looks at another part of the settled ones. Thread-safe. */
+  /**
+   * Schedules a round of the agent, which retries failed steps. With many groups, each tick rechecks another subset of the groups
+   * that have no pending move. Thread-safe.
+   */
   void tick() {
     long parts = server.metadata().state().groups().size() / GROUPS_PER_TICK + 1;
     long part = ticks.getAndIncrement() % parts;
@@ -119,7 +131,10 @@ final class HostAgent {
     }
   }
 
-  /** Rests for up to three times as long as the last round took, so that the events of many moves share a round. */
+  /**
+   * Runs the next round after a pause of up to three times the last round's duration, so that one round handles the events of
+   * many moves.
+   */
   private void runWhenRested() {
     long start = server.runtime().nanoTime();
     if (restsUntil - start > 0) {
@@ -133,7 +148,7 @@ final class HostAgent {
         end + Math.min(3 * (end - start), server.settings().config().heartbeatIntervalNanos());
   }
 
-  /** Takes each step even if an earlier one has failed: on a full disk, a deletion can make room. */
+  /** Runs one round of the agent. Takes each step even if an earlier one has failed: on a full disk, a deletion can make room. */
   private void run() {
     for (Runnable step :
         List.<Runnable>of(
@@ -171,7 +186,10 @@ final class HostAgent {
     }
   }
 
-  /** Stops the replicas that would serve without any message. They keep their data, and open again once the metadata has a leader. */
+  /**
+   * Closes the replicas that are their group's only voter, because dropping messages doesn't stop them from serving. They keep
+   * their data, and open again once the metadata group has a leader.
+   */
   private void closeOnlyVoters() {
     for (Replica replica : List.copyOf(replicas.open.values())) {
       NodeStatus status = replica.status();
@@ -214,7 +232,8 @@ final class HostAgent {
     if (!proposal.isDone() && metadata.version() == proposedVersion) {
       return;
     }
-    // A new directory can't confirm that the earlier one has stopped a group.
+    // Reports the deleted groups that this host has stopped. A host with a new data directory can't
+    // confirm that for its former directory.
     HolderRelease release =
         isReplaced(metadata) ? HolderRelease.UNCONFIRMED : HolderRelease.CONFIRMED;
     List<GroupRecord> stopped =
@@ -238,7 +257,10 @@ final class HostAgent {
     }
   }
 
-  /** A host that has lost its disk must not open replicas of the wrong kind. */
+  /**
+   * Fails if this host is configured as a witness but recorded as a data host, or the reverse. After the loss of its disk, it
+   * would otherwise open replicas of the wrong kind.
+   */
   private void requireRecordedKind(HostRecord record) {
     if (record.hasWitness() && record.getWitness() != server.settings().isWitness()) {
       throw new InvalidConfigException(
@@ -263,7 +285,8 @@ final class HostAgent {
       replicas.delete(id);
     } else if (group.getState() != State.LIVE && isStored) {
       replicas.closeThen(id, () -> {});
-      // If the state machine blocks, a restart must not open it again.
+      // Marks the replica as deleted without waiting for it to close. Even if its state machine
+      // blocks, a restart must not open it again.
       replicas.files.markDeleted(id, group.getName());
     } else if (group.getState() == State.LIVE && !replicas.tasks.isBusy(id)) {
       if (replica != null && replica.isSupersededBy(group)) {
@@ -280,7 +303,10 @@ final class HostAgent {
     }
   }
 
-  /** Takes the next step of a move, if this host leads the group. Returns the record with the leader's news. */
+  /**
+   * Takes the next step of a move, if this host leads the group. Returns the group's record, updated with what the leader has to
+   * report.
+   */
   private GroupRecord lead(Metadata metadata, GroupRecord group) {
     Replica replica = replicas.open.get(group.getId());
     if (replica == null || !replica.isRunning() || replicas.tasks.isBusy(group.getId())) {
@@ -311,7 +337,10 @@ final class HostAgent {
     return report;
   }
 
-  /** Obeys a pin or a drain at once. After one attempt, the priorities take over, which wait for a steady successor. */
+  /**
+   * Transfers the leadership at once if a pinned leader or a drain requires it. After one attempt, leaves that to the priorities,
+   * which wait until the successor is stable.
+   */
   private void maybeHandOver(GroupMove move, RaftNode<?> node) {
     GroupRecord group = move.group();
     if (move.mustHandOver()
@@ -386,7 +415,10 @@ final class HostAgent {
     return !stored.isEmpty();
   }
 
-  /** If the name has another group by now, the forgotten one counts as deleted. Its leader reports any later epoch. */
+  /**
+   * Returns a new record for a stored group that the metadata has lost. It is recorded as deleted if another group has its name
+   * by now. The group's leader reports any later epoch.
+   */
   private GroupRecord forgotten(Metadata metadata, long id, String name) {
     boolean isDeleted =
         replicas.files.deleted.containsKey(id)

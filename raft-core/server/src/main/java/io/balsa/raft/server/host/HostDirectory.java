@@ -132,7 +132,10 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
     }
   }
 
-  /** No leader can confirm anything for a deleted group, or one whose mark has vanished. If there is one, the snapshots and states are therefore set aside too. */
+  /**
+   * Empties the directory for a repair: sets the log aside, and deletes the snapshots and states. These are set aside too if a
+   * group is deleted or has lost its marker file, because no leader can confirm that its data exists elsewhere.
+   */
   @Override
   public void clear() throws IOException {
     boolean keepsAll = ReplicaFiles.hasUnlisted(disk, root);
@@ -147,7 +150,10 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
     ReplicaFiles.deleteMarks(disk, root);
   }
 
-  /** A new log in place of a lost one could join another cluster. */
+  /**
+   * Fails if the log is empty although the directory has replicas. With a new log in place of the lost one, the host could join
+   * another cluster.
+   */
   void requireLogOfReplicas(LogStore store) {
     try {
       if (store.readIdentity().isEmpty() && !ReplicaFiles.listRunning(disk, root).isEmpty()) {
@@ -162,7 +168,10 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
     }
   }
 
-  /** Records whose quorum may replace the data. A full disk must not prevent the start, so a failure is only logged. */
+  /**
+   * Records the id of the cluster whose quorum may authorize a repair of this directory. A full disk must not prevent the start,
+   * so a failure is only logged.
+   */
   void recordCluster(long cluster) {
     try {
       repair.recordCluster(cluster);
@@ -175,7 +184,7 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
     }
   }
 
-  /** Leaves damage that has stopped the running host to the next start. */
+  /** Records damage that has stopped the running host, so that the next start repairs it. */
   void recordDamage(DataCorruptionException damage) {
     try {
       repair.recordDamage(String.valueOf(damage.getMessage()));

@@ -32,8 +32,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Begins groups from existing data (decision 99). The metadata has already reserved the name for one directory. Its data becomes the
- * snapshot before the group's first entry, which the other places receive like any new replica. Thread-safe.
+ * Creates groups from existing data (decision 99). The metadata has already reserved the group's name for one host's directory.
+ * The imported data becomes the snapshot before the group's first entry, which the other hosts receive like any new replica.
+ * Thread-safe.
  */
 public final class Imports {
   private static final Logger log = LoggerFactory.getLogger(Imports.class);
@@ -65,7 +66,10 @@ public final class Imports {
     return server.metadata().state().version() >= version;
   }
 
-  /** A group that begins with a newer version than the finalized one would keep the hosts from going back. Blocks. */
+  /**
+   * Refuses an import during an upgrade that isn't finalized. The group would begin with the newer version, and keep the hosts
+   * from returning to the former release. Blocks.
+   */
   public void requireFinalized(String name) {
     Metadata metadata = server.metadata().state();
     Optional<GroupRecord> reserved =
@@ -81,7 +85,10 @@ public final class Imports {
     }
   }
 
-  /** An older source would begin the group with old behaviour, and no replica could open a newer one. */
+  /**
+   * Fails unless the imported state machine has the same version as this host's. An older one would begin the group with old
+   * behaviour, and no replica could open a newer one.
+   */
   private void requireOwnVersion(String name, int version) {
     if (ownVersion(name).orElse(-1) != version) {
       throw new IllegalArgumentException(
@@ -90,7 +97,10 @@ public final class Imports {
     }
   }
 
-  /** Returns false if an earlier import has begun the group. Blocks, and reads the data on the calling thread. */
+  /**
+   * Imports the data, or returns false if an earlier import has already started the group. Blocks, and reads the data on the
+   * calling thread.
+   */
   public boolean run(GroupRecord group, Function<Path, StateMachine<Bytes>> source) {
     if (!group.getImporter().equals(server.name())) {
       throw new IllegalStateException(

@@ -61,7 +61,7 @@ final class Machines {
     }
   }
 
-  /** Thread-safe. */
+  /** Opens the application's state machine for a group in this directory. Thread-safe. */
   StateMachine<Bytes> open(String name, Path directory) {
     StateMachine<Bytes> machine = settings.newMachine(name, directory);
     int version = machine.version();
@@ -123,7 +123,10 @@ final class Machines {
     return declared.getOrDefault(name, HostReport.Machine.getDefaultInstance());
   }
 
-  /** Returns the groups that the cluster may create. A new one waits for its first probe, which may find the lowest version. */
+  /**
+   * Returns the declared groups that the cluster may create. Omits a new group until this host's first probe of its state machine
+   * has ended, because this host may have the lowest version.
+   */
   List<String> automaticGroups(Metadata metadata) {
     return settings.automaticGroups().stream()
         .filter(name -> !isInFirstProbe(name) || metadata.named(name).findAny().isPresent())
@@ -134,7 +137,10 @@ final class Machines {
     return probes.containsKey(name) && !nextProbeAt.containsKey(name);
   }
 
-  /** Records the versions that the metadata lacks, and lowers those with which this host couldn't run a new declared group. */
+  /**
+   * Records the initial versions for new groups that the metadata lacks. Lowers the recorded version of a new declared group if
+   * this host's state machine is older.
+   */
   void register(Metadata metadata, MetadataChange.Builder change) {
     if (metadata.factoryVersion().isEmpty()) {
       settings.factoryVersion().ifPresent(change::setFactoryVersion);
@@ -187,7 +193,7 @@ final class Machines {
   }
 
   private CompletableFuture<Path> newScratch(String name) {
-    // Like the directory of a replica, it has a number as its name.
+    // The scratch directory has a number as its name, like the directory of a real replica.
     Path scratch =
         probeRoot().resolve(Integer.toString(List.copyOf(declared.keySet()).indexOf(name)));
     try {
@@ -199,7 +205,10 @@ final class Machines {
     }
   }
 
-  /** Runs the application's code, which may block. Thread-safe. */
+  /**
+   * Opens a state machine in the scratch directory, and returns its version. Runs the application's code, which may block.
+   * Thread-safe.
+   */
   private int probe(String name, Path scratch) {
     StateMachine<Bytes> machine = settings.newMachine(name, scratch);
     try {
@@ -239,7 +248,8 @@ final class Machines {
     if (!failure.equals(known(name).getFailure())) {
       log.error("{}: {}; still trying", server.name(), failure, cause);
     }
-    // A replica may have been opened meanwhile.
+    // Records the failure unless the version is known by now, because a replica may have been
+    // opened meanwhile.
     declared.merge(
         name,
         HostReport.Machine.newBuilder().setFailure(failure).build(),

@@ -10,7 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Passes the messages of damaged replicas to their probes, and all others to the host, except in elections from which it abstains. Thread-safe. */
+/**
+ * Routes incoming messages: those for a damaged replica go to its quorum probe, and the rest to the host. Drops the messages that
+ * the {@link Abstentions} block. Thread-safe.
+ */
 record ProbedInbound(Transport.Inbound host, Map<Long, QuorumProbe> probes, Abstentions abstentions)
     implements Transport.Inbound {
   @Override

@@ -21,7 +21,10 @@ import org.slf4j.LoggerFactory;
 final class Rehearsals {
   private static final Logger log = LoggerFactory.getLogger(Rehearsals.class);
 
-  /** Shorter than a client's default timeout, so that the administrator's first call learns the cause. */
+  /**
+   * The time after which a rehearsal is reported as overdue. It is shorter than a client's default timeout, so that the
+   * administrator's first call learns the cause.
+   */
   private static final Duration DEADLINE = Duration.ofSeconds(20);
 
   private final String self;
@@ -31,10 +34,13 @@ final class Rehearsals {
   /** The group and the class of each replica, for messages. */
   private final Map<RaftNode<?>, String> descriptions = new WeakHashMap<>();
 
-  /** A result ends with its replica. */
+  /** The latest rehearsal of each replica. The keys are weak, so that a result is dropped together with its replica. */
   private final Map<RaftNode<?>, Rehearsal> results = new WeakHashMap<>();
 
-  /** Each rehearsal needs memory for a copy of a state, so it waits until the previous one has ended. At most one that is overdue runs beside it. */
+  /**
+   * Completes when the next rehearsal may start. Rehearsals run one after the other, because each needs memory for a copy of a
+   * state. At most one overdue rehearsal runs in addition.
+   */
   private CompletableFuture<?> last = CompletableFuture.completedFuture(null);
 
   Rehearsals(String self, Map<Long, Replica> replicas, RaftRuntime.Lane timers) {
@@ -94,7 +100,10 @@ final class Rehearsals {
     return results.values().stream().anyMatch(result -> !result.getOverdue().isEmpty());
   }
 
-  /** The application's code can't be stopped, and may only be slow, so its result still counts. */
+  /**
+   * Reports a rehearsal as overdue. Its later result still counts, because the application's code can't be stopped, and may only
+   * be slow.
+   */
   private synchronized void markOverdue(RaftNode<?> node, Rehearsal running) {
     String overdue =
         "%s hasn't finished the rehearsal of its finalization within %d s. If it hangs, restart %s with a corrected or the former release"

@@ -18,7 +18,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Predicate;
 
-/** The files of a server that belong to no store. Blocks; calls for the same group must not overlap. */
+/**
+ * A server's files outside of its log and snapshot stores: the marker files of the replicas, and the directories of the state
+ * machines. Blocks; calls for the same group must not overlap.
+ */
 final class ReplicaFiles {
   /*
    *   log/, snapshots/   the stores
@@ -46,7 +49,7 @@ final class ReplicaFiles {
   private final Path root;
   private final RaftRuntime.Lane lane;
 
-  /** A copy of the directories of marks. */
+  /** This map and the next three cache the contents of the marker files, by group id. */
   final SortedMap<Long, String> running;
 
   final SortedMap<Long, String> deleted;
@@ -71,16 +74,18 @@ final class ReplicaFiles {
     running.keySet().forEach(group -> unmark(DELETED, deleted, group)); // A crash can leave both.
     String kind = server.settings().isWitness() ? "witness" : "data host";
     String stored = onDisk(() -> storedKind(kind));
-    if (!stored.equals(
-        kind)) { // A witness in the place of a data host would acknowledge commands, and discard
-      // them.
+    // A witness in the place of a data host would acknowledge commands, and discard them.
+    if (!stored.equals(kind)) {
       throw new InvalidConfigException(
           "%s belongs to a %s, which can't become a %s. Start %s as before, or remove it and add it with an empty directory"
               .formatted(root, stored, kind, server.name()));
     }
   }
 
-  /** A directory without replicas takes the configured kind. */
+  /**
+   * Returns whether the directory belongs to a witness or to a data host. A directory without replicas first stores the
+   * configured kind.
+   */
   private String storedKind(String configured) throws IOException {
     if (running.isEmpty() && deleted.isEmpty()) {
       disk.replace(root, KIND, Bytes.utf8(configured).toByteArray());
@@ -106,7 +111,7 @@ final class ReplicaFiles {
                             && !running.contains(name)));
   }
 
-  /** Forgets all replicas of a directory that no host uses. */
+  /** Deletes the marker files of all replicas. No host may be using the directory. */
   static void deleteMarks(Disk disk, Path root) throws IOException {
     disk.deleteAll(root.resolve(RUNNING));
     disk.deleteAll(root.resolve(DELETED));
@@ -126,7 +131,10 @@ final class ReplicaFiles {
     return names;
   }
 
-  /** Returns whether a replica has a mark. Reliable while its group has no task. */
+  /**
+   * Returns whether the group has a marker file as a running or deleted replica. Reliable only while the group has no background
+   * task.
+   */
   boolean isStored(long group) {
     return running.containsKey(group) || deleted.containsKey(group);
   }
@@ -141,7 +149,7 @@ final class ReplicaFiles {
     unmark(RUNNING, running, group);
   }
 
-  /** A restart may not find the damage again: a rolled-back replica looks intact. */
+  /** Records a replica's damage in a marker file, because a restart may not find it again: a rolled-back replica looks intact. */
   void markDamaged(long group, String damage) {
     mark(DAMAGED, damaged, group, damage);
   }
@@ -151,7 +159,10 @@ final class ReplicaFiles {
     return diverged.getOrDefault(group, "");
   }
 
-  /** Stores a finding, or deletes it if it is empty. Does nothing once the replica has stopped, because another may follow. Thread-safe. */
+  /**
+   * Stores the description of a replica's divergence in the background, or deletes it if it is empty. Does nothing once the
+   * replica has stopped, because a new replica may have replaced it. Thread-safe.
+   */
   void markDivergedSoon(long group, String finding, CompletableFuture<Void> stopped) {
     lane.execute(
         () -> {
@@ -173,7 +184,7 @@ final class ReplicaFiles {
     }
   }
 
-  /** Deletes the state first, so that a crash leaves no files without a mark. */
+  /** Deletes a replica's state, and then its marker files. In this order, a crash leaves no state without a marker. */
   void forget(long group) {
     deleteState(group);
     unmark(RUNNING, running, group);

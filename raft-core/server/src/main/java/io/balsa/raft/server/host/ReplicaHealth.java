@@ -24,7 +24,10 @@ final class ReplicaHealth {
   /** A replica that stops this soon after a restart counts as broken by it. */
   private static final Duration PROBATION = Duration.ofMinutes(10);
 
-  /** How long a host asks for no further replicas after one has stopped on its arrival, unless it is restarted. */
+  /**
+   * How long a host declines further replicas after one that was moved here has stopped before catching up. A restart ends the
+   * pause.
+   */
   private static final Duration ARRIVAL_PAUSE = Duration.ofMinutes(10);
 
   private final ServerContext server;
@@ -34,7 +37,7 @@ final class ReplicaHealth {
   /** The groups whose replicas ran before this start, and haven't moved away since. */
   private final Set<Long> restarted;
 
-  /** When this process last saw each replica that has stopped on its arrival. */
+  /** When this process last saw the failure of each replica that was moved here, and stopped before catching up. */
   private final Map<Long, Long> failedArrivals = new ConcurrentHashMap<>();
 
   ReplicaHealth(ServerContext server, Replicas replicas) {
@@ -71,7 +74,10 @@ final class ReplicaHealth {
         .or(this::whyCutOff);
   }
 
-  /** A host that is only a learner of the metadata group must hear its leader too. */
+  /**
+   * Returns why this host is out of touch with the leader of the metadata group, if it is. This also applies to a mere learner of
+   * that group.
+   */
   private Optional<String> whyCutOff() {
     Replica metadata = replicas.open.get(Metadata.GROUP);
     return metadata != null && metadata.hasCaughtUp() && metadata.status().leader().isPresent()
@@ -109,7 +115,10 @@ final class ReplicaHealth {
                     .filter(text -> check.isPending() && replicas.isReady(group)));
   }
 
-  /** A group that has failed or hasn't begun can't compare its replicas, and must not hold the host back for that. */
+  /**
+   * Returns whether this host's restart may have made its replica diverge. False for a group that has failed or hasn't begun: it
+   * can't compare its replicas, and must not keep the host unready for that.
+   */
   private boolean mayHaveDivergedAtStart(GroupRecord group) {
     return restarted.contains(group.getId())
         && group.getSettled() > 0
@@ -157,7 +166,10 @@ final class ReplicaHealth {
     return !stops.hasFailed() && !isArriving && !lacksOnlyLeader;
   }
 
-  /** Returns the record with this host's stop and failed arrival. The latter outlasts the replica, or the move would be repeated at once. */
+  /**
+   * Returns the group's record, updated with whether this host's replica has stopped, and whether a move to this host has failed.
+   * A failed move stays recorded after the replica is gone, or it would be repeated at once.
+   */
   GroupRecord report(GroupRecord recorded) {
     if (!recorded.getHoldersList().contains(server.name())
         && !replicas.files.isStored(recorded.getId())) {
@@ -188,7 +200,10 @@ final class ReplicaHealth {
             .build();
   }
 
-  /** Returns the record with the state of this host's replica. A stop outlasts restarts, which therefore aren't blamed for it. */
+  /**
+   * Returns the group's record, updated with whether this host's replica has stopped. A recorded stop is kept across restarts, so
+   * that they aren't blamed for it.
+   */
   private GroupRecord withOwnStop(GroupRecord group) {
     long id = group.getId();
     Replica replica = replicas.open.get(id);
@@ -206,7 +221,7 @@ final class ReplicaHealth {
         stops
             .on(server.name())
             .orElseGet(() -> newStop(group, hasCaughtUp || replicas.hadCaughtUp.contains(id)));
-    // A start isn't the cause of a failure that replicas without one share.
+    // Doesn't blame this host's start if replicas that weren't just started have failed too.
     boolean isShared =
         stops.hasFailedInService()
             || (hasCaughtUp

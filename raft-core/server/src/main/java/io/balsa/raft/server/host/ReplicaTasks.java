@@ -22,15 +22,18 @@ final class ReplicaTasks {
   /** Each kind has its own threads, so that long tasks don't hold up short ones. */
   enum Kind {
     OPEN("balsa-open", 8),
-    /** A state machine may block its closing for good. */
+    /** Closes a replica. Has many threads, because a state machine may block forever while it closes. */
     CLOSE("balsa-close", 64),
     DELETE("balsa-delete", 2),
-    /** One restore already reads ahead as far as {@link ArchiveReads} allows. */
+    /**
+     * Restores a group from its archive. Has one thread, because one restore already reads ahead as far as {@link ArchiveReads}
+     * allows.
+     */
     RESTORE("balsa-restore", 1),
-    /** A recovery must not wait, or the lost hosts may have returned. */
+    /** Recovers a group that has lost its majority. Never waits for a thread, because the lost hosts might return meanwhile. */
     RECOVER("balsa-recover", Integer.MAX_VALUE),
 
-    /** Each import has a caller that waits for it. */
+    /** Imports existing data. Needs no limit of threads, because each import has a caller that waits for it. */
     IMPORT("balsa-import", Integer.MAX_VALUE);
 
     private final String pool;

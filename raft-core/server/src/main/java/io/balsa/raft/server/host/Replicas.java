@@ -67,7 +67,10 @@ final class Replicas {
   private static final int MEMORY_PAUSE_SECONDS_MAX = 600;
   private static final Duration RESTORE_RETRY_PAUSE = Duration.ofSeconds(10);
 
-  /** A copy that doesn't fit fills the disk for a moment, which delays all groups. */
+  /**
+   * The pause after a failed attempt to keep a copy of a replaced replica. A copy that doesn't fit fills the disk for a moment,
+   * which delays all groups.
+   */
   private static final Duration COPY_RETRY_PAUSE = Duration.ofMinutes(1);
 
   final ReplicaFiles files;
@@ -75,7 +78,7 @@ final class Replicas {
   final Rehearsals rehearsals;
   final ReplicaTasks tasks;
 
-  /** Any thread may read the open replicas, and the reasons why others can't be opened. */
+  /** The open replicas and, in {@link #failures}, the reasons why other replicas can't be opened. Any thread may read both. */
   final Map<Long, Replica> open = new ConcurrentSkipListMap<>();
 
   final Map<Long, String> failures = new ConcurrentSkipListMap<>();
@@ -97,7 +100,7 @@ final class Replicas {
   /** The groups that this process has last begun to open, by their names. */
   private final Map<String, Long> lastOpened = new ConcurrentHashMap<>();
 
-  /** Closes each replica that a task has recovered, and that the lane has yet to start. */
+  /** The actions that close the replicas which a background task has loaded, and which the lane has yet to start. */
   private final Map<Long, Runnable> unstarted = new ConcurrentSkipListMap<>();
 
   /** The {@link #failures} that damage has caused. */
@@ -180,7 +183,10 @@ final class Replicas {
     new TreeMap<>(files.running).forEach((group, name) -> openNow(group, name));
   }
 
-  /** Begins to open a replica that has no task, unless it is open or has failed. It begins the group if its directory is one of the first voters. */
+  /**
+   * Starts to open a replica, unless it is open or has failed. The group must have no background task. The replica bootstraps the
+   * group if this directory is one of the initial voters.
+   */
   void ensureOpen(GroupRecord group) {
     Replica replica = open.get(group.getId());
     if (replica != null && replica.hasRunOutOfMemory()) {
@@ -189,7 +195,8 @@ final class Replicas {
       return;
     }
     boolean isImported = !group.getImporter().isEmpty();
-    // A crash between the mark and the first write leaves a replica that has never been used.
+    // An open replica that has never been used may still need its initial membership. A crash
+    // between its marker file and its first write leaves such a replica.
     boolean isUnused = replica == null || (replica.isUnused() && !isImported);
     if (!isUnused || failures.containsKey(group.getId()) || isNameInUse(group)) {
       return;
@@ -225,7 +232,7 @@ final class Replicas {
     tryLoad(group, name, Membership.NONE).ifPresent(Runnable::run);
   }
 
-  /** Returns the first membership if this directory may begin the group, and else none. */
+  /** Returns the initial membership if this directory may bootstrap the group, and otherwise one without members. */
   Membership initialMembership(GroupRecord group) {
     return group.getFirstMembership().isEmpty()
         ? Membership.NONE
@@ -234,7 +241,10 @@ final class Replicas {
             Membership.decode(Protobuf.unwrap(group.getFirstMembership())));
   }
 
-  /** Clients find a replica by its name, so the former group of this name must stop first. */
+  /**
+   * Returns whether an earlier group with the same name still has a replica here. That replica must stop first, because clients
+   * find a replica by its name.
+   */
   private boolean isNameInUse(GroupRecord group) {
     Long former = lastOpened.get(group.getName());
     return !files.running.containsKey(group.getId())
@@ -299,7 +309,8 @@ final class Replicas {
   /** If the log of a closed replica is empty, deletes its other data, and runs a task that must write the log last. */
   private void fillIfEmpty(GroupRecord group, BiConsumer<LogStore, SnapshotStore> task) {
     GroupId id = GroupId.of(group.getId());
-    // A restart must not open a part of the data, and a purge must find it.
+    // Marks the replica as deleted while it is filled: a restart must not open the partial data,
+    // and a purge must find it.
     files.markDeleted(group.getId(), group.getName());
     host.useStores(
         id,
@@ -330,7 +341,10 @@ final class Replicas {
                 });
   }
 
-  /** A group that can't be opened doesn't stop the others. A full disk is no lasting failure, nor is an error of an object store. */
+  /**
+   * Runs a step for one group, and returns empty if it fails, so that the other groups continue. A full disk or an error of an
+   * object store doesn't count as a permanent failure.
+   */
   private <T> Optional<T> attempt(long group, String name, String action, Supplier<T> step) {
     try {
       return Optional.of(step.get());
@@ -358,7 +372,10 @@ final class Replicas {
     }
   }
 
-  /** Lets a replica open again later, because another group may have filled the heap. The pauses grow, in case it was this one. */
+  /**
+   * Schedules another attempt to open a replica that has run out of memory, because another group may have filled the heap. The
+   * pause doubles each time, in case this group was the cause.
+   */
   private void pauseForMemory(long group, String reason) {
     int seconds =
         memoryPauses.merge(
@@ -442,7 +459,10 @@ final class Replicas {
             witness::close);
   }
 
-  /** A crash may have interrupted the deletion of a replica, or the copy before it. */
+  /**
+   * Cleans up after a crash: finishes an interrupted deletion of the replica, or else discards the partial copy that was to
+   * precede the deletion.
+   */
   private void finishDeletion(GroupId id) {
     if (host.deletedGroups().contains(id)) {
       files.deleteState(id.value());
@@ -473,7 +493,7 @@ final class Replicas {
         });
   }
 
-  /** Returns whether a task is opening, filling or deleting a replica, so that its marks and failures may change at any time. */
+  /** Returns whether a task is opening, filling or deleting a replica, so that its marker files and failures may change at any time. */
   boolean isInTransition(long group) {
     return tasks.isBusy(group) && !open.containsKey(group);
   }
@@ -695,7 +715,10 @@ final class Replicas {
     return CompletableFuture.completedFuture(null);
   }
 
-  /** Closes, changes and opens a replica in the background. It stays in the reports, so that no other is recovered instead. */
+  /**
+   * Closes, changes and reopens a replica in the background. It stays in the host's reports meanwhile, so that the administrator
+   * doesn't recover another replica instead.
+   */
   private CompletableFuture<Void> rewrite(Replica replica, String name, Runnable change) {
     long group = replica.id().value();
     CompletableFuture<Void> reopened = new CompletableFuture<>();

@@ -32,7 +32,7 @@ public final class Startup {
     return part;
   }
 
-  /** Forgets the parts so far, because they have got an owner that closes them. */
+  /** Forgets the parts that were opened so far, because they now have an owner that closes them. */
   void handOver() {
     opened.clear();
   }

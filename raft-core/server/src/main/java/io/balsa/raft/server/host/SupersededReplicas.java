@@ -39,13 +39,22 @@ final class SupersededReplicas {
   private static final Logger log = LoggerFactory.getLogger(SupersededReplicas.class);
   private static final int CHUNK_BYTES = 1 << 20;
 
-  /** Correct code also causes {@link #keepUncompared}, so its copies must neither delay a catch-up nor fill the disk. */
+  /**
+   * The limit for all copies of {@link #keepUncompared} together. They also occur with correct code, so they must neither delay a
+   * catch-up nor fill the disk.
+   */
   private static final long UNCOMPARED_BYTES_MAX = 64L << 20;
 
-  /** Tells the copies of repairs from those of recoveries, which always stay for the retention. */
+  /**
+   * The part of a directory's name that marks a copy from a repair. Unlike these, copies from recoveries always stay for the
+   * whole retention.
+   */
   private static final String REPAIRED = "-damaged-";
 
-  /** If the states have a volume of their own, that of a copy stays there, under this prefix and the name of the copy. */
+  /**
+   * If the state machines have a volume of their own, a copy's state stays on that volume, in a directory named by this prefix
+   * and the copy's name.
+   */
   static final String STATE_PREFIX = "superseded-";
 
   private final ServerContext server;
@@ -109,7 +118,10 @@ final class SupersededReplicas {
     }
   }
 
-  /** Keeps a state that a snapshot with a lower standing replaces. A failure is only logged, because the quorum may need the replica. */
+  /**
+   * Keeps a copy of a state that is being replaced by a snapshot from a less trusted replica, such as a restarted one. A failure
+   * is only logged, because the quorum may need this replica.
+   */
   void keepUncompared(GroupId group, String name, SnapshotMeta meta, Supplier<Snapshot> state) {
     Path copy = root.resolve(group + "-uncompared.tmp");
     AtomicLong bytes = new AtomicLong();
@@ -205,7 +217,10 @@ final class SupersededReplicas {
     deleteLater(finished);
   }
 
-  /** Makes room for the copy of the next repair, so that a failing disk keeps two of a group, as it does of its log. */
+  /**
+   * Deletes all copies from a group's repairs except the latest. With the copy of the next repair, a failing disk then keeps two
+   * for each group, as it does for its log.
+   */
   void keepOnlyLatest(GroupId group) {
     List<Long> times = timesOf(group);
     try {
@@ -282,7 +297,10 @@ final class SupersededReplicas {
     return String.valueOf(copy.getFileName()).matches(GroupId.of(group.getId()) + "[-.].*");
   }
 
-  /** While its group isn't healthy, a copy may be the last one, so its retention begins again. */
+  /**
+   * Deletes a copy after the retention. If its group isn't healthy then, the retention begins again, because the copy may hold
+   * the only remaining data.
+   */
   private void deleteLater(Path copy) {
     lane.schedule(
         server.settings().retention(),

@@ -6,7 +6,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** A request for a permit, from waiting to its release. {@code Hold} has the contracts. Thread-safe; no method blocks. */
+/** A request for a permit, from waiting to its release. {@code LockHold} documents its behavior. Thread-safe; no method blocks. */
 public final class Hold {
   public static final Duration NO_TIMEOUT = Duration.ofDays(36_500);
 

@@ -38,7 +38,10 @@ public final class JobLeaseMachine implements RaftNode.Aware, StateMachine<Bytes
   private volatile long epoch;
   private long lastId;
 
-  /** The id of a lease without a job or an end, which is as old as the epoch. Epoch 0 has none. */
+  /**
+   * The id of the barrier: a lease without a job or an end, whose age is the time since the last recovery or restore. Epoch 0 has
+   * no barrier.
+   */
   private long barrierId;
 
   /** Thread-safe. */
@@ -52,12 +55,18 @@ public final class JobLeaseMachine implements RaftNode.Aware, StateMachine<Bytes
     node.addListener(status -> expiry.wake());
   }
 
-  /** Any command starts the barrier of a new epoch, which shouldn't wait for the first request. Thread-safe. */
+  /**
+   * Returns whether a recovery or restore has begun an epoch in which no command was applied yet. The first command starts the
+   * wait for lost leases to expire, which shouldn't depend on a client's request. Thread-safe.
+   */
   private boolean isNewEpoch(NodeStatus status) {
     return new EntryId(status.term(), 0).epoch() != epoch;
   }
 
-  /** A checkpoint reports all leases, so that they share the next one. Thread-safe. */
+  /**
+   * Returns the command that records the ages of the due leases. If one is due only for a checkpoint, includes all leases, so
+   * that their next checkpoints coincide. Thread-safe.
+   */
   private Bytes report(List<LeaseTimer.Age<Long>> due) {
     JobCommand.Builder report = JobCommand.newBuilder().setAction(Action.AGE);
     for (var age : due.stream().anyMatch(this::isBelowLimit) ? expiry.ages() : due) {
@@ -78,7 +87,8 @@ public final class JobLeaseMachine implements RaftNode.Aware, StateMachine<Bytes
   }
 
   private void watch(JobLease lease) {
-    // Checkpoints come sooner at first, in case the replicas keep restarting.
+    // The interval at which a lease's age is recorded grows with the uptime, so that leases still
+    // age if the replicas keep restarting.
     long checkpoint =
         Math.min(
             Math.max(expiry.uptime().toMillis(), CHECKPOINT_MILLIS_MIN), CHECKPOINT_MILLIS_MAX);
@@ -127,7 +137,10 @@ public final class JobLeaseMachine implements RaftNode.Aware, StateMachine<Bytes
     return GRANTED;
   }
 
-  /** Returns whether the same lease would still last if the last lost entry had granted it. */
+  /**
+   * Returns whether a recovery or restore may have lost a lease that is still valid: the requested duration hasn't passed since
+   * then.
+   */
   private boolean mayHaveLostHolder(JobCommand command) {
     JobLease barrier = byId.get(barrierId);
     return barrier != null && barrier.getAgeMillis() <= command.getAtMostMillis();

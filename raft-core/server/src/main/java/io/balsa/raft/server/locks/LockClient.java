@@ -33,7 +33,7 @@ public final class LockClient {
   /** The holds that aren't released yet, in any state. */
   private final Set<Hold> holds = Collections.synchronizedSet(new LinkedHashSet<>());
 
-  /** By TTL. Used only on the lane of the clock. */
+  /** The leases of this process, by their TTL. Used only on the lane of the {@link LockClock}. */
   private final Map<Duration, LockLease> leases = new HashMap<>();
 
   private final AtomicLong lastNumber = new AtomicLong();

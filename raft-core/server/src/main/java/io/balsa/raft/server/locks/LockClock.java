@@ -8,7 +8,7 @@ final class LockClock {
   private static final Duration RETRY_PAUSE = Duration.ofMillis(100);
   private static final int CALLBACK_THREADS_MAX = 1024;
 
-  /** The pool on which the application learns about its locks. */
+  /** The pool that runs the application's callbacks about its locks. */
   final RaftRuntime.Pool callbacks;
 
   private final RaftRuntime runtime;

@@ -181,7 +181,8 @@ final class LockLease {
     while (releases.hasNext() && update.getReleasesCount() < RELEASES_PER_UPDATE_MAX) {
       update.addReleases(releases.next());
     }
-    // A request that overtook a release could find the lock still taken.
+    // Adds requests only if all releases fit into this update. A request that overtook a release
+    // could find the lock still taken.
     for (int bytes = 0; !releases.hasNext() && !unsent.isEmpty() && bytes < UPDATE_BYTES_TARGET; ) {
       Hold hold = unsent.firstEntry().getValue();
       unsent.remove(hold.number());

@@ -46,7 +46,10 @@ public final class LockMachine implements RaftNode.Aware, StateMachine<Bytes> {
   public static final Duration TTL_MIN = Duration.ofMillis(100);
   public static final Duration TTL_MAX = Duration.ofDays(1);
 
-  /** Replaces a longer TTL for the holder. A constant, because lost entries could have changed a setting. Never lower it. */
+  /**
+   * The longest time for which a holder relies on its lease without a renewal, even with a longer TTL. After a recovery, no lock
+   * is granted for this time. It is a constant, because lost entries could have changed a setting. Never lower it.
+   */
   public static final Duration TRUST_MAX = Duration.ofMinutes(1);
 
   public static final int TEXT_CHARS_MAX = 1024;
@@ -54,13 +57,22 @@ public final class LockMachine implements RaftNode.Aware, StateMachine<Bytes> {
   private static final int LEASES_MAX = 100_000;
   private static final int GRANTS_PER_RESULT_MAX = 1024;
 
-  /** In the year 2112. Whatever a clock says, tokens stay below 2^53, so that a double holds them. */
+  /**
+   * The latest time from which fencing tokens are derived, in the year 2112. Whatever a clock says, tokens stay below 2^53, so
+   * that a double holds them.
+   */
   private static final long CLOCK_MILLIS_MAX = (1L << 52) / 1000;
 
-  /** Covers lost entries whose leader's clock was ahead. */
+  /**
+   * How far the fencing tokens jump beyond the clock after a recovery, in case the lost entries came from a leader whose clock
+   * was ahead.
+   */
   private static final long CLOCK_MARGIN_MICROS = Duration.ofHours(1).toMillis() * 1000;
 
-  /** Covers lost grants while the tokens are ahead of the clock. */
+  /**
+   * How far the fencing tokens jump at least after a recovery. This covers the lost grants if the tokens were already ahead of
+   * the clock.
+   */
   private static final long LOST_GRANTS_MAX = 100_000_000;
 
   private final long bytesMax;
@@ -84,7 +96,10 @@ public final class LockMachine implements RaftNode.Aware, StateMachine<Bytes> {
     node.addListener(status -> expiry.wake());
   }
 
-  /** Any command starts the barrier of a new epoch, which shouldn't wait for the first request. Thread-safe. */
+  /**
+   * Returns whether a recovery or restore has begun an epoch in which no command was applied yet. The first command starts the
+   * wait for lost leases to expire, which shouldn't depend on a client's request. Thread-safe.
+   */
   private boolean isNewEpoch(NodeStatus status) {
     return new EntryId(status.term(), 0).epoch() != epoch;
   }
@@ -135,7 +150,10 @@ public final class LockMachine implements RaftNode.Aware, StateMachine<Bytes> {
     return result;
   }
 
-  /** Returns whether a command ends leases. Only the leader may do so, or a client could end the barrier. */
+  /**
+   * Returns whether a command expires leases. Only the leader may propose that, or a client could cut short the wait after a
+   * recovery.
+   */
   public static boolean isExpiry(Bytes command) {
     try {
       return decode(LocksWire.Command.parser(), command).hasExpire();

@@ -35,19 +35,19 @@ final class LockTable {
 
   private long bytes;
 
-  /** Shared by all names, so that tokens rise although unused names are forgotten. */
+  /** The latest fencing token. All names share it, so that tokens rise although unused names are forgotten. */
   long lastToken;
 
   long lastPosition;
 
-  /** The lease until whose end no permit is granted. */
+  /** The id of the lease that blocks all grants after a recovery or restore, until it expires; otherwise null. */
   @Nullable Long barrier;
 
   /** A lease with its tickets. */
   static final class Owner {
     Lease lease = Lease.getDefaultInstance();
 
-    /** By the number of the request. */
+    /** The lease's tickets, by the numbers of their requests. */
     final TreeMap<Long, Ticket> tickets = new TreeMap<>();
 
     /** The grants that the process may not have received, by token. */

@@ -15,18 +15,26 @@ import java.util.stream.Collectors;
  * group alone while one of its replicas is silent or has stopped. Used once.
  */
 public final class Balancer {
-  /** Moves share flushes and changes of the metadata, but each keeps its group sending heartbeats. Their snapshots wait for the hosts' own limits on transfers. */
+  /**
+   * The limit of concurrent moves of replicas. They share flushes and changes of the metadata, but each keeps its group sending
+   * heartbeats. The hosts limit the snapshot transfers separately.
+   */
   private static final int MOVES_MAX = 128;
 
   private final Metadata metadata;
   private final Placement placement;
   private final List<String> targets;
 
-  /** While a host names no zone, no move is made only for the zones. That host would otherwise attract a replica of every group. */
+  /**
+   * Whether every data host names its zone. Only then are replicas moved just to spread them over zones, because a host without a
+   * zone would attract a replica of every group.
+   */
   private final boolean knowsAllZones;
 
-  /** The move of one place, with the differences between its hosts: in replicas of this group in their zones, and in load.
-   * A move that keeps the leader needs no election. */
+  /**
+   * A possible move of one replica. The gains are the differences between the two hosts: in this group's replicas in their zones,
+   * and in load. A move that keeps the leader needs no election.
+   */
   private record Move(String from, String to, long zoneGain, boolean keepsLeader, int loadGain) {
     static final Comparator<Move> BY_GAIN =
         Comparator.comparingLong(Move::zoneGain)
@@ -42,7 +50,8 @@ public final class Balancer {
             .candidates()
             .map(metadata::host)
             .allMatch(host -> host.getWitness() || !host.getZone().isEmpty());
-    // A host that can't start a replica which runs elsewhere may break all that it receives.
+    // Avoids hosts that can't start a replica of a group that runs elsewhere. Every replica that
+    // moves there may fail too.
     Set<String> suspects =
         metadata.live().stream()
             .filter(group -> group.getStopsCount() > 0 && !new Stops(group).hasFailed())
@@ -62,7 +71,10 @@ public final class Balancer {
             .toList();
   }
 
-  /** Returns groups with one place moved, or else with another preferred leader. A move that is stuck delays no other. */
+  /**
+   * Returns the records of groups with one replica moved, or else with another preferred leader. A move that is stuck doesn't
+   * delay other moves.
+   */
   public List<GroupRecord> nextSteps() {
     List<GroupRecord> movable = metadata.live().stream().filter(this::isMovable).toList();
     List<GroupRecord> settled = movable.stream().filter(Metadata::isSettled).toList();

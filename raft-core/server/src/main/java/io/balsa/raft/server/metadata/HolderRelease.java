@@ -10,11 +10,12 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * The ways in which a host ceases to be a holder of a deleted group. None counts majorities, because the metadata learns of a
- * group's voters only afterwards: a recovery may have made any holder the only one (decision 77).
+ * The reasons to remove a host from the holders of a deleted group, which are the hosts that may still run a replica. A majority
+ * of the holders is never enough: a recovery may have made any of them the only voter, and the metadata learns that only
+ * afterwards (decision 77).
  */
 public enum HolderRelease {
-  /** The directory that may vote in the group has stopped its replica. */
+  /** The host has stopped its replica, and still has the data directory with which it may vote in the group. */
   CONFIRMED,
   /** The host was removed, or has a new directory. The cluster no longer waits for it, but the group's name stays taken. */
   UNCONFIRMED,

@@ -37,7 +37,7 @@ public record Metadata(
   public static final Metadata EMPTY =
       new Metadata(0, 0, 0, OptionalInt.empty(), new TreeMap<>(), new TreeMap<>(), new TreeMap<>());
 
-  /** The metadata group has a record like any other. All hosts outside its places are its learners. */
+  /** The id of the metadata group, which has a record like any other group. Every host that isn't one of its voters is a learner. */
   public static final long GROUP = 0;
 
   public static final String NAME = "balsa.metadata";
@@ -72,7 +72,10 @@ public record Metadata(
         .build();
   }
 
-  /** Leaves out the purged groups, whose number has no bound, unless a host declares them or must still stop them. */
+  /**
+   * Returns the metadata for a status report. Omits the purged groups, whose number has no bound, unless a host declares them or
+   * must still stop them.
+   */
   public MetadataChange toReport() {
     Set<String> declared =
         hosts.values().stream()
@@ -104,7 +107,7 @@ public record Metadata(
             == 0;
   }
 
-  /** Leaves as many groups to a later change as the size of a command demands. A host is removed only with the last of them. */
+  /** Drops groups from the change until it fits into a command; a later change records them. A truncated change removes no hosts. */
   public static void truncate(MetadataChange.Builder change, int bytesMax) {
     for (MetadataChange whole = change.build();
         whole.getSerializedSize() > bytesMax;
@@ -191,12 +194,15 @@ public record Metadata(
             () -> new IllegalStateException("there is no group " + name + ". Nothing was changed"));
   }
 
-  /** Returns the places of a group that store its data, and so can lead it. */
+  /** Returns the group's assigned hosts that store its data, and so can lead it. */
   public List<String> dataPlaces(GroupRecord group) {
     return group.getPlacesList().stream().filter(place -> !host(place).getWitness()).toList();
   }
 
-  /** Returns whether a pin or a drain asks this leader to hand the group over to its first place. */
+  /**
+   * Returns whether a pinned leader or a drained host requires this leader to transfer the leadership to the group's preferred
+   * leader.
+   */
   public boolean mustHandOver(GroupRecord group, String leader) {
     String preferred = group.getPlaces(0);
     return !preferred.equals(leader)

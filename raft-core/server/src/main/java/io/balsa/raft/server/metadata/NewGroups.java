@@ -54,7 +54,8 @@ public final class NewGroups {
           "former directories of %s may still serve the deleted group %s. Make sure that they never run again, and call releaseName"
               .formatted(unconfirmed, name));
     }
-    // A recovery of the metadata may have lost a group that a host still runs.
+    // After a recovery of the metadata, waits until all hosts have reported their groups. The
+    // recovery may have lost a group of this name that a host still runs.
     return metadata.hosts().values().stream()
         .filter(host -> host.getDirectory() != 0 && host.getEpoch() < epoch)
         .findAny()
@@ -68,7 +69,8 @@ public final class NewGroups {
    * @param version see {@link Metadata#firstVersion}
    */
   public Optional<GroupRecord> create(GroupRecord draft, int version) {
-    // A plain 0 would let the members choose their own version.
+    // Versions.of(0) would let the members choose their own version, so version 0 needs an explicit
+    // limit.
     Versions versions = version == 0 ? Versions.ofNewGroup(0) : Versions.of(version);
     List<String> importer =
         draft.getImporter().isEmpty() ? List.of() : List.of(draft.getImporter());

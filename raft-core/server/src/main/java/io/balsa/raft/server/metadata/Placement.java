@@ -15,14 +15,17 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Chooses the places that groups need: those of a new group, and replacements. The {@link Balancer} improves them later. Not thread-safe. */
+/**
+ * Chooses the hosts (places) for the replicas of a new group, and for replacements. The {@link Balancer} improves the choice
+ * later. Not thread-safe.
+ */
 public final class Placement {
   private final Metadata metadata;
   private final Predicate<String> isResponsive;
   private final Map<String, Integer> load = new HashMap<>();
   private final Map<String, Integer> leading = new HashMap<>();
 
-  /** @param isResponsive only orders the candidates for a new place. It takes no place from a host */
+  /** @param isResponsive only orders the candidates for a new place. An unresponsive host keeps its replicas */
   public Placement(Metadata metadata, Predicate<String> isResponsive) {
     this.metadata = metadata;
     this.isResponsive = isResponsive;
@@ -97,7 +100,8 @@ public final class Placement {
     List<String> targets = targets(group);
     List<String> places = new ArrayList<>(group.getPlacesList());
     for (String place : group.getPlacesList()) {
-      // A replica votes before it has applied the log, so it can stop just after its move.
+      // Also checks hosts whose move has finished. A replica votes before it has applied the log,
+      // so it can stop just after its move.
       boolean hasStopped = group.getGeneration() > 1 && stops.isOnArrival(place);
       if ((hasStopped || (targets.contains(place) && isGone.test(place))) && !stops.hasFailed()) {
         substitute(group, places, place).ifPresent(host -> places.set(places.indexOf(place), host));
@@ -139,20 +143,26 @@ public final class Placement {
         && !group.getFailedTargetsList().contains(host);
   }
 
-  /** A failed group can't fill further places, which would only hide that its majority has stopped. */
+  /**
+   * Returns the number of voters that a group should have. A failed group doesn't grow: it can't fill new replicas, which would
+   * only hide that its majority has stopped.
+   */
   private int wantedVoters(GroupRecord group) {
     int wanted = group.getReplicas() == 0 ? metadata.replicas() : group.getReplicas();
     return new Stops(group).hasFailed() ? Math.min(wanted, group.getPlacesCount()) : wanted;
   }
 
-  /** Orders places by what the administrator has said. A drain suspends a pin. */
+  /** Orders hosts by their preference as the leader: data hosts first, then hosts that aren't drained, then the pinned leader. */
   Comparator<String> leaderFirst(GroupRecord group) {
     return Comparator.comparing(this::isWitness)
         .thenComparing(this::isDrained)
         .thenComparing(host -> !host.equals(group.getPinnedLeader()));
   }
 
-  /** Prefers data hosts, then the present places, then the pinned one, then working ones, then other zones, then hosts with few replicas. */
+  /**
+   * Chooses the hosts of a group. Prefers data hosts, then its present hosts, then the pinned leader, then working hosts, then
+   * other zones, then hosts with few replicas.
+   */
   private List<String> fill(GroupRecord group, List<String> present, int wanted) {
     Set<String> hosts = new LinkedHashSet<>(present);
     candidates().sorted(Comparator.comparing(this::loadOf)).forEach(hosts::add);
@@ -181,7 +191,7 @@ public final class Placement {
         : others.stream().filter(other -> metadata.host(other).getZone().equals(zone)).count();
   }
 
-  /** Returns the record of the next generation. A pin ends with its place. */
+  /** Returns the group's record with new places and the next generation. Unpins the leader if it isn't among the places. */
   public static GroupRecord withPlaces(GroupRecord group, List<String> places) {
     SortedSet<String> holders = new TreeSet<>(group.getHoldersList());
     holders.addAll(places);

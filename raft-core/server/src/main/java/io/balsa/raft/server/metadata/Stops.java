@@ -5,7 +5,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/** What the stopped replicas in a group's record mean (decision 99). Only a replica's own host reports it, so silence never counts. */
+/**
+ * Interprets the list of stopped replicas in a group's record (decision 99). Only a replica's own host reports a stop, so a
+ * silent host never counts as stopped.
+ */
 public record Stops(GroupRecord group) {
   public List<String> hosts() {
     return group.getStopsList().stream().map(GroupRecord.Stop::getHost).sorted().toList();
@@ -20,12 +23,12 @@ public record Stops(GroupRecord group) {
     return group.getStopsCount() > 0 && on(host).filter(GroupRecord.Stop::getOnArrival).isPresent();
   }
 
-  /** Returns whether the other replicas are no majority. */
+  /** Returns whether so many replicas have stopped that the remaining ones are no majority. */
   public boolean hasFailed() {
     return leaveNoMajority(stop -> true);
   }
 
-  /** Returns whether the group has failed, and the starts of its replicas don't explain that. */
+  /** Returns whether the group has lost its majority even without counting the replicas that stopped at their start. */
   public boolean hasFailedInService() {
     return leaveNoMajority(stop -> !stop.getAtStart());
   }
@@ -36,7 +39,10 @@ public record Stops(GroupRecord group) {
         && group.getStopsList().stream().filter(GroupRecord.Stop::getAtStart).count() > 1;
   }
 
-  /** During a move, the former voters don't need a replica that arrives. */
+  /**
+   * Returns whether the selected stops leave the group without a majority. During a move, a newly added replica doesn't count,
+   * because the former voters don't need it.
+   */
   private boolean leaveNoMajority(Predicate<GroupRecord.Stop> counts) {
     return group.getStopsCount() > 0
         && 2

@@ -32,7 +32,10 @@ final class MetadataTest {
     assertThat(with(group.addUnconfirmed("b")).groupsThatNeed("c")).hasSize(1);
   }
 
-  /** Otherwise, the host could be added again with an empty directory, and confirm the remaining deletions. */
+  /**
+   * If a truncated change removed a host, that host could be added again with an empty directory, and confirm the remaining
+   * deletions.
+   */
   @Test
   void truncatedChangeRemovesNoHost() {
     GroupRecord group = GroupRecord.newBuilder().setName("a".repeat(60)).build();

@@ -32,7 +32,10 @@ public final class Application {
   private static final int REPLICAS = 3;
   private static final int HEALTHY_ELECTIONS = 25;
 
-  /** An abandoned transfer of a snapshot delays the receiver's own snapshots for a minute. */
+  /**
+   * How long the groups have to settle. It is long, because an abandoned transfer of a snapshot delays the receiver's own
+   * snapshots for a minute.
+   */
   private static final long SETTLE_NANOS = 150 * World.SECOND;
 
   private final Stage stage;
@@ -64,7 +67,8 @@ public final class Application {
     List<NodeId> members = new ArrayList<>(ids);
     while (members.size() > REPLICAS) {
       NodeId dropped = stage.pick(members);
-      // The other hosts may join the cluster only through a first host.
+      // Keeps at least one bootstrapping host in the group, because the other hosts can join the
+      // cluster only through such a host.
       if (members.stream().anyMatch(id -> !id.equals(dropped) && firstHosts.contains(id))) {
         members.remove(dropped);
       }
@@ -169,8 +173,8 @@ public final class Application {
   }
 
   /**
-   * Acts as the operator of leaders whose snapshots repeat. Sessions keep writing, and in some runs faster than tiny chunks can
-   * be transferred. No follower then catches up with a tiny log (decision 71).
+   * Raises the log limit of each leader that is sending a snapshot, as an operator would if snapshots repeat. In some runs, the
+   * sessions write faster than the tiny chunks are transferred, so no follower would catch up with a tiny log (decision 71).
    */
   private void raiseLogLimits() {
     replicas()

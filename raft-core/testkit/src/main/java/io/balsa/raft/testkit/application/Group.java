@@ -31,10 +31,10 @@ final class Group {
   private final TreeMap<Long, NodeId> leaders = new TreeMap<>();
   private final boolean changesMembers;
 
-  /** Whether the first replica is deleted at any time. The others then remain voters, and are a majority. */
+  /** Whether this run deletes the first replica at random times. The other replicas then remain voters, and are a majority. */
   private final boolean deletes;
 
-  /** The last term whose leader had to be replaced. */
+  /** The last term in which a fault or a requested transfer explains a change of the leader. */
   private long disturbedTerm;
 
   Group(
@@ -137,7 +137,8 @@ final class Group {
         adds
             ? replica.node().addMember(member, member.value())
             : replica.node().removeMember(member);
-    // A repeated removal can find that the member has become the only voter.
+    // Allows an IllegalArgumentException, because a repeated removal can find that the member has
+    // become the only voter.
     replica
         .calls()
         .add(

@@ -78,7 +78,7 @@ public final class HostApplication {
     checkMemory();
   }
 
-  /** Only entries that wait for the disk may exceed the budget. */
+  /** Checks that the entry cache is within its budget, which it may exceed only while entries wait for the disk. */
   void checkMemory() {
     long bytes = statuses.stream().findFirst().map(status -> status.get().cachedBytes()).orElse(0L);
     if (bytes > stage.config.entryCacheBytesMax() && isRunning() && blockingCalls == 0) {

@@ -43,7 +43,8 @@ final class LedgerReplica extends Replica<Long> implements ReplicaState {
   StateMachine<Long> recover() {
     version += upgrades ? 1 : 0;
     ledger = isDurable ? new Ledger.Durable(this) : new Ledger(this, Ledger.State.EMPTY);
-    // A flush may have included a part of a batch that never ended.
+    // The recovered state can be ahead of the recorded maximum, because a flush may have included a
+    // part of a batch that never ended.
     appliedIndexMax = Math.max(appliedIndexMax, appliedIndex());
     return ledger;
   }

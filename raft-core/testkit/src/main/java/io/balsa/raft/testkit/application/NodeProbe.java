@@ -23,7 +23,10 @@ final class NodeProbe {
   private final String name;
   private final Calls calls;
 
-  /** Separate, because they complete on the threads of the listeners, for which {@code close} doesn't wait. */
+  /**
+   * The pending reads of the log. They are tracked separately, because they complete on the listeners' threads, for which {@code
+   * close} doesn't wait.
+   */
   private final Calls logReads;
 
   private long logReadFrom;
@@ -111,7 +114,7 @@ final class NodeProbe {
     long from =
         Math.max(1, state.appliedIndex() + 2 - stage.random.nextInt(stage.oneIn(2) ? 3 : 30));
     logReadFrom = from;
-    // It fails if the entry is compacted, or if the disk fails.
+    // The read may fail if the entry is compacted, or if the disk fails.
     logReads.add(
         "readLog",
         node.readLog(from),

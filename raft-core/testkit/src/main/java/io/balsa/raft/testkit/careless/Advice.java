@@ -13,7 +13,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Reads errors and statuses, and does what they say. It gives up data only if the {@link Excuses} explain the need. */
+/**
+ * Acts as an operator who follows the advice in error messages and statuses. Gives up data only if the {@link Excuses} explain
+ * the need.
+ */
 final class Advice {
   private static final Pattern HOST = Pattern.compile("n\\d");
   private static final Pattern ELSEWHERE = Pattern.compile("set moved-from to (\\w+)");
@@ -22,7 +25,10 @@ final class Advice {
   private static final Pattern GONE =
       Pattern.compile("no host that answers has data of (\\S+)\\. ");
 
-  /** The hosts that a sentence concerns are in the first group of its pattern. The remedy returns whether it has done anything. */
+  /**
+   * A pattern for a sentence of advice, and the action that follows it. The pattern's first group captures the affected hosts.
+   * The action returns whether it has done anything.
+   */
   private record Rule(String name, Pattern sentence, BiPredicate<Advice, String> remedy) {
     Rule(String name, String sentence, BiPredicate<Advice, String> remedy) {
       this(name, Pattern.compile(sentence), remedy);
@@ -84,7 +90,7 @@ final class Advice {
     return site.machines.stream().filter(machine -> machine.name.equals(host)).findAny();
   }
 
-  /** Follows the error of a failed start, and starts the server again. */
+  /** Follows the advice in the error of a failed start, and starts the server again. */
   void followError(Machine machine) {
     String error = machine.error;
     Matcher elsewhere = ELSEWHERE.matcher(error);
@@ -208,7 +214,10 @@ final class Advice {
             .isEmpty();
   }
 
-  /** The metadata can name a host that wasn't copied, that was removed after its image, or that has moved without data. */
+  /**
+   * Starts or adds a host that the advice names, or removes it if it has no machine. The metadata can name a host that wasn't
+   * copied, that was removed after its disk image was taken, or that has moved without data.
+   */
   private boolean startOrRemove(String host) {
     Machine machine = machine(host).orElse(null);
     if (machine != null) {

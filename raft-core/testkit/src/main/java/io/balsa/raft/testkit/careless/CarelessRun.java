@@ -21,7 +21,10 @@ final class CarelessRun {
   private final boolean resizes;
   private boolean isQuiet;
 
-  /** The load fades while the operator waits, because it costs most of the time. */
+  /**
+   * When the current round of mistakes began. The clients slow down from then on, because their load costs most of the
+   * simulation's time.
+   */
   private long roundBeganAt;
 
   CarelessRun(World world) {
@@ -81,7 +84,10 @@ final class CarelessRun {
         this::keepBusy);
   }
 
-  /** All hosts have all commands at this mistake, so it explains the least. */
+  /**
+   * Pauses the clients, and then makes one mistake. All hosts then have all commands, so the mistake excuses as little loss as
+   * possible.
+   */
   private void makeOneMistake() {
     isQuiet = true;
     world.sleep(Lab.ELECTION / 2);
