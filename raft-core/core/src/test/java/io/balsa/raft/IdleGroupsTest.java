@@ -55,10 +55,10 @@ final class IdleGroupsTest {
   private static final int FEW = 10;
   private static final int MANY = 1_000;
 
-  /** Enough to distinguish batches from single messages. */
+  /** A number of groups that is large enough to distinguish batches from single messages. */
   private static final int SOME = 300;
 
-  /** The timer thread, two workers and the transport. */
+  /** The threads that an idle host may have: the timer thread, two workers and the transport's thread. */
   private static final int IDLE_THREADS_MAX = 4;
 
   private static final int TICKS = 20;
@@ -253,12 +253,16 @@ final class IdleGroupsTest {
         .toList();
   }
 
-  /** The reachable heap: the minimum of four, since the serial collector compacts only in every fourth collection. */
+  /**
+   * Returns the size of the reachable heap. Takes the minimum after four collections, since the serial collector compacts only in
+   * every fourth one.
+   */
   private long usedHeap() {
     long used = Long.MAX_VALUE;
     for (int i = 0; i < 4; i++) {
       System.gc();
-      // The present usage would include the megabytes that running threads have reserved since.
+      // Reads the usage as of the collection. The current usage would include the megabytes that
+      // running threads have reserved since.
       long collected =
           ManagementFactory.getMemoryPoolMXBeans().stream()
               .filter(pool -> pool.getType() == MemoryType.HEAP)

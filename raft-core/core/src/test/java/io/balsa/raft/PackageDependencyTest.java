@@ -243,7 +243,8 @@ final class PackageDependencyTest {
                 access ->
                     access.getName().matches(methods)
                         && access.getTargetOwner().getName().startsWith("java.")
-                        // An overriding method may pass on the application's own call.
+                        // Exempts overrides in subclasses of CompletableFuture, which only pass on
+                        // the application's own call.
                         && !(access.getOrigin().getName().equals(access.getName())
                             && access.getOriginOwner().isAssignableTo(CompletableFuture.class))))
         .orShould()

@@ -198,11 +198,14 @@ public final class Comparison {
 
   private void begin(Begin begin, long index, long results) {
     if (isConfirmed() && !isReopened) {
-      decidedRound = round; // Clients continue on this history, and no restart has broken it.
+      // Makes the previous verdict final: clients continue on its state, and no restart has
+      // intervened.
+      decidedRound = round;
     }
     isReopened = false;
     round = index;
-    decidedRound = decidedRound < index ? decidedRound : 0; // An imported state has another log.
+    // Discards a round number from the log of an imported state.
+    decidedRound = decidedRound < index ? decidedRound : 0;
     ownResults = results;
     chosen = begin.chosen();
     loss = chosen.isEmpty() ? loss : "";

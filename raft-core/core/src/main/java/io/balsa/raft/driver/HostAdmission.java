@@ -182,12 +182,14 @@ public final class HostAdmission {
       warn(from, "it uses " + message.sender());
     } else if (state.isDecided()) {
       if (message.sender().cluster() == 0) {
-        introduceTo(from); // tells the decision
+        // Tells the undecided peer which cluster was bootstrapped.
+        introduceTo(from);
       }
     } else if (message.message() instanceof Introduction introduction) {
       onIntroduction(from, introduction);
     } else if (message.sender().cluster() != 0) {
-      introduceTo(from); // asks for the decision
+      // The peer belongs to a cluster, and responds with that cluster's identity.
+      introduceTo(from);
     }
   }
 

@@ -316,7 +316,8 @@ final class LogRecovery {
       scans.removeLast();
       used = hasNewRecords;
     }
-    if (used) { // row F
+    // A segment that isn't sealed, but has a used successor, is corrupt (row F above).
+    if (used) {
       throw new DataCorruptionException(
           damaged + ": the segment isn't sealed, although " + next.path() + " follows it" + ADVICE);
     }

@@ -86,7 +86,8 @@ final class Segment {
     Disk.File file = FileCalls.call("open", path, () -> disk.open(path, Disk.Access.WRITE));
     Segment opened = new Segment(path, file, storeId, number);
     try {
-      opened.guard = FileGuard.of(disk, path); // Only an open file keeps its number.
+      // Guards the file after opening it, because some file systems renumber closed files.
+      opened.guard = FileGuard.of(disk, path);
       return opened;
     } catch (RuntimeException e) {
       opened.release();

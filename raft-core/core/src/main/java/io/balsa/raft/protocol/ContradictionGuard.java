@@ -43,11 +43,13 @@ final class ContradictionGuard {
    *                                 ◄─── Outvoted ───── has a quorum without it, and names its supporters
    *   stops, if these are a quorum of its own voters
    *
-   * A leader's word alone isn't enough, because it may have returned to a membership in which it was the only voter. In the
-   * opposite case, the supporters are unknown to the follower. It then keeps its data, but no longer campaigns.
+   * The follower checks the supporters itself, because the leader may have been rolled back to a membership in which it was the
+   * only voter. If the follower was rolled back instead, it may not know the supporters. It then keeps its data, but no longer
+   * campaigns.
    *
-   * Its other voters may be a quorum without it, and then both histories continue. Only this follower hears both leaders. If its own
-   * history has committed since an earlier verdict, it therefore tells the smaller quorum to yield as a whole.
+   * The follower's other voters may be a quorum without it, and then both histories continue. Only this follower hears both
+   * leaders. If its own history has committed an entry since an earlier Outvoted message, it therefore tells all members of the
+   * smaller quorum to stop campaigning.
    */
 
   /**

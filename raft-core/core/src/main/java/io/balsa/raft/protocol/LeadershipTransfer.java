@@ -70,7 +70,8 @@ final class LeadershipTransfer {
       leader.transfer =
           Optional.of(new Transfer(transfer.target(), transfer.pins(), transfer.deadline(), true));
       if (state.health.isLogHung(state.now)) {
-        roles.becomeFollower(state.term(), Optional.empty()); // Any voter is better (trap L16).
+        // Steps down at once: any voter is better than a leader whose log hangs (trap L16).
+        roles.becomeFollower(state.term(), Optional.empty());
       }
     }
   }

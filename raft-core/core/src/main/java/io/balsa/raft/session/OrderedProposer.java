@@ -496,7 +496,8 @@ public final class OrderedProposer<R> {
     } else if (result != null) {
       open.onRenewed(sentAt);
     } else if (outcome instanceof Outcome.Refused<?> refused) {
-      if (!(sent instanceof SessionCommand.Numbered)) { // The node would refuse anything.
+      // A node that refuses even a keep-alive or a withdrawal would refuse all commands.
+      if (!(sent instanceof SessionCommand.Numbered)) {
         window.withCallers().forEach(proposal -> refuse(proposal, refused.reason(), effects));
         pause(0);
       }

@@ -123,7 +123,7 @@ final class BlockingCallbackTest {
         .anyMatch(line -> line.toString().contains("BlockingCallbackTest.await"));
   }
 
-  /** Runs a continuation on the apply thread. The future completes only once it has the continuation. */
+  /** Runs a continuation on the apply thread, by blocking a query until the continuation is registered. */
   private <T> CompletableFuture<T> onApplyThread(Supplier<T> continuation) {
     CountDownLatch isRegistered = new CountDownLatch(1);
     CompletableFuture<T> result =

@@ -227,7 +227,7 @@ final class ClusterTest {
       Member leader = cluster.leader();
       CountDownLatch loopIsBlocked = new CountDownLatch(1);
       CountDownLatch release = new CountDownLatch(1);
-      // The event loop sends the leader's heartbeats.
+      // Blocks the leader's event loop, by blocking the next heartbeat that it sends.
       cluster.copiesPerMessage =
           message -> {
             if (message instanceof Message.HeartbeatRequest) {

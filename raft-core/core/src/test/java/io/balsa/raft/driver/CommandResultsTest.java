@@ -6,7 +6,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 final class CommandResultsTest {
-  /** Otherwise, {@link StallDetector} would report a long batch of short commands, for example after a restart. */
+  /** Without progress per command, {@link StallDetector} would report a long batch of short commands, for example after a restart. */
   @Test
   void eachCommandCountsAsProgress() {
     AtomicInteger steps = new AtomicInteger();

@@ -162,7 +162,7 @@ final class GroupIsolationTest {
     assertThat(resultOf(next)).isEqualTo(3);
   }
 
-  /** The event loop rejects the command. It also sends the heartbeats of all groups. */
+  /** The event loop rejects the command, but must not run the blocking continuation, because it sends the heartbeats of all groups. */
   @Test
   void blockingContinuationOfARejection() throws Exception {
     blockRejectionsOf(host.openGroup(TROUBLED, new Sum(), TestCluster.IDS));

@@ -84,7 +84,7 @@ class ListMachine implements StateMachine<String> {
     return restores;
   }
 
-  /** The same with durable state, which survives a restart. */
+  /** A {@link ListMachine} with durable state, which survives a restart. */
   static class Durable extends ListMachine implements DurableStateMachine<String> {
     @Override
     public EntryId lastApplied() {

@@ -29,7 +29,10 @@ final class LogLimitTest {
     }
   }
 
-  /** Small commands start the snapshot that became due during the previous one. */
+  /**
+   * Waits until the log keeps at most {@code entriesMax} of its current entries. Commits small commands meanwhile, to trigger a
+   * snapshot that became due during the previous one.
+   */
   private static void awaitEntries(TestCluster cluster, Member member, int entriesMax) {
     long last = member.node.status().lastIndex();
     for (int i = 0; i < 1000 && member.node.status().firstIndex() <= last - entriesMax; i++) {
@@ -52,7 +55,7 @@ final class LogLimitTest {
     }
   }
 
-  /** On a full disk, the flush needs the space that the log frees. */
+  /** The log must shrink first: on a full disk, another flush would need the space that the compaction frees. */
   @Test
   void lowerLimitFreesFlushedEntriesWithoutAnotherFlush() {
     try (TestCluster cluster = new TestCluster(CONFIG, ListMachine.Durable::new)) {

@@ -54,7 +54,7 @@ final class LogReadingTest {
     }
   }
 
-  /** The way back that {@link io.balsa.raft.RaftNode#readLog} documents. */
+  /** Follows the procedure that {@link io.balsa.raft.RaftNode#readLog} documents for a reader whose entries were compacted. */
   @Test
   void readerContinuesFromStateAfterCompaction() {
     try (TestCluster cluster = new TestCluster(CONFIG, ListMachine::new)) {

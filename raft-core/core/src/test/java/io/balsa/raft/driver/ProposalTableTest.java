@@ -145,7 +145,7 @@ final class ProposalTableTest {
     assertOutcome(later, "unknown");
   }
 
-  /** Under a steady load, some proposal is always undecided. */
+  /** Results must be released while other proposals are undecided, because under a steady load some proposal always is. */
   @Test
   void resultsOlderThanAllOpenProposalsAreReleased() {
     long first = register(0);

@@ -161,7 +161,7 @@ final class RemovedMemberTest {
         });
   }
 
-  /** The next leader doesn't know which members were removed, and doesn't contact them. */
+  /** Transfers the leadership to another member, which doesn't know the removed members, and so doesn't contact them. */
   private void replaceLeader(List<Member> members) {
     Member next = members.get(cluster.leaderOf(members) == members.get(0) ? 1 : 0);
     cluster.await(

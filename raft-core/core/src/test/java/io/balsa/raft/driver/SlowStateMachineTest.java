@@ -37,7 +37,7 @@ final class SlowStateMachineTest {
     }
   }
 
-  /** Trap T5. */
+  /** Without this back-pressure, unapplied entries would pile up without limit (trap T5). */
   @Test
   void proposalsAreRejectedWhileStateMachineLags() {
     try (TestCluster cluster = new TestCluster(TestCluster.config().build(), Stuck::new)) {

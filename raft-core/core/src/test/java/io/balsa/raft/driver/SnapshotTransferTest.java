@@ -23,7 +23,10 @@ import org.junit.jupiter.api.Timeout;
 final class SnapshotTransferTest {
   private static final int COMMANDS = 300;
 
-  /** More than the chunks in flight, so that some are acknowledged, but fewer than the smallest snapshot has. */
+  /**
+   * The number of chunks after which the link breaks. It exceeds the chunks in flight, so that some are acknowledged, but is
+   * lower than the number of chunks in the smallest snapshot.
+   */
   private static final int CHUNKS_UNTIL_BREAK = 6;
 
   private static final RaftConfig CONFIG =

@@ -92,7 +92,7 @@ final class StallDetectorTest {
     assertThat(warnings.list).isEmpty();
   }
 
-  /** The stack would show what the thread does after the task. */
+  /** A warning would be misleading, because its stack trace would show what the thread does after the task. */
   @Test
   void taskThatEndsDuringTheCheckIsNotReported() {
     Thread waiting =

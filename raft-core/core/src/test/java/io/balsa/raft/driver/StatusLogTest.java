@@ -71,7 +71,7 @@ class StatusLogTest {
     assertThat(warnings()).singleElement().asString().contains("no leader for 10 s");
   }
 
-  /** The event loop doesn't update the status of a quiescent group. */
+  /** The status of a quiescent group isn't updated, so the time since the last update must not count as time without a leader. */
   @Test
   void idleTimeBeforeTheLossOfTheLeaderDoesNotCount() {
     log.update(FOLLOWER, FOLLOWER, 0);

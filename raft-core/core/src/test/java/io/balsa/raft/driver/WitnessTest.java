@@ -138,7 +138,7 @@ final class WitnessTest {
     }
   }
 
-  /** A follower's own membership may be outdated. */
+  /** A follower forwards an invalid change instead of rejecting it itself, because its own membership may be outdated. */
   @Test
   void leaderDecidesWhetherWitnessesAreValid() {
     try (RaftHost host = witnessHost(witnessLog, witnessSnapshots);

@@ -60,7 +60,7 @@ final class MembershipTest {
         .hasMessageContaining("the data of a has 16385 bytes");
   }
 
-  /** Otherwise, the disk of b couldn't be replaced. */
+  /** A voter is a promotable learner while its disk is replaced. If it didn't count then, the disk of node b couldn't be replaced. */
   @Test
   void promotableLearnerCountsAsDataVoter() {
     Membership replacing =

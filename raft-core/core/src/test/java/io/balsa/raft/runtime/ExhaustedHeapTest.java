@@ -113,7 +113,10 @@ final class ExhaustedHeapTest {
 
     private volatile @Nullable Link first;
 
-    /** The JVM's first few errors have stack traces, whose memory becomes free afterwards. */
+    /**
+     * Fills the heap several times, because the JVM's first few {@code OutOfMemoryError}s have stack traces, whose memory becomes
+     * free afterwards.
+     */
     void fill() {
       for (int i = 0; i < 8; i++) {
         fillOnce();

@@ -2,7 +2,7 @@ package io.balsa.raft.session;
 
 import java.util.PriorityQueue;
 
-/** A timer with a manual clock . Used by one thread. */
+/** A timer with a manual clock. Used by one thread. */
 final class ManualTimer implements RaftSession.Timer {
   private record Alarm(long at, long order, Runnable task) implements Comparable<Alarm> {
     @Override

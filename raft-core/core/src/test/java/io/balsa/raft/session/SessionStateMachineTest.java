@@ -405,7 +405,7 @@ final class SessionStateMachineTest {
     public void restore(SnapshotMeta meta, DataInputStream snapshot) {}
   }
 
-  /** Otherwise, the node would regard a long batch as a single slow command. */
+  /** If all results arrived at the end, the node would regard a long batch as a single slow command. */
   @Test
   void resultsArriveWhileABatchIsApplied() {
     List<Entry> entries = new ArrayList<>();

@@ -24,10 +24,13 @@ import org.jspecify.annotations.Nullable;
 final class Acceptor {
   static final int HANDSHAKES_MAX = 256;
 
-  /** Queries have their own limit, because they can take much longer than a handshake and must not delay the peers. */
+  /**
+   * The maximum number of queries that are answered at a time. They have their own limit, because they can take much longer than
+   * a handshake and must not delay the peers.
+   */
   static final int QUERIES_MAX = 64;
 
-  /** A host with this many peers admits no further node that its peers don't know. */
+  /** Once this host has this many peers, it accepts a new node only if one of its peers lists that node as a member. */
   private static final int INTRODUCED_PEERS_MAX = 256;
 
   private final NodeLog log;
@@ -101,13 +104,20 @@ final class Acceptor {
     return true;
   }
 
-  /** This host may have been rolled back to before the node was added, and only the node's messages can show this (decision 85). */
+  /**
+   * Returns whether to accept a node that is unknown to this host and its peers. This host's disk may have been rolled back to
+   * before the node was added, and only the node's messages can reveal that (decision 85).
+   */
   private boolean mayIntroduceItself(NodeId node, Hello hello) {
     boolean isHost = !removed.contains(node) && isHostOfThisCluster(hello);
     return (isHost || clients.handler().isEmpty()) && settings.unknownPeers().admits(node, isHost);
   }
 
-  /** Without a {@link PeerIdentity}, each caller can already act as any member. With one, an unknown name may be that of a client. */
+  /**
+   * Returns whether the caller has this cluster's id and, if a {@link PeerIdentity} is set, proves that it knows the cluster
+   * secret. The proof tells hosts from clients with valid certificates. Without a {@code PeerIdentity}, it would add nothing,
+   * because any caller can act as any member.
+   */
   private boolean isHostOfThisCluster(Hello hello) {
     return hello.getCluster() != 0
         && hello.getCluster() == settings.deliveries().cluster()

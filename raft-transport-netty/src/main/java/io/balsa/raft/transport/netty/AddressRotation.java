@@ -13,7 +13,10 @@ final class AddressRotation {
   private String endpoint;
   private List<Address> configured;
 
-  /** Outlasts {@link #moveTo}, because a log can contain old endpoints. */
+  /**
+   * The addresses that the peer has announced in its handshake. {@link #moveTo} keeps them, because an endpoint from the log can
+   * be outdated.
+   */
   private List<Address> claimed = List.of();
 
   private Address current;
@@ -41,7 +44,7 @@ final class AddressRotation {
     }
   }
 
-  /** Also tries the endpoint that the peer claims, because either side may have missed a change. */
+  /** Adds the endpoint that the peer has announced to the addresses to try, because either side may have missed a change. */
   synchronized void suggest(String claimedEndpoint) {
     claimed = Endpoint.find(claimedEndpoint).orElse(List.of());
   }
@@ -56,7 +59,10 @@ final class AddressRotation {
     }
   }
 
-  /** A claim can turn TLS on, but not off. */
+  /**
+   * Forces TLS for a new address that the peer has announced, if any configured address uses TLS. A peer can thus turn TLS on,
+   * but not off.
+   */
   private Address secured(Address claim) {
     return !configured.contains(claim) && configured.stream().anyMatch(security::encrypts)
         ? new Address(claim.socket(), Optional.of(true))

@@ -48,7 +48,8 @@ final class ClientAdmission {
   boolean reserve(AtomicLong account, long bytes) {
     long own = account.addAndGet(bytes);
     long used = usedBytes.addAndGet(bytes);
-    // Requests outlive their connection, so the guarantee needs a limit of its own.
+    // A connection within its guaranteed memory may exceed the shared limit. The total excess is
+    // capped, because requests can outlive their connection.
     long extra = own <= GUARANTEED_BYTES ? (long) GUARANTEED_BYTES * clientsMax : 0;
     if (used - extra > bytesMax) {
       release(account, bytes);

@@ -7,13 +7,16 @@ import java.util.concurrent.TimeUnit;
  * of the compressor never caps a fast link. Thread-safe.
  */
 final class CompressionBudget {
-  /** Compression may take a third of the time. */
+  /** Each nanosecond of compression costs this many tokens, so compression may take a third of the time. */
   private static final int PRICE = 3;
 
-  /** Compression that saves next to nothing, as with encrypted values, may take 2 % of the time. */
+  /** The price if compression saves next to nothing, as with encrypted values. It may then take only 2 % of the time. */
   private static final int PRICE_IF_USELESS = 50;
 
-  /** Lasts for 50 ms of uninterrupted work. Also limits the debt, because a pause of the process looks like work. */
+  /**
+   * The size of the bucket, which lasts for 50 ms of uninterrupted compression. Also limits a negative balance, because a pause
+   * of the process looks like slow compression.
+   */
   private static final long CAPACITY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** The time at which the balance is zero. */

@@ -12,8 +12,9 @@ enum ConnectionPurpose {
   /** Carries the application's requests and their responses. Opened when the first request is sent. */
   REQUESTS(3),
   /**
-   * Carries heartbeats, votes and acknowledgements past the entries and proposals in {@link #MESSAGES}. Opened when the first of those, or a
-   * snapshot, is sent. While it isn't open, {@link #MESSAGES} carries everything, so no message waits for its handshake.
+   * Carries heartbeats, votes and acknowledgements, so that they don't wait behind the entries and proposals in {@link
+   * #MESSAGES}. Opened when the first entry, proposal or snapshot is sent. Until it is open, {@link #MESSAGES} carries these
+   * messages too, so no message waits for its handshake.
    */
   CONTROL(4);
 
@@ -23,7 +24,10 @@ enum ConnectionPurpose {
     this.code = code;
   }
 
-  /** Returns the best connection for a message. Those that must not overtake an append, such as the notice of a removal, stay with it. */
+  /**
+   * Returns the preferred connection for a message. Messages that must not overtake an append, such as the notice of a removal,
+   * use the same connection as appends.
+   */
   static ConnectionPurpose of(Message message) {
     if (message instanceof Message.InstallSnapshotRequest) {
       return BULK;

@@ -33,7 +33,7 @@ final class DialedConnection extends ChannelInboundHandlerAdapter {
   /** The time after which a silent connection, or an attempt to connect, fails. */
   static final Duration SILENCE_MAX = Duration.ofSeconds(5);
 
-  /** Leaves half of a host's default memory to other clients. */
+  /** The maximum size of the requests in flight. It leaves half of a host's default memory for clients to the other clients. */
   private static final long BYTES_MAX = 2L * ClientHandler.BYTES_MAX;
 
   private final long clusterId;

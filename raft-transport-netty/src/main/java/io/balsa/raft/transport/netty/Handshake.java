@@ -49,7 +49,7 @@ record Handshake(NodeId self, long clusterId, LongSupplier cluster) {
 
   static final int ANSWER_BYTES_MAX = BODY_BYTES_MAX + MemberEndpoints.BYTES_MAX;
 
-  /** Enough for the longest host name. */
+  /** The maximum size of the endpoint in a hello, which is enough for the longest host name. */
   private static final int ENDPOINT_BYTES_MAX = 300;
 
   private static final int REFUSAL_TEXT_MAX = 500;

@@ -53,7 +53,8 @@ record HandshakeRefusal(Reason reason, String text) {
     return switch (reason) {
       // A new node waits until it is added, and a removed one until its process is ended.
       case UNKNOWN_SENDER, REMOVED -> Duration.ofMinutes(5);
-      // Restarted containers exchange their addresses.
+      // Restarted containers can swap their addresses, so a connection briefly reaches the wrong
+      // host.
       case WRONG_CLUSTER, FOREIGN_DIRECTORY, WRONG_RECEIVER -> RepeatedProblem.RESTART;
       case UNSUPPORTED_VERSION, WRONG_CERTIFICATE, OTHER -> Duration.ZERO;
     };

@@ -30,7 +30,10 @@ final class MemberEndpoints {
     own.put(member, endpoint);
   }
 
-  /** Sets the endpoint of a member whose membership contains none. Another new node may know only this host. */
+  /**
+   * Records a member's endpoint from the settings, unless one is already known. This host also passes it on, because a new node
+   * may know only this host.
+   */
   void putConfigured(NodeId member, String endpoint) {
     own.putIfAbsent(member, endpoint);
   }

@@ -139,7 +139,10 @@ public final class NettyTransport implements Transport {
     onListening(bound.channel());
   }
 
-  /** A container can start before its name is in DNS, or while the name still has its predecessor's address. */
+  /**
+   * Retries listening until this host's name resolves to this machine. A container can start before its name is in DNS, or while
+   * the name still has its predecessor's address.
+   */
   private void awaitOwnName(Address address, Throwable cause, long attempts) {
     if (state == State.CLOSED) {
       return;
@@ -284,7 +287,10 @@ public final class NettyTransport implements Transport {
     }
   }
 
-  /** A peer that has missed the change can learn it only from a handshake, so those that don't reach this host get another. */
+  /**
+   * Records this host's endpoint. If it has changed, repeats the handshake with each peer that has no connection to this host,
+   * because a peer that has missed the change can learn it only from a handshake.
+   */
   private void setOwnEndpoint(NodeId self, String endpoint) {
     String before = settings.endpoints().get(self);
     settings.endpoints().put(self, endpoint);

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Decides which frames of one connection are compressed (decision 92). Runs on the connection's event loop. */
 final class OutboundCompression implements UnaryOperator<ByteBuf> {
-  /** Smaller frames would save little beside the headers of their packet. */
+  /** The minimum size of a frame to compress. For smaller frames, the saving is minor compared with the packet's headers. */
   private static final int BYTES_MIN = 256;
 
   private final Channel channel;
@@ -22,7 +22,8 @@ final class OutboundCompression implements UnaryOperator<ByteBuf> {
     this.channel = channel;
     this.budget = settings.compressionBudget();
     this.isForced = settings.config().compression() == Compression.ALWAYS;
-    // Random data grows a little, and must still fit into a frame.
+    // Compresses frames of at most half the size limit, because random data grows a little, and
+    // must still fit into a frame.
     this.bytesMax = Math.min(FrameCompressor.BYTES_MAX, settings.config().frameBytesMax() / 2);
   }
 

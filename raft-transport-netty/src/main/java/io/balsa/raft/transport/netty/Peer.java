@@ -99,12 +99,16 @@ final class Peer {
     current.send(batch.subList(from, batch.size()));
   }
 
-  /** Heartbeats stop while the connection for entries is down, so that a leader that can't replicate doesn't look healthy. */
+  /**
+   * Chooses the connection for a message. While the connection for entries is down, heartbeats don't use the control connection
+   * either, so that a leader that can't replicate doesn't look healthy.
+   */
   private PeerConnection connectionFor(GroupMessage message) {
     ConnectionPurpose purpose = ConnectionPurpose.of(message.message());
     if (purpose == ConnectionPurpose.BULK) {
-      // A snapshot fills the link, so heartbeats get lost. Each loss would shrink TCP's window for
-      // the entries that follow the snapshot.
+      // Moves heartbeats to their own connection, because a snapshot fills the link and causes
+      // packet loss. Each lost heartbeat would otherwise shrink TCP's window for the entries that
+      // follow the snapshot.
       control.open();
       return bulk;
     } else if (!messages.isReady()) {

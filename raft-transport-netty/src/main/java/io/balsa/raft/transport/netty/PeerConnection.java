@@ -150,7 +150,7 @@ final class PeerConnection {
     return address.equals(host);
   }
 
-  /** Thread-safe. */
+  /** Returns the state of this connection. {@code inbound} tells whether the peer is connected to this host. Thread-safe. */
   LinkStatus status(boolean inbound) {
     Period current = period;
     long now = System.nanoTime();

@@ -18,7 +18,7 @@ final class PeerConnectionLog {
   private final NodeId peer;
   private final ConnectionPurpose purpose;
 
-  /** By address, because the attempts alternate between addresses that can fail for different reasons. */
+  /** The current problem of each address. The attempts alternate between addresses, which can fail for different reasons. */
   private final Map<Address, RepeatedProblem> problems = new HashMap<>();
 
   /** Why the last connection was lost. Null once the next attempt has shown what that means. */
@@ -40,7 +40,7 @@ final class PeerConnectionLog {
     if (purpose != ConnectionPurpose.MESSAGES) {
       log.debug("{}: opened the {} connection to peer {} at {}", self, purpose, peer, at);
     } else if (lostBecause == null) {
-      // The words are those of etcd, because its installers wait for them.
+      // Uses etcd's exact wording, because etcd's installers wait for this log line.
       log.info(
           "{}: established TCP streaming connection with remote peer {} at {}", self, peer, at);
     } else {
@@ -50,7 +50,7 @@ final class PeerConnectionLog {
     lostBecause = null;
   }
 
-  /** Remembers the reason for the next line, which the next attempt causes. */
+  /** Remembers why the connection was lost. The reason is logged together with the outcome of the next attempt. */
   void lost(String because) {
     lostBecause = because;
   }

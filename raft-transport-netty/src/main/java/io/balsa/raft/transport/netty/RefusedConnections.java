@@ -14,7 +14,7 @@ import org.slf4j.event.Level;
  */
 final class RefusedConnections {
 
-  /** Limits the memory for problems, because unidentified hosts can cause any number of them. */
+  /** The maximum number of remembered problems. Unidentified hosts can cause any number of them. */
   private static final int PROBLEMS_MAX = 100;
 
   private final NodeLog log;

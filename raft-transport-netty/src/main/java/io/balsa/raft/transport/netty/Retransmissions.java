@@ -19,7 +19,7 @@ final class Retransmissions {
 
   private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(15);
 
-  /** Among fewer packets, a single loss would look like a bad link. */
+  /** The minimum number of packets for reporting a retransmission rate. Among fewer, a single loss would look like a bad link. */
   private static final int PACKETS_MIN = 50;
 
   private record Sample(long nanos, int sent, int repeated) {}
@@ -83,7 +83,7 @@ final class Retransmissions {
       try {
         ByteBuffer info = channel.config().getOption(TCP_INFO).order(ByteOrder.nativeOrder());
         int sentNow = info.getInt(DATA_SEGS_OUT_OFFSET);
-        // TCP also repeats packets that are only late, which is no loss.
+        // Subtracts spurious retransmissions, whose original packets were only late, and not lost.
         int repeatedNow = info.getInt(TOTAL_RETRANS_OFFSET) - info.getInt(DSACK_DUPS_OFFSET);
         add(System.nanoTime(), sentNow - sent, repeatedNow - repeated);
         sent = sentNow;

@@ -16,7 +16,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 /** The files of Unix sockets, which outlast a process that is killed. Stateless. */
 @Internal
 public final class SocketFiles {
-  /** Linux's limit, less one byte that Java doesn't use. */
+  /** The maximum length of a socket's path: Linux's limit, less one byte that Java doesn't use. */
   private static final int PATH_BYTES_MAX = 106;
 
   // S_IFMT and S_IFSOCK in a file's mode.

@@ -46,7 +46,10 @@ enum SocketTypes {
   private static final WriteBufferWaterMark WATER_MARK =
       new WriteBufferWaterMark(512 << 10, 1 << 20);
 
-  /** With a heap of up to 512 MB, the default allocator of Netty 4.2 doesn't reuse buffers of more than 16 KB. */
+  /**
+   * The pooled allocator, instead of Netty 4.2's default. With a heap of up to 512 MB, the default allocator doesn't reuse
+   * buffers of more than 16 KB.
+   */
   private static final ByteBufAllocator ALLOCATOR = PooledByteBufAllocator.DEFAULT;
 
   static SocketTypes best() {

@@ -20,7 +20,10 @@ final class AddressRotationTest {
         .isEqualTo(Endpoint.addresses("http://a:1,https://b:1,https://c:1,http://a:1"));
   }
 
-  /** Two connections fail at each address, which must not skip the next one. */
+  /**
+   * Returns the addresses in the order in which they are tried. Reports each failure twice, as two connections would, which must
+   * not skip an address.
+   */
   private static List<Address> attempts(String endpoint, String claim, int count) {
     var security =
         new ConnectionSecurity(

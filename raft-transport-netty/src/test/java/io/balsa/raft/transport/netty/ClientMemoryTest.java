@@ -67,7 +67,7 @@ final class ClientMemoryTest {
 
   private CompletableFuture<Bytes> echo(Bytes request) {
     CompletableFuture<Bytes> response = new CompletableFuture<>();
-    // A real event loop only logs the errors of its tasks.
+    // Ignores errors, as a real event loop only logs the errors of its tasks.
     var unused =
         catchThrowable(
             () -> {

@@ -28,7 +28,8 @@ final class HandshakeTest {
   private static final int FRAME_BYTES_MAX = 1 << 20;
 
   private final RecordingInbound heard = new RecordingInbound();
-  // Longer than the client's timeout, so that a passing test hasn't just seen this timeout.
+  // The handshake timeout exceeds the client's timeout, so that no test passes merely because the
+  // handshake has timed out.
   private NettyTransport transport = transport(Duration.ofMinutes(1));
 
   private static NettyTransport transport(Duration handshakeTimeout) {
@@ -37,7 +38,7 @@ final class HandshakeTest {
         .clusterId(CLUSTER)
         .frameBytesMax(FRAME_BYTES_MAX)
         .handshakeTimeout(handshakeTimeout)
-        // Discard data, because no real peer exists.
+        // Port 9 is the discard port. The test has no real peer.
         .peer(PEER, new InetSocketAddress("127.0.0.1", 9))
         .build();
   }
@@ -74,7 +75,10 @@ final class HandshakeTest {
         "cluster ID mismatch: 1 instead of ba15a");
   }
 
-  /** A foreign directory may hold the only copy of acknowledged writes. */
+  /**
+   * Installers delete a member's data when they see the marker. A directory from another bootstrap must not cause that, because
+   * it may hold the only copy of acknowledged writes.
+   */
   @Test
   void onlyWrongClusterIdIsMarkedForInstallers() {
     assertThat(HandshakeRefusal.Reason.values())

@@ -63,7 +63,7 @@ final class NettyTransportTest {
             1, SnapshotMeta.NONE, 1, 0, Bytes.utf8("chunk"), true, 0, 0);
     a.send(B, List.of(new GroupMessage(GroupId.DEFAULT, chunk, HostIdentity.NONE)));
     heard.awaitCount(r -> r.message().message().equals(chunk), 1);
-    // One for the snapshot, and one for the heartbeats beside it.
+    // The snapshot opens two connections: one for itself, and one for heartbeats.
     await(() -> a.stats().peer(B).orElseThrow().connectionsOpened() == 3, a);
   }
 

@@ -267,7 +267,8 @@ public final class Progress {
       nextIndex = acknowledged + 1;
       inflights.clear();
     } else if (isProbeChecked && index == nextIndex - 1) {
-      resumeProbing(); // The check has arrived without the probe.
+      // Only the empty append after the probe has arrived, so the probe was lost.
+      resumeProbing();
     }
   }
 

@@ -61,7 +61,8 @@ final class BootstrapTest {
         default -> {
           DirectoryState state =
               sent.get(sent.size() - 1 - random.nextInt(Math.min(sent.size(), 6)));
-          if (!state.isDecided()) { // A decision would hide a second one.
+          // Withholds decisions, because adopting one would hide a conflicting second decision.
+          if (!state.isDecided()) {
             host.receive(state);
           }
         }

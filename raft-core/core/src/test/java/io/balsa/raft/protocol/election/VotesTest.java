@@ -46,7 +46,7 @@ class VotesTest {
     assertThat(VoteRules.canVoteFor(Optional.of(B), A)).isFalse();
   }
 
-  /** Trap V16. */
+  /** Each voter counts once, and other nodes don't count at all (trap V16). */
   @Test
   void duplicateVotesAndVotesOfNonMembersDoNotCount() {
     VoteTally tally = tallyOfThree();

@@ -36,7 +36,7 @@ final class LeaderLeaseTest {
     assertThat(lease.isValid(N1, THREE, 101)).isTrue();
   }
 
-  /** Trap R9. */
+  /** The lease counts from the sending of the heartbeat, so a late response doesn't extend it (trap R9). */
   @Test
   void leaseStartsWhenHeartbeatWasSent() {
     heartbeat(1, 100);
@@ -58,7 +58,7 @@ final class LeaderLeaseTest {
     assertThat(lease.isValid(N1, THREE, 1_100)).isTrue();
   }
 
-  /** Trap R4. */
+  /** In a joint configuration, both the old and the new voters must confirm the lease (trap R4). */
   @Test
   void leaseNeedsBothMajoritiesOfJointMembership() {
     JointQuorum joint =
@@ -73,7 +73,7 @@ final class LeaderLeaseTest {
     assertThat(lease.isValid(N1, joint, 101)).isTrue();
   }
 
-  /** Trap R11. */
+  /** A membership change resets the lease, and responses to earlier heartbeats don't renew it (trap R11). */
   @Test
   void resetIgnoresEarlierHeartbeats() {
     heartbeat(1, 100, N2, N3);

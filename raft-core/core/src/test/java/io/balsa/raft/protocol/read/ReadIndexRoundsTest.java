@@ -56,7 +56,7 @@ class ReadIndexRoundsTest {
     assertThat(confirmed(THREE)).containsExactly(2L);
   }
 
-  /** Trap R5. */
+  /** Two responses of one voter must not count as two members of the quorum (trap R5). */
   @Test
   void duplicateResponseCountsOnce() {
     JointQuorum five =
@@ -69,7 +69,7 @@ class ReadIndexRoundsTest {
     assertThat(confirmed(five)).isEmpty();
   }
 
-  /** Trap R4. */
+  /** A learner's response doesn't count towards the quorum of a read (trap R4). */
   @Test
   void onlyVotersConfirm() {
     read(1);

@@ -116,7 +116,7 @@ class ProgressTest {
     assertThat(progress.isPaused()).isFalse();
   }
 
-  /** Trap L7. */
+  /** The match index never decreases, even if acknowledgements arrive out of order (trap L7). */
   @Test
   void reorderedAcknowledgementDoesNotLowerMatchIndex() {
     Progress progress = replicatingFrom(10, 8);

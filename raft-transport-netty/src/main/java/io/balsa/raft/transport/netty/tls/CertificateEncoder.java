@@ -107,7 +107,7 @@ public final class CertificateEncoder {
         : new byte[0];
   }
 
-  /** Years before 2050 must have two digits (§4.1.2.5). */
+  /** Encodes a time. Years before 2050 must have two digits (RFC 5280 §4.1.2.5). */
   private static byte[] time(Instant instant) {
     OffsetDateTime time = instant.atOffset(ZoneOffset.UTC);
     String text = DateTimeFormatter.ofPattern("uuuuMMddHHmmss'Z'").format(time);

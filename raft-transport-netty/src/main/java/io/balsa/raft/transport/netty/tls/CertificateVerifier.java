@@ -30,7 +30,7 @@ final class CertificateVerifier extends X509ExtendedTrustManager
     this.revoked = revoked;
   }
 
-  /** A certificate may have expired since the session began. */
+  /** Verifies the client again when it resumes a TLS session, because its certificate may have expired since. */
   @Override
   public void resumeClientTrusted(X509Certificate[] chain, SSLEngine engine)
       throws CertificateException {
@@ -81,7 +81,10 @@ final class CertificateVerifier extends X509ExtendedTrustManager
     checkServer(chain, hostOf(engine));
   }
 
-  /** If the host name contains an underscore, gRPC passes {@code host:port} as the host, and -1 as the port. */
+  /**
+   * Returns the peer's host name without a port. If the name contains an underscore, gRPC passes {@code host:port} as the host,
+   * and -1 as the port.
+   */
   private static @Nullable String hostOf(SSLEngine engine) {
     @Nullable String host = engine.getPeerHost();
     return host == null || engine.getPeerPort() >= 0
@@ -96,7 +99,7 @@ final class CertificateVerifier extends X509ExtendedTrustManager
         .toArray(X509Certificate[]::new);
   }
 
-  /** The JDK refuses host names with an underscore, so the host name is compared here. */
+  /** Verifies a server's certificate and host name. Compares the name itself, because the JDK refuses names with an underscore. */
   private void checkServer(X509Certificate[] chain, @Nullable String host)
       throws CertificateException {
     X509Certificate certificate = check(chain, Role.SERVER);
@@ -118,7 +121,7 @@ final class CertificateVerifier extends X509ExtendedTrustManager
     }
   }
 
-  /** Returns the host's own certificate. */
+  /** Verifies the chain that the other host has presented, and returns its leaf certificate. */
   private X509Certificate check(X509Certificate[] chain, Role role) throws CertificateException {
     List<ParsedCertificate> presented = new ArrayList<>();
     for (X509Certificate certificate : chain) {

@@ -78,7 +78,7 @@ record NameConstraints(List<Der> permitted, List<Der> excluded) {
     return host;
   }
 
-  /** A domain with a leading dot contains only its subdomains. */
+  /** Returns whether the host is the domain or one of its subdomains. A domain with a leading dot matches only subdomains. */
   private static boolean isInDomain(String host, String domain) {
     if (("." + host + ".").contains("..")) {
       throw new IllegalArgumentException("the name " + host + " has an empty label");

@@ -26,7 +26,7 @@ record ParsedCertificate(
     Der original, Der issuer, Der subject, X509Certificate fields, boolean hasPlaceholder) {
   static final String PSS = "RSASSA-PSS";
 
-  /** Has no common name, which would be a user name. */
+  /** The name that replaces an empty subject or issuer. It has no common name, which would be taken for a user name. */
   private static final Der PLACEHOLDER = Der.parse(new X500Principal("O=(empty)").getEncoded());
 
   static ParsedCertificate of(Certificate certificate) throws CertificateException {

@@ -15,8 +15,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Validates a certification path with the JDK (RFC 5280 §6). The other rules only add refusals: they are Go's, and unlike
- * the JDK's they also hold for the trusted CA (decision 57). They run first, because their messages name the remedy.
+ * Validates a certification path with the JDK (RFC 5280 §6), and with additional rules from Go, which can only refuse more paths.
+ * Unlike the JDK's rules, they also apply to the trusted CA (decision 57). They run first, because their messages name the
+ * remedy.
  */
 record PathRules(Role role, Instant now) {
   private static final String KEY_USAGE = "2.5.29.15";
@@ -115,7 +116,8 @@ record PathRules(Role role, Instant now) {
       ParsedCertificate issuer, List<ParsedCertificate> below, boolean isTrusted)
       throws CertificateException {
     X509Certificate fields = issuer.fields();
-    // Certificates before version 3 have no extensions.
+    // A trusted certificate before X.509 version 3 counts as a CA, because it can't have the
+    // extension that says so.
     int intermediatesMax =
         isTrusted && fields.getVersion() < 3 ? Integer.MAX_VALUE : fields.getBasicConstraints();
     boolean[] usages = fields.getKeyUsage();

@@ -65,7 +65,10 @@ final class PathSearch {
         && certificate.isSignedBy(issuer.fields().getPublicKey());
   }
 
-  /** The other host chooses the keys of intermediate certificates, and a key determines the cost of a signature check. */
+  /**
+   * Returns whether the issuer's key is supported, and otherwise records the refusal. The other host chooses the keys of
+   * intermediate certificates, and could otherwise make signature checks expensive.
+   */
   private boolean hasSupportedKey(ParsedCertificate issuer) {
     boolean isSupported = Algorithms.isSupported(issuer.fields().getPublicKey());
     if (!isSupported) {

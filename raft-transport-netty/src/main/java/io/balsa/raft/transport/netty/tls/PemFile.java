@@ -145,7 +145,8 @@ public record PemFile(Path path, Bytes content) {
         }
         byte[] der = decode(block);
         try {
-          // Some tools write the wrong label, so the content decides.
+          // Detects the key's format from its content, because some tools write the wrong PEM
+          // label.
           boolean isPkcs8 = Der.parse(der).child(1).tag() == Der.SEQUENCE;
           byte[] pkcs8 = isPkcs8 ? der : toPkcs8(der, algorithmIdentifier);
           return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(pkcs8));

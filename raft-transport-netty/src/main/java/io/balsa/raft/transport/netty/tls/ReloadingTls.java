@@ -32,7 +32,7 @@ public final class ReloadingTls implements TlsContexts {
   /** A warning is logged when less than a tenth of the certificate's lifetime remains. */
   private static final int LIFETIME_PART_LEFT = 10;
 
-  /** The time in which a program that renews certificates replaces the remaining files. */
+  /** The pause before invalid files are read again, in which a program that renews certificates can replace the remaining files. */
   private static final long REPLACEMENT_NANOS = 200_000_000;
 
   private final TlsSettings settings;
@@ -169,8 +169,8 @@ public final class ReloadingTls implements TlsContexts {
   }
 
   /**
-   * Tries again if the files have changed, because they may be replaced one after the other while this host starts. Only
-   * later changes can fall back to earlier contexts.
+   * Loads the files at the start. After a failure, tries again if the files have changed, because they may be replaced one after
+   * the other. Unlike a reload, it has no earlier contexts to fall back to.
    */
   private Contexts loadFirst() {
     Map<Path, Bytes> files = duringReplacement(this::read);

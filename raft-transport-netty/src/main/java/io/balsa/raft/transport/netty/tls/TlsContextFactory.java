@@ -84,8 +84,9 @@ final class TlsContextFactory {
   }
 
   /**
-   * Other hosts often have the same kind of key as their CA.
-   * A client that trusts any server may meet etcd's self-signed certificates, which use P-521.
+   * Returns whether other hosts may present certificates that only the JDK accepts, and not BoringSSL. Judges by the trusted
+   * certificates, because hosts often have the same kind of key as their CA. Also true for a client that trusts any server: it
+   * may meet etcd's self-signed certificates, which use P-521.
    */
   private boolean othersMayNeedJdk() {
     return (settings.serverKey.isEmpty() && settings.anyServerTrusted)

@@ -34,7 +34,10 @@ public final class FrameDecompressor implements AutoCloseable {
     return body;
   }
 
-  /** Copies through direct memory, because native code that works on arrays holds up the garbage collector. */
+  /**
+   * Decompresses the blocks. Copies them through direct memory, because native code that works on arrays holds up the garbage
+   * collector.
+   */
   private byte[] expand(ByteBuffer blocks, int size) throws WireFormatException {
     int length = blocks.remaining();
     int room = size + 1; // The extra byte reveals a stream that yields too much.

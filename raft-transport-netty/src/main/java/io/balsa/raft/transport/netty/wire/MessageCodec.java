@@ -54,7 +54,8 @@ public final class MessageCodec {
     if (batch.getMessagesCount() == 0) {
       throw new WireFormatException("a batch contains no messages");
     }
-    // A cached entry that refers to the frame would keep the entries of other groups in memory.
+    // Copies the payloads if the frame has messages of several groups. A cached entry that refers
+    // to the frame would keep the entries of other groups in memory.
     for (int i = 1; i < batch.getMessagesCount(); i++) {
       if (batch.getMessages(i).getGroup() != batch.getMessages(0).getGroup()) {
         return decode(parse(body, false));

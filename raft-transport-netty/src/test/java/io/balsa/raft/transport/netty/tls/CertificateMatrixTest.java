@@ -98,7 +98,8 @@ final class CertificateMatrixTest {
     "ca-sha1, insecure or unsupported signature",
     "ca-rsa512, unsupported key",
     "ca-large-exponent, unsupported key",
-    // Such a key is refused before it is used, and thus before the path turns out to lead nowhere.
+    // The weak key is refused before it is used, so the error names the key, and not the untrusted
+    // CA.
     "chain middle-rsa512 middle-other-ca, CN=middle (serial 1) has an unsupported key",
     "ca-other-usage, CN=root (serial 1) lacks the extended key usage",
     "other-usage pinned, CN=own (serial 1) lacks the extended key usage",

@@ -222,7 +222,6 @@ final class ReloadingTlsTest {
         .hasMessageContaining("unknown or insecure cipher suites: ROT13");
   }
 
-  /** As openssl, cfssl and cert-manager write them by default. */
   @Test
   void filesMayBeReplacedDuringTheStart() throws Exception {
     Issued renewed = authority.issue("renewed");
@@ -253,7 +252,10 @@ final class ReloadingTlsTest {
     }
   }
 
-  /** RSA keys have the modulus of their certificate. openssl and Go write EC keys together with their public key. */
+  /**
+   * Covers the cheap checks for a matching key: an RSA key has the modulus of its certificate, and openssl and Go write an EC key
+   * together with its public key.
+   */
   @Test
   void keysOfOtherCertificatesAreRefused() throws Exception {
     Issued rsa = authority.issue("rsa", CertificateBuilder::rsa2048);

@@ -25,7 +25,10 @@ final class TlsHandshake {
       error = error == null ? cause : error;
     }
 
-    /** With TLS 1.3, a client learns after its handshake that its certificate was refused. */
+    /**
+     * Describes the failure of the handshake, or a later error: with TLS 1.3, a client learns only after its handshake that its
+     * certificate was refused.
+     */
     Optional<String> describe(SslHandler handler) {
       return Optional.ofNullable(handler.handshakeFuture().cause())
           .or(() -> Optional.ofNullable(error))

@@ -129,7 +129,8 @@ final class MessageCodecTest {
         refused++;
       }
     }
-    // Only the frame's checksum detects a flipped bit in a payload.
+    // Not all damage is refused here, because only the frame's checksum detects a flipped bit in a
+    // payload.
     assertThat(refused).isGreaterThan(8_000);
   }
 

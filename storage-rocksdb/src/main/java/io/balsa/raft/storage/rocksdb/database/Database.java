@@ -44,8 +44,8 @@ import org.slf4j.LoggerFactory;
 public class Database {
   private static final Logger LOG = LoggerFactory.getLogger(Database.class);
 
-  // By default, RocksDB's own log grows without a limit, and its list of changes to files up to 1
-  // GiB.
+  // Size limits for RocksDB's info log and MANIFEST. By default, the info log grows without a
+  // limit, and the MANIFEST up to 1 GiB.
   private static final long INFO_LOG_BYTES_MAX = 1 << 20;
   private static final long MANIFEST_BYTES_MAX = 4 << 20;
 
@@ -58,7 +58,10 @@ public class Database {
   private final List<ColumnFamilyHandle> handles = new ArrayList<>();
   private final WriteOptions writeOptions = new WriteOptions().setDisableWAL(true);
 
-  /** Not a {@code FileStore}, which needs a mount point above the directory. A chroot may have none. */
+  /**
+   * The directory whose free space is measured. Not a {@code FileStore}, which needs a mount point above the directory; a chroot
+   * may have none.
+   */
   private final File disk;
 
   private final RocksDB db;

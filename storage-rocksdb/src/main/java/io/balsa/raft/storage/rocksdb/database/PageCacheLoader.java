@@ -32,7 +32,8 @@ import org.slf4j.LoggerFactory;
 public final class PageCacheLoader implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PageCacheLoader.class);
 
-  // The log's flushes wait behind the requests in flight, so these are few.
+  // The numbers of concurrent readers. They are low, because the Raft log's flushes wait behind the
+  // disk reads in flight.
   private static final int FILE_READERS = 2;
   private static final int ROW_READERS = 8;
 
@@ -90,7 +91,10 @@ public final class PageCacheLoader implements AutoCloseable {
     }
   }
 
-  /** Avoids RocksDB's metadata, which has two possibly long keys of each file. Properties may cost a read for each file. */
+  /**
+   * Selects the table files to preload, up to {@code bytesMax}. Avoids RocksDB's file metadata, which contains two possibly long
+   * keys per file. The table properties that it uses instead may cost one read per file.
+   */
   List<Path> select(ColumnFamilyHandle first, long bytesMax) throws RocksDBException, IOException {
     Set<Path> selected = new LinkedHashSet<>();
     long left = bytesMax;

@@ -14,7 +14,8 @@ public record RowRange(byte[] fromKey, byte[] toKey) {
       return new RowRange(from, toKey);
     }
     int last = keyBytesMax - 1;
-    while (toKey[last] == -1) { // No table has this byte.
+    // Skips trailing 0xff bytes. The loop ends, because no table has the prefix 0xff.
+    while (toKey[last] == -1) {
       last--;
     }
     byte[] to = Arrays.copyOf(toKey, last + 1);

@@ -12,17 +12,18 @@ import org.jspecify.annotations.Nullable;
  * compaction. Until then, each scan of their range steps over their tombstones. Thread-safe.
  */
 public final class Tombstones {
-  /** A scan that skips fewer tombstones spends most of its time on other work. */
+  /** A scan counts as slow only if it skips at least this many tombstones. With fewer, it spends most of its time on other work. */
   private static final long SKIPS_PER_SCAN_MIN = 100;
 
-  // Skipping a tombstone costs about as much as rewriting a row. A range is rewritten when scans
-  // have wasted the cost of that: at least a flush, and at most a few files on each level.
+  // The bounds for the estimated cost of rewriting a range, in rows: at least a flush, and at most
+  // a few files on each level. A range is rewritten once its scans have skipped that many
+  // tombstones, because skipping one costs about as much as rewriting a row.
   private static final long REWRITE_ROWS_MIN = 200_000;
   private static final long REWRITE_ROWS_MAX = 5_000_000;
 
   private static final long ROWS_PER_TOMBSTONE = 5;
 
-  /** The precision with which the ranges of slow scans are kept. */
+  /** The bounds of a slow scan's range are shortened to this length. */
   private static final int KEY_BYTES_MAX = 256;
 
   private static final int RANGES_MAX = 64;
@@ -30,10 +31,13 @@ public final class Tombstones {
   /** The slow scans, as disjoint ranges by their first keys. Guarded by this object. */
   private final NavigableMap<byte[], Skips> skips = new TreeMap<>(Arrays::compareUnsigned);
 
-  /** The span of the slow scans for which the map had no room. Guarded by this object. */
+  /** One range that covers all slow scans for which {@link #skips} had no room. Guarded by this object. */
   private @Nullable Skips overflow;
 
-  /** The tombstones that all slow scans have skipped: the clock by which ranges age. Guarded by this object. */
+  /**
+   * The total number of tombstones that slow scans have skipped. It serves as a logical clock for evicting ranges that are no
+   * longer scanned. Guarded by this object.
+   */
   private long clock;
 
   private record Skips(RowRange range, long tombstones, long scannedAt) {
@@ -90,10 +94,12 @@ public final class Tombstones {
     skips.values().stream()
         .filter(wasted -> wasted.tombstones() >= cost)
         .forEach(wasted -> ranges.add(wasted.range()));
-    // Ranges that are scanned in turn stay, because one turn skips each tombstone at most once.
+    // Evicts the ranges that weren't scanned recently. Ranges that are scanned round-robin stay,
+    // because one pass over all of them skips each tombstone at most once.
     long staleAt = clock - cost - tombstones;
     skips.values().removeIf(wasted -> wasted.tombstones() >= cost || wasted.scannedAt() <= staleAt);
-    // The overflow includes the rows between its scans, so it may cost as much as all rows.
+    // The overflow range also covers the rows between its scans, so rewriting it may cost as much
+    // as rewriting all rows.
     if (overflow != null && overflow.tombstones() >= REWRITE_ROWS_MIN + rows) {
       ranges.add(overflow.range());
       overflow = null;

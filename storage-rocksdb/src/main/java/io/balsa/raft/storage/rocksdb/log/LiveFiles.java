@@ -15,7 +15,7 @@ public final class LiveFiles {
   private final RocksDB db;
   private final Path directory;
 
-  /** RocksDB never replaces this file, so it shows whether the whole directory was replaced. */
+  /** Guards the LOCK file. RocksDB never replaces this file, so a different one means that the whole directory was replaced. */
   private final FileGuard lock;
 
   public LiveFiles(RocksDB db) {

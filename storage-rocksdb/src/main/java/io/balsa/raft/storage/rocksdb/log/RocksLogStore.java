@@ -44,7 +44,10 @@ import org.slf4j.LoggerFactory;
  * anything (trap D4).
  */
 public final class RocksLogStore implements LogStore {
-  /** Up to three memtables are in memory. Entries that are compacted before their memtable is flushed reach no table file. */
+  /**
+   * The size of a memtable. Up to three memtables are in memory. Entries that are compacted before their memtable is flushed
+   * reach no table file.
+   */
   static final long MEMTABLE_BYTES = 16 << 20;
 
   private final LogDatabase database;
@@ -262,7 +265,10 @@ public final class RocksLogStore implements LogStore {
     }
   }
 
-  /** The memtables contain all rows of the write-ahead log, so its loss needn't stop the node. */
+  /**
+   * Flushes the memtables after another program has deleted or changed the write-ahead log. They contain all its rows, so the
+   * node can continue.
+   */
   private void replaceLostWal() {
     liveFiles.check(); // Never writes into a directory that was replaced.
     database.flush();
@@ -291,7 +297,10 @@ public final class RocksLogStore implements LogStore {
     }
   }
 
-  /** Leaves no data in a {@code *.log} file while the node is stopped. */
+  /**
+   * Flushes the memtables, so that no data is left in a {@code *.log} file, which a cleanup job could delete while the node is
+   * stopped.
+   */
   private void emptyWal() {
     liveFiles.check();
     database.flush();

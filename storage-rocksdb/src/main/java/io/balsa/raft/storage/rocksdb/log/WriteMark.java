@@ -13,11 +13,12 @@ import java.nio.file.Path;
  * but after a power failure, the file may contain an older sequence number. Not thread-safe.
  */
 final class WriteMark implements AutoCloseable {
-  /** The magic "BALSAWRT" and the sequence number. */
+  /** The advice for operators that ends the error messages. */
   private static final String ADVICE =
       ". Let the other members refill this one. The store and RaftServer do so by themselves;"
           + " start a plain RaftNode with an empty directory and refillEmptyDirectory";
 
+  /** Each slot contains the magic "BALSAWRT" and the sequence number. */
   private static final TwoSlotFile.Layout LAYOUT =
       new TwoSlotFile.Layout(0x42414c5341575254L, 1, 20);
 

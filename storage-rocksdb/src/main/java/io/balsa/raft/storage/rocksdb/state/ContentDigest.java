@@ -11,7 +11,10 @@ import java.util.function.LongSupplier;
 final class ContentDigest implements LongSupplier {
   private final Rows stored;
 
-  /** Set by the thread that closes the rows. Only this thread uses them and the sum. */
+  /**
+   * Whether the scan or {@link #cancel} has taken over the captured rows. Only the thread that sets this flag uses the rows and
+   * the sum, and it closes the rows.
+   */
   private final AtomicBoolean isTaken = new AtomicBoolean();
 
   private long sum;

@@ -49,7 +49,8 @@ public final class RocksMemory {
     if (bytes < (4 << 20)) {
       throw new InvalidConfigException("RocksMemory needs at least 4 MiB, but got " + bytes + " B");
     }
-    // Four shards, so that the filter of a file fits into one. Scans can evict only half of each.
+    // The cache has only four shards, so that the filter of a file fits into one shard. Scans can
+    // evict only half of each shard.
     this.cache = new LRUCache(bytes / 2, 2, false, 0.5);
     this.memtableBytesMax = bytes / 2;
   }
@@ -60,7 +61,8 @@ public final class RocksMemory {
   }
 
   StateDatabase open(Path path, boolean create) {
-    // By default, each database starts 16 threads when it opens, and reserves 4 MiB on disk.
+    // Avoids two costly defaults: each database would start 16 threads when it opens, and reserve 4
+    // MiB on disk.
     DBOptions options =
         new DBOptions()
             .setMaxOpenFiles(256)
@@ -88,8 +90,9 @@ public final class RocksMemory {
   }
 
   /**
-   * Flushes the largest memtables: above three quarters of their limit in the background, and near it while the writer waits.
-   * RocksDB's WriteBufferManager flushes only the database that is being written, so idle groups would keep its memory.
+   * Flushes the largest memtables when all of them together exceed three quarters of their limit. The flush runs in the
+   * background, but blocks the writer near the limit. RocksDB's WriteBufferManager isn't used, because it flushes only the
+   * database that is being written, so idle groups would keep its memory.
    */
   void onWritten(long bytes) {
     long step = memtableBytesMax / 16;

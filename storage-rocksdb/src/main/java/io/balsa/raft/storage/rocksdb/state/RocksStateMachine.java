@@ -153,7 +153,8 @@ public abstract class RocksStateMachine<R>
       results.refuse(e.reason());
       return;
     } catch (Bytes.OutOfBoundsException | BufferUnderflowException e) {
-      // RocksDB verifies checksums, so the cause is the same on all replicas.
+      // Refusing is deterministic: RocksDB verifies checksums, so local corruption can't be the
+      // cause.
       results.refuse(
           "the command of " + command.payload().size() + " bytes, or a row, is too short");
       return;

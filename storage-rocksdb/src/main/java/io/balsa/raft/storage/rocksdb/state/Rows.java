@@ -48,7 +48,10 @@ final class Rows implements Batch, AutoCloseable {
   private Thread thread = Thread.currentThread();
   private Runnable checkOpen = () -> {};
 
-  /** Set at a command's first write, because a rollback takes time in proportion to the whole batch. */
+  /**
+   * Whether the current command has set a save point. It does so only at its first write, because a rollback takes time in
+   * proportion to the whole batch.
+   */
   private boolean hasSavePoint;
 
   private interface NativeCall {
@@ -71,7 +74,10 @@ final class Rows implements Batch, AutoCloseable {
     options.setSnapshot(snapshot);
   }
 
-  /** Every access to a row begins here, so that no call reaches a native object that is freed or in use. */
+  /**
+   * Returns the key with its table's prefix, after checking that this object is open and used on its own thread. Every access to
+   * a row begins here, so that no call reaches a native object that is freed or in use.
+   */
   private byte[] key(byte table, Bytes key) {
     if (!changes.isOwningHandle() || !thread.equals(Thread.currentThread())) {
       throw new IllegalStateException(

@@ -21,10 +21,10 @@ import org.slf4j.LoggerFactory;
 final class StateDatabase extends Database {
   private static final Logger LOG = LoggerFactory.getLogger(StateDatabase.class);
 
-  /** A scan over fewer tombstones takes less time than the flush of its command to the log. */
+  /** The minimum number of tombstones that is worth a rewrite. Scanning fewer takes less time than flushing a command to the log. */
   private static final long TOMBSTONES_MIN = 1_000;
 
-  /** The input of one compaction. */
+  /** The maximum size of the files that one compaction reads. */
   static final long STEP_BYTES_MAX = 128 << 20;
 
   private static final int THREADS = 4;
@@ -77,7 +77,10 @@ final class StateDatabase extends Database {
     }
   }
 
-  /** A rewrite must not fill the volume, which the logs of all groups share. It frees its input after each step. */
+  /**
+   * Returns whether there is enough free space for a rewrite, which must not fill the volume that the logs of all groups share.
+   * Only one step counts, because each step frees its input files.
+   */
   private boolean hasRoom(long usableBytes) {
     return usableBytes / (2 * THREADS)
         > Math.min(fileTotals(column(0)).fileBytes(), STEP_BYTES_MAX);
@@ -91,7 +94,10 @@ final class StateDatabase extends Database {
         TOMBSTONES_MIN);
   }
 
-  /** Returns whether a read that was open at the last rewrite still is. Another rewrite would keep the same tombstones for it. */
+  /**
+   * Returns whether a read from before the last rewrite is still open. Another rewrite would be useless, because RocksDB keeps
+   * the same tombstones for that read.
+   */
   private boolean hasOldReader() {
     long oldest = property("rocksdb.oldest-snapshot-sequence");
     return oldest != 0 && oldest < reclaimedSequence;

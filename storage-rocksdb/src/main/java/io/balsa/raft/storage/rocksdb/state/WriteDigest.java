@@ -12,18 +12,18 @@ import org.jspecify.annotations.Nullable;
  * {@link ContentDigest}. Only a command's last write to each key counts, and the order of the keys doesn't. Not thread-safe.
  */
 final class WriteDigest {
-  /** Limits the heap. A command with more keys is digested in parts. */
+  /** The maximum number of keys that are buffered on the heap. A command with more keys is digested in parts. */
   private static final int KEYS_MAX = 1 << 16;
 
   private static final long DELETED = -1;
 
-  /** The earlier state. */
+  /** The digest of the earlier state from which the writes are counted. */
   private long base;
 
-  /** The ended commands since then. */
+  /** The digest of the writes of all commands that have completed since {@link #base}. */
   private long commands;
 
-  /** The same with the ended parts of the current command. */
+  /** Like {@link #commands}, but also includes the parts of the current command that are already digested. */
   private long parts;
 
   private Map<Bytes, Long> writes = new HashMap<>();
@@ -70,12 +70,15 @@ final class WriteDigest {
     parts = 0;
   }
 
-  /** Identifies the base by its content, so that replicas that have reached it by different writes have equal digests again. */
+  /**
+   * Replaces the base with a digest of its content, so that replicas that have reached this state by different writes have equal
+   * digests again.
+   */
   void setBase(long content) {
     base = content;
   }
 
-  /** Returns the digest of all ended commands. */
+  /** Returns the digest of the base and of all completed commands. */
   long value() {
     return Digests.combine(base, commands);
   }

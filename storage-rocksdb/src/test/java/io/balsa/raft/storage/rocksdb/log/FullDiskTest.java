@@ -22,8 +22,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * RocksDB's own files find no space. Its Java API lets nobody stand between it and the disk; but the files that it makes next can
- * be links to {@code /dev/full}, where every write fails with ENOSPC.
+ * Tests the log store when RocksDB can't write its files. RocksDB's Java API has no hook for file access, so the tests create the
+ * next files in advance as links to {@code /dev/full}, where every write fails with ENOSPC.
  */
 @Tag("slow")
 final class FullDiskTest {

@@ -33,7 +33,7 @@ final class RocksCorruptionSweepTest {
 
   @TempDir private Path temporary;
 
-  /** What the log holds, its files, and as they were before. */
+  /** An undamaged log: its expected content, its files, and an older copy of these files. */
   private record Reference(LogModel log, Damage.Directory files, Damage.Directory older) {}
 
   @Test

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a crash, a torn write or a damaged disk leaves, made by hand from the files of a running store. */
+/** Tests recovery after crashes, torn writes and disk damage, which it simulates by editing copies of a running store's files. */
 @Execution(ExecutionMode.CONCURRENT)
 @Tag("slow")
 final class RocksCrashTest {
@@ -39,7 +39,7 @@ final class RocksCrashTest {
 
   private int images;
 
-  /** A log: what it was after each write, and how long the write-ahead log was; at 0, when it was opened. */
+  /** A log's content and the size of its write-ahead log after each write. Element 0 describes the log when it was opened. */
   private record History(Path directory, List<LogModel> states, List<Long> walSizes) {
     LogModel state(int writes) {
       return states.get(writes).copy();
@@ -59,7 +59,7 @@ final class RocksCrashTest {
     }
   }
 
-  /** Returns the content of the group's log; empty if the store refuses to open. */
+  /** The content of the group's log, as a reopened store returns it. */
   private record Shown(RestoredState restored, List<Entry> entries) {
     boolean isThatOf(LogModel log) {
       if (restored.base().index() > log.lastIndex()) {
@@ -91,7 +91,7 @@ final class RocksCrashTest {
     }
   }
 
-  /** Only the torn write is removed. The marker was lost in the power failure. */
+  /** Only the torn write is removed. The {@link WriteMark} was lost in the power failure. */
   @Test
   void truncatedWalYieldsWritesBeforeTheCut() throws Exception {
     History history = history(21);
@@ -111,7 +111,7 @@ final class RocksCrashTest {
     }
   }
 
-  /** The marker distinguishes a damaged last record from a torn one (trap D3). */
+  /** The {@link WriteMark} distinguishes a damaged last record from a torn one (trap D3). */
   @Test
   void acknowledgedWriteIsNeverTreatedAsTorn() throws Exception {
     History history = history(22);
@@ -138,7 +138,7 @@ final class RocksCrashTest {
     assertThat(refused).isGreaterThan(replay.cases() * 7 / 8);
   }
 
-  /** A file that is too long can't be the marker. */
+  /** A file that is too long can't be the {@link WriteMark}. */
   @Test
   void foreignMarkFileIsRefused() throws Exception {
     History history = history(3);
@@ -150,7 +150,7 @@ final class RocksCrashTest {
         .hasMessageContaining("MARK is damaged: its size is 41 bytes");
   }
 
-  /** Without a valid marker, the records alone decide. */
+  /** Without a valid {@link WriteMark}, recovery relies only on the records of the write-ahead log. */
   @Test
   void missingOrDamagedMarkIsAccepted() throws Exception {
     History history = history(25);

@@ -172,7 +172,7 @@ final class RocksLogStoreTest extends LogStoreContract {
     }
   }
 
-  /** A write that can't be done leaves the outline in memory ahead of the disk: nothing may follow it. */
+  /** A failed write leaves the in-memory index ahead of the disk, so no further call may succeed. */
   @Test
   void storeRefusesCallsAfterFailure() {
     store.open(GROUP);

@@ -11,14 +11,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The files beside the database, which say whether it may be created and where it must end: every call of theirs fails, and the
- * power fails before every change. {@code -Dcrash.cases=10000 -Dcrash.seed=1}.
+ * Tests the format file and the {@link WriteMark}, which record whether the database may be created and which write it must
+ * contain. Injects an I/O error into each call, and a power failure before each change. Options: {@code -Dcrash.cases=10000
+ * -Dcrash.seed=1}.
  */
 @Tag("slow")
 final class SmallFilesTest {
   private static final Path DIRECTORY = Path.of("/member/log");
 
-  /** Whether the database must exist. */
+  /** Creates a log directory. The recovered value tells whether the database must exist. */
   private static final class Creation extends RecoveryWorkload<Boolean> {
     Creation() {
       super(DIRECTORY, false);
@@ -44,7 +45,7 @@ final class SmallFilesTest {
     RecoveryWorkload.crashBeforeEachChange(Creation::new, RandomCases.of("crash", 300));
   }
 
-  /** The last write before each clean stop. */
+  /** Starts and cleanly stops a store several times. The recovered value is the sequence number in its {@link WriteMark}. */
   private static final class Marks extends RecoveryWorkload<Long> {
     Marks() {
       super(DIRECTORY, 0L);
@@ -83,7 +84,10 @@ final class SmallFilesTest {
       return sequence;
     }
 
-    /** A start that writes nothing: until it stops, what it found may be in the cache only. */
+    /**
+     * Simulates another start and clean stop without new writes. Until this stop, the recovered mark may be only in the page
+     * cache.
+     */
     private static void stopAnother(Disk disk, long last) {
       LogDirectory directory = new LogDirectory(disk, DIRECTORY);
       if (directory.isNew()) {

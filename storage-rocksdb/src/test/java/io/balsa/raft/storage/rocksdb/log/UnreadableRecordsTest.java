@@ -27,8 +27,7 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Invalid records are refused before RocksDB opens the database. RocksDB itself answers these files with an error, or passes over
- * their end.
+ * Invalid records are refused before RocksDB opens the database. RocksDB itself reports an error for these files, or ignores their end.
  */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 @Tag("slow")
