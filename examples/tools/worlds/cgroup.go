@@ -19,7 +19,8 @@ type cgroup struct{ CPU, Memory string }
 // newSandboxGroup creates the group of one sandbox. All have the same CPU weight, so a busy system can't starve the other one.
 func newSandboxGroup(name string) cgroup {
 	g := parentGroup().child(name)
-	// The scheduler ignores niceness between groups, so it becomes the weight. The system call returns 20 - niceness.
+	// Turn this process's niceness into the group's weight, because the scheduler ignores niceness between groups. The system
+	// call returns 20 - niceness.
 	g.weigh(math.Pow(1.25, float64(must(syscall.Getpriority(syscall.PRIO_PROCESS, 0))-20)))
 	return g
 }

@@ -107,7 +107,7 @@ func (c *cluster) lead(i int) {
 	}
 }
 
-// place sets both directions between one site and all others.
+// place sets the network path, in both directions, between one site and all others.
 func (c *cluster) place(i int, p path) {
 	for j := range c.sites {
 		c.sites[i].to[j].path.Store(&p)
@@ -115,7 +115,7 @@ func (c *cluster) place(i int, p path) {
 	}
 }
 
-// spread sets all links.
+// spread gives all links the same network path.
 func (c *cluster) spread(p path) {
 	for i := range c.sites {
 		c.place(i, p)
@@ -123,7 +123,7 @@ func (c *cluster) spread(p path) {
 	report("links: round trip ms, Mbit/s, loss %", "%v", p)
 }
 
-// throttle sets all volumes.
+// throttle gives all volumes the same performance model.
 func (c *cluster) throttle(to model) {
 	for _, m := range c.m {
 		m.disk.model.Store(&to)

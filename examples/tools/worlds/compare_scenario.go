@@ -41,7 +41,7 @@ func compareScenario(ctx context.Context, o options, systems []system) (passed b
 	return passed, nil
 }
 
-// judge fails if a number is missing.
+// judge returns the ratio of Balsa's number to etcd's, and whether it meets the target. A missing number fails.
 func (t target) judge(etcd, balsa []row) (ratio float64, passed bool) {
 	number := func(column []row) float64 {
 		if n, err := strconv.ParseFloat(cell(column, t.row), 64); err == nil {

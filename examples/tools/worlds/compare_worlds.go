@@ -19,10 +19,11 @@ type result struct {
 	Losses   []string `json:"losses,omitempty"`
 	Failure  string   `json:"failure,omitempty"` // Why the next round couldn't be run.
 	Rounds   []round  `json:"rounds"`
-	Programs string   `json:"programs"` // Their fingerprint.
+	Programs string   `json:"programs"` // The fingerprint of the programs that ran the rounds.
 }
 
-// compareWorlds decides the chosen worlds. One that can't be built doesn't stop the others, but the command fails.
+// compareWorlds runs each chosen world until it has a verdict. One that can't be built doesn't stop the others, but the
+// command fails.
 func compareWorlds(ctx context.Context, o options, systems []system) (passed bool, err error) {
 	lock, err := lockDirectory(o.out)
 	if err != nil {

@@ -22,7 +22,8 @@ func (f finding) String() string {
 	return strings.TrimSpace(f.Cause + " " + strings.Join(f.Members, ","))
 }
 
-// A diagnosis is a right first finding. It follows from what was planted, never from what Balsa has reported.
+// A diagnosis is a finding that the health report may correctly list first. It follows from the injected fault, never from
+// what Balsa has reported.
 type diagnosis struct {
 	cause   string
 	members []int  // Nil if the fault lies at no particular member.
@@ -43,7 +44,7 @@ func atMembers(causes ...string) oracle {
 	}
 }
 
-// lostMajority expects the stopped members first, and then what that means.
+// lostMajority expects member-down for the stopped members, followed by quorum-lost.
 func lostMajority(hit []int, _ int) []diagnosis {
 	return []diagnosis{{cause: "member-down", members: hit, symptom: "quorum-lost"}}
 }
@@ -53,7 +54,8 @@ func anywhere(cause, mention string) oracle {
 	return func([]int, int) []diagnosis { return []diagnosis{{cause: cause, mention: mention}} }
 }
 
-// onLinks expects a cause on all links of the members. Two of three voters have all links, so no member stands out.
+// onLinks expects a network cause at the member that was hit. If two of the three voters are hit, all links are affected, so
+// it expects no particular member.
 func onLinks(cause string) oracle {
 	return func(hit []int, _ int) []diagnosis {
 		if len(hit) > 1 {

@@ -17,7 +17,8 @@ import (
 	"syscall"
 )
 
-// operatorSite isn't that of the clients, because a crowd can use up all connections of its own address.
+// operatorSite gives the operator a separate address, because the clients can use up all connections that their address may
+// have.
 const operatorSite = floodSite - 1
 
 // An answer is the report that one member has given, or the reason why there is none.
@@ -40,7 +41,7 @@ func (a answer) String() string {
 	return fmt.Sprintf("n%d: %q", a.asked, a.Findings)
 }
 
-// all requires at least one answer, and a report in each.
+// all reports whether there is at least one answer, and each has a report and fulfils the condition.
 func (as answers) all(holds func(answer) bool) bool {
 	return len(as) > 0 && !slices.ContainsFunc(as, func(a answer) bool { return a.err != nil || !holds(a) })
 }
@@ -95,7 +96,8 @@ func (s *stage) poll(limit float64, condition func(answers) bool) (last answers,
 	}
 }
 
-// askGateway falls back on the public report, which is the only one of a member that has had no quorum since its start.
+// askGateway gets a member's report through the JSON gateway. It falls back on the public report, which is the only one of a
+// member that has had no quorum since its start.
 func (s *stage) askGateway(i int) answer {
 	if a := s.post(i, "status"); a.err == nil || a.raw == nil {
 		return a
@@ -130,14 +132,15 @@ func (s *stage) doctor(i int, arguments ...string) *exec.Cmd {
 	return s.tool(s.balsactl(), append([]string{"doctor", "--endpoints=" + s.endpoint(i)}, arguments...)...)
 }
 
-// tool returns an operator's command. In the sandbox's own group, it would slow down the links and volumes, and so cause findings.
+// tool returns an operator's command, which runs in a separate cgroup. In the sandbox's, it would slow down the links and
+// volumes, and so cause findings.
 func (s *stage) tool(program string, arguments ...string) *exec.Cmd {
 	var network string
 	s.sites[operatorSite].inside(func() { network = fmt.Sprintf("--net=/proc/%d/ns/net", syscall.Gettid()) })
 	return s.Group.child("operator").command("nsenter", append([]string{network, "timeout", "60", program}, arguments...)...)
 }
 
-// askDoctor also checks that the exit code agrees with the report.
+// askDoctor gets a member's report with balsactl doctor, and checks that the exit code agrees with the report.
 func (s *stage) askDoctor(i int) answer {
 	var complaint strings.Builder
 	a, command := answer{asked: i}, s.doctor(i, "-w", "json")

@@ -36,7 +36,7 @@ func TestAnyFortySeedsHaveEveryKindAtEveryExtentAndInEveryVariant(t *testing.T) 
 	}
 }
 
-// These worlds have shown faults of Balsa, or are easy to lose by a change of the draw.
+// The default seeds must keep these worlds. They have revealed bugs in Balsa, or a change of draw could easily drop them.
 func TestDefaultSeedsKeepKnownBadDays(t *testing.T) {
 	var all strings.Builder
 	for i := range uint64(40) {

@@ -78,7 +78,7 @@ func (s *stage) writeTools(socket string) {
 		on += fmt.Sprintf("  n%d) %s \"$@\" ;;\n", i, enter(i))
 		s.configure(i, s.configuration(i)...)
 	}
-	// balsactl refuses a flag beside its variable.
+	// Set the variable only without --endpoints, because balsactl refuses both together.
 	client := `case "$*" in *--endpoints*) ;; *) export ETCDCTL_ENDPOINTS=` + strings.Join(s.endpoints(), ",") + " ;; esac\n"
 	if rootPassword != "" {
 		client += "export ETCDCTL_USER=root:" + rootPassword + "\n"

@@ -20,7 +20,7 @@ type incident struct {
 	isMendable bool // An operator can end the fault with the tools of --hold.
 }
 
-// Neighbours with the same setup share a cluster. The report remembers a crash, so crashes come last.
+// Consecutive incidents with the same setup share a cluster. The report remembers a crash, so crashes come last.
 var incidents = []incident{
 	borrowed("slow-flushes", plain, slowFlushes(500, 1500), aFollower),
 	borrowed("slow-volume", plain, slowVolume(20), aFollower),
@@ -98,7 +98,7 @@ func incidentOf(name string, w world) incident {
 	}
 }
 
-// findIncident also knows the drawn worlds, as seed-1 and so on.
+// findIncident returns the incident with this name. The names seed-1 and so on stand for the randomly drawn worlds.
 func findIncident(name string) (incident, error) {
 	if i := slices.IndexFunc(incidents, func(in incident) bool { return in.name == name }); i >= 0 {
 		return incidents[i], nil

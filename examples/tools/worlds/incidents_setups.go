@@ -14,7 +14,7 @@ const smallQuotaBytes = 16 * mib
 var (
 	plain = &setup{world{}.build}
 
-	// equipped also has limits that are cheap to reach.
+	// equipped is a cluster with peer TLS, a backup, and limits that are cheap to reach.
 	equipped = &setup{func(c *cluster) {
 		c.equip()
 		for i := range voters {

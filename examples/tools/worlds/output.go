@@ -125,7 +125,8 @@ func printErrors(rounds []round) {
 	}
 }
 
-// printSummary adds up only first rounds, because the further ones are of worlds that looked lost.
+// printSummary prints the totals of the first rounds. Further rounds would skew them, because they run only where Balsa
+// looked worse.
 func printSummary(results []result) {
 	var firsts []round
 	for _, r := range results {

@@ -32,7 +32,7 @@ type recorder struct {
 	awaited   map[string]time.Time   // The keys whose events haven't arrived in time, with the starts of their puts.
 }
 
-// Ports, ids and sizes would give each failure a text of its own.
+// numbers matches the ports, ids and sizes in error texts. They are masked, so that equal failures are counted together.
 var numbers = regexp.MustCompile(`\b[0-9a-f]{12,}\b|\b\d[\d.:,]*\b`)
 
 func newRecorder() *recorder {
@@ -72,7 +72,8 @@ func (r *recorder) record(kind string, err error, at time.Time) {
 	timeline.Printf("  failed %s: %v", kind, err)
 }
 
-// expectEvent applies to every put, also to one that will fail. Otherwise a system would have fewer late events by refusing puts.
+// expectEvent records that a put's event is due, even if the put will fail. Otherwise a system would have fewer late events
+// by refusing puts.
 func (r *recorder) expectEvent(key string, at time.Time) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()

@@ -85,7 +85,7 @@ func equalMembers(c *cluster) {
 	c.up(3, onVolumes)
 	c.spread(pathOf(30, 20))
 	c.throttle(modelOf("gp3"))
-	c.m[0].stop(syscall.SIGTERM) // A leader that move-leader has chosen would stay in any case.
+	c.m[0].stop(syscall.SIGTERM) // Force an election: move-leader has pinned this leader.
 	c.start(0)
 	c.await(0)
 	leader, elections := c.m[c.awaitLeader()], c.elections()

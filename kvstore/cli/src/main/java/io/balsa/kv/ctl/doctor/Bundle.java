@@ -132,7 +132,7 @@ final class Bundle {
         add(folder + file, response.getText());
       }
       if (!response.getError().isEmpty()) {
-        if (part == Part.VERSIONS) { // Each further part would wait for the same timeout.
+        if (part == Part.VERSIONS) { // Give up: each further part would time out too.
           missing.add("all files of " + name + ": " + response.getError());
           return;
         }

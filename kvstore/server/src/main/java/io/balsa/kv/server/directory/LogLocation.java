@@ -24,7 +24,7 @@ final class LogLocation {
    * The file "log.location" in the data directory:
    *
    *   id=0123456789abcdef     the id in the log's file "store"; empty until the log has been created
-   * owner=%2Fdata%2F...     the directory of this file, URL-encoded; only with --wal-dir
+   *   owner=%2Fdata%2F...     the directory of this file, URL-encoded; only with --wal-dir
    *   path=/fast-disk/log     the rest of the file, because a path may contain line breaks
    *
    * A directory in --wal-dir is recorded before the log is created in it. If the member crashes between these steps, no

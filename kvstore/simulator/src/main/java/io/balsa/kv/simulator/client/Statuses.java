@@ -36,7 +36,7 @@ public final class Statuses {
       return false;
     }
     if (rpc == Rpc.LOCK || rpc == Rpc.CAMPAIGN) {
-      return true; // They write a key before they wait.
+      return true; // These calls write a key before they wait.
     }
     // The Java client concludes nothing from these errors, but the store promises that they have no
     // effect.
