@@ -181,7 +181,8 @@ final class ForceNewCluster {
   }
 
   /**
-   * Returns a future that fails if the flag was ignored and the member finds no majority. The member can't tell a second loss of the majority from a power failure with the flag left in a unit file, so it stops and changes nothing.
+   * Returns a future that fails if the flag was ignored and the member finds no majority. The member can't tell a second loss of
+   * the majority from a power failure with the flag left in a unit file, so it stops and changes nothing.
    */
   static CompletableFuture<Void> failWithoutMajority(ServerConfig config, MemberContext member) {
     CompletableFuture<Void> result = new CompletableFuture<>();

@@ -102,7 +102,10 @@ final class RandomTxns {
     return random.oneIn(3) ? range.setLimit(5 + random.below(15)).build() : range.build();
   }
 
-  /** Returns a random transaction within Balsa's documented limit for overlapping ranges: if only etcd applied a transaction, the stores would diverge. */
+  /**
+   * Returns a random transaction within Balsa's documented limit for overlapping ranges: if only etcd applied a transaction, the
+   * stores would diverge.
+   */
   TxnRequest txn() {
     TxnRequest txn = txn(1);
     try {

@@ -18,7 +18,8 @@ import java.util.zip.ZipOutputStream;
 
 /**
  * One part of the data that a release has written, such as {@code kept/0.1/store}. It never changes after the release: if a test
- * fails, fix the code, not the data. With {@code -Dkept.record=RELEASE}, each test class first records its part from the current build.
+ * fails, fix the code, not the data. With {@code -Dkept.record=RELEASE}, each test class first records its part from the current
+ * build.
  */
 record Kept(Path dir) {
   private static final Path ROOT = Path.of("src/test/resources/kept");

@@ -405,7 +405,10 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** Records whether the member runs. Only {@link #history} depends on this marker file, so it isn't flushed, and a full disk is no error. */
+  /**
+   * Records whether the member runs. Only {@link #history} depends on this marker file, so it isn't flushed, and a full disk is
+   * no error.
+   */
   public void markRunning(boolean isRunning) {
     Path mark = filesIn(dir).resolve(RUNNING);
     try {

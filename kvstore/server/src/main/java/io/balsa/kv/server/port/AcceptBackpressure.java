@@ -7,8 +7,9 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Lets a listening socket accept connections only as fast as the event loops set them up. Many clients that reconnect at once then wait in the
- * kernel's backlog, instead of delaying the calls and lease renewals of the connected clients. Confined to the listener's event loop.
+ * Lets a listening socket accept connections only as fast as the event loops set them up. Many clients that reconnect at once
+ * then wait in the kernel's backlog, instead of delaying the calls and lease renewals of the connected clients. Confined to the
+ * listener's event loop.
  */
 final class AcceptBackpressure extends ChannelInboundHandlerAdapter {
   /** The number of new connections in one iteration of all event loops. */
