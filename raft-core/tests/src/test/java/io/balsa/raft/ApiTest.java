@@ -58,7 +58,7 @@ final class ApiTest {
         .hasSameElementsAs(find("exports (\\S+);", sources.resolve("module-info.java")));
   }
 
-  /** Otherwise, applications would need a type that any release may change. */
+  /** If the API named an internal type, applications would need a type that any release may change. */
   @Test
   void apiNamesNoInternalType() throws IOException {
     Map<String, String> api = new TreeMap<>();

@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Readers can find every page, and everything that a page refers to. */
+/** Checks that every page of the documentation is reachable, and that everything a page refers to exists. */
 final class DocumentsTest {
   private static final Path DOCS = ROOT.resolve("docs");
   private static final Pattern LINK = Pattern.compile("\\]\\((?!\\w+:)([^)\\s]+)\\)");

@@ -40,7 +40,7 @@ final class CrashingLog {
   private final RandomBatches steps;
   private final RandomBatches later;
 
-  /** One or several pages. With several, records of a reused file may follow the last one written. */
+  /** The size of a segment: one or several pages. With several, old records of a reused file may follow the last one written. */
   private final long segmentBytes;
 
   private final MemoryDisk disk = new MemoryDisk();

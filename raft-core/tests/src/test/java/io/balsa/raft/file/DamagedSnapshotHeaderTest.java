@@ -21,7 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A transfer can be the first reader of the receiver's own, damaged snapshot. */
+/** A node whose stored snapshot is damaged, and is first read when the leader sends it a new one. */
 final class DamagedSnapshotHeaderTest {
   private static final Path DIRECTORY = Path.of("/snapshots");
   private static final NodeId LAGGING = NodeId.of("c");

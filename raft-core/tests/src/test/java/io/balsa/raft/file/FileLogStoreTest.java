@@ -53,7 +53,7 @@ class FileLogStoreTest extends LogStoreContract {
 
   // ---- Crashes
 
-  /** Row B: the remains of a recycled segment can begin with any number. */
+  /** Row B of the table in {@link LogRecovery}: the remains of a recycled segment can begin with any number. */
   @Test
   void remainsAfterTheLogAreNotTakenForTheSizeOfAFrame() throws Exception {
     Path log = root.resolve("recycled");
@@ -70,7 +70,7 @@ class FileLogStoreTest extends LogStoreContract {
     assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(4 << 20);
   }
 
-  /** Rows A, B and C: acknowledged entries survive whatever part of the next write reached the disk. */
+  /** Rows A, B and C of the table in {@link LogRecovery}: acknowledged entries survive whatever part of the next write reached the disk. */
   @Test
   void tornWriteIsDiscardedAndAcknowledgedEntriesSurvive() throws Exception {
     Path source = root.resolve("source");
@@ -119,7 +119,10 @@ class FileLogStoreTest extends LogStoreContract {
 
   // ---- Corruption
 
-  /** Row D: the tail mark distinguishes a corrupt acknowledged record from a torn write, even for the last record. */
+  /**
+   * Row D of the table in {@link LogRecovery}: the tail mark distinguishes a corrupt acknowledged record from a torn write, even
+   * for the last record.
+   */
   @Test
   void bitFlipInAcknowledgedRecordIsRejected() throws Exception {
     Path log = root.resolve("flipped");
@@ -137,7 +140,7 @@ class FileLogStoreTest extends LogStoreContract {
     }
   }
 
-  /** Row D without the tail mark: a later record proves that the corrupt one was durable. */
+  /** Row D of the table in {@link LogRecovery}, without the tail mark: a later record proves that the corrupt one was durable. */
   @Test
   void corruptionBeforeLaterRecordIsRejectedWithoutTailMark() throws Exception {
     Path log = root.resolve("early");
@@ -149,7 +152,7 @@ class FileLogStoreTest extends LogStoreContract {
         .hasMessageContaining("damaged at offset");
   }
 
-  /** Row D: the search for a later record skips blank pages, but not the record that follows them. */
+  /** Row D of the table in {@link LogRecovery}: the search for a later record skips blank pages, but not the record that follows them. */
   @Test
   void blankPagesBeforeLaterRecordAreRejectedWithoutTailMark() throws Exception {
     Path log = root.resolve("blank");
@@ -166,7 +169,7 @@ class FileLogStoreTest extends LogStoreContract {
         .hasMessageContaining("damaged at offset");
   }
 
-  /** Row F. */
+  /** Row F of the table in {@link LogRecovery}: damage in a segment before the last one is corruption, not a torn write. */
   @Test
   void corruptionInEarlierSegmentIsRejected() throws Exception {
     Path log = root.resolve("middle");
@@ -180,7 +183,7 @@ class FileLogStoreTest extends LogStoreContract {
     }
   }
 
-  /** Rows G, H, J. */
+  /** Rows G, H and J of the table in {@link LogRecovery}: a segment's file is missing. */
   @Test
   void missingSegmentIsRejected() throws Exception {
     Path log = root.resolve("missing");
@@ -195,7 +198,7 @@ class FileLogStoreTest extends LogStoreContract {
     }
   }
 
-  /** Row I: a segment with the number of another one, or from another log. */
+  /** Row I of the table in {@link LogRecovery}: a segment with the number of another one, or from another log. */
   @Test
   void foreignSegmentIsRejected() throws Exception {
     Path log = root.resolve("mine");
@@ -215,7 +218,7 @@ class FileLogStoreTest extends LogStoreContract {
         .hasMessageContaining("belongs to another");
   }
 
-  /** Row E: power failed after the next segment was created but before this one was sealed. */
+  /** Row E of the table in {@link LogRecovery}: power failed after the next segment was created but before this one was sealed. */
   @Test
   void interruptedSegmentRollIsUndone() throws Exception {
     Path log = root.resolve("rolling");
@@ -234,7 +237,10 @@ class FileLogStoreTest extends LogStoreContract {
     assertThat(segments(log)).doesNotContain(last);
   }
 
-  /** Rows C and J together: the torn write is kept for diagnosis. */
+  /**
+   * Rows C and J of the table in {@link LogRecovery}: if a missing segment makes recovery refuse the log, a torn write is kept
+   * for diagnosis.
+   */
   @Test
   void rejectedLogIsNotModified() throws Exception {
     Path log = root.resolve("refused");

@@ -48,7 +48,6 @@ final class FileSnapshotStoreTest extends SnapshotStoreContract {
     return FileSnapshotStore.at(directory());
   }
 
-  /** Trap D7. */
   /** A transfer jumps back and forth for each repeated chunk, so reading the skipped bytes would take quadratic time. */
   @Test
   void partialSnapshotSkipsWithoutReading(@TempDir Path partials) throws IOException {
@@ -69,6 +68,7 @@ final class FileSnapshotStoreTest extends SnapshotStoreContract {
     }
   }
 
+  /** A temporary file that a crash has left must not cause errors (trap D7 in docs/internals/traps.md). */
   @Test
   void openRemovesTemporaryFilesOfCrash() throws Exception {
     store.create(GROUP, META);
@@ -84,7 +84,7 @@ final class FileSnapshotStoreTest extends SnapshotStoreContract {
     assertThat(fileNames()).containsExactly("3.snapshot", "LOCK", "store");
   }
 
-  /** Trap D9. */
+  /** Two processes must not use the same directory (trap D9 in docs/internals/traps.md). */
   @Test
   void secondStoreInSameDirectoryIsRejected() {
     assertThatThrownBy(() -> FileSnapshotStore.at(directory()))

@@ -80,7 +80,10 @@ final class LogRecoveryTableTest {
     }
   }
 
-  /** The head is durable before the file gets its name. Taken as torn, it would make a compacted log start empty. */
+  /**
+   * A segment's head is durable before the file gets its name, so it can't be torn. If recovery took a damaged head for a torn
+   * write, a compacted log would start empty.
+   */
   @Test
   void rowDCorruptHeadOfOnlySegmentIsRejectedWithoutTailMark() throws Exception {
     try (FileLogStore store = write(1, 40)) {

@@ -21,7 +21,10 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests row T of the recovery. The entries are large, because segments of small ones have no summary. */
+/**
+ * Tests the recovery from the summaries of complete segments (row T of the table in {@link LogRecovery}). The entries are large,
+ * because segments of small ones have no summary.
+ */
 final class SegmentSummaryTest {
   private static final Path DIRECTORY = Path.of("/log");
   private static final Path FIRST = Segment.pathOf(DIRECTORY, 1);

@@ -73,7 +73,10 @@ final class DirectoryRepairTest {
         .containsExactly("log", "log.damaged-2", "log.damaged-3", "repair");
   }
 
-  /** Recovers to the number of logs that are set aside. Counting an interrupted repair twice would refuse the second one. */
+  /**
+   * Repairs a directory twice. The recovered state is the number of logs that were set aside. If an interrupted repair counted
+   * twice, the second repair would be refused.
+   */
   private static final class TwoRepairs extends RecoveryWorkload<Long> {
     TwoRepairs() {
       super(DATA, 0L);

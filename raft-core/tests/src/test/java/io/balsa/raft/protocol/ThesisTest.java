@@ -72,7 +72,7 @@ class ThesisTest {
             "after #1: send c VoteRequest t2 last=0@t0 transfer");
   }
 
-  /** Trap T3. */
+  /** A TimeoutNow can arrive late, or from the wrong node (trap T3 in docs/internals/traps.md). */
   @ParameterizedTest
   @CsvSource(
       textBlock =
@@ -272,7 +272,7 @@ class ThesisTest {
         .containsExactly("send c PreVoteResponse t1 for=t2 " + verdict);
   }
 
-  /** Traps V9 and V10. */
+  /** A pre-vote request must change no term, vote or timer (traps V9 and V10 in docs/internals/traps.md). */
   @Test
   @DisplayName("a pre-vote changes neither term, vote nor timer")
   void preVoteRequestChangesNoState() {

@@ -76,7 +76,7 @@ final class Machines {
     return machine;
   }
 
-  /** Thread-safe. */
+  /** Closes a state machine if it is {@link AutoCloseable}, and only logs a failure. Thread-safe. */
   void close(StateMachine<Bytes> machine) {
     try {
       if (machine instanceof AutoCloseable closeable) {

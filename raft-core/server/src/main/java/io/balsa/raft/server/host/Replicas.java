@@ -505,7 +505,7 @@ final class Replicas {
         .or(() -> Optional.ofNullable(failures.get(group)));
   }
 
-  /** Thread-safe. */
+  /** Returns whether damaged data has stopped the group's replica, or keeps it from opening. Thread-safe. */
   boolean isDamaged(long group) {
     return unreadable.contains(group)
         || Optional.ofNullable(open.get(group)).flatMap(Replica::damage).isPresent();

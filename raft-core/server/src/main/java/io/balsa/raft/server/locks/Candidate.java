@@ -46,7 +46,7 @@ public final class Candidate {
                 hold.released, (pause, done) -> client.clock.after(pause, this::campaign));
   }
 
-  /** Returns the nanoseconds until the next campaign. */
+  /** Gives up the leadership after a failure, and returns the nanoseconds until the next campaign. */
   private long onFailure(Hold hold, Throwable failure) {
     if (!isClosed && !client.isClosed()) {
       log.warn("the candidate for {} has failed, and campaigns again", name, failure);

@@ -294,7 +294,7 @@ final class LockLease {
         event -> announce(event.value()));
   }
 
-  /** Thread-safe. */
+  /** Records the token of a grant that the subscription has reported, and sends an update to fetch the grant. Thread-safe. */
   private void announce(Bytes token) {
     clock.execute(
         () -> {

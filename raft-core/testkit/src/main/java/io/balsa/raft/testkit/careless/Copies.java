@@ -23,7 +23,7 @@ final class Copies {
     declared = lab.pick(List.of(Declared.values()));
   }
 
-  /** Blocks. */
+  /** Copies the directories of these machines to another site, and runs the copies. Blocks. */
   void run(List<Machine> sources) {
     site.inherited = lab.commands;
     site.answers.inherit(original.answers);

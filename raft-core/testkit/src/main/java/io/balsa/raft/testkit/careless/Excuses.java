@@ -10,9 +10,12 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/** What the operator has done since all hosts last served, and which harm this explains. */
+/**
+ * Records the operator's mistakes since all hosts last served, and decides which losses they excuse. An <i>image</i> is an
+ * earlier copy of a host's disk, to which the operator can roll the host back.
+ */
 final class Excuses {
-  /** All sets of voters that each group has ever had. An image can bring any of them back. */
+  /** All sets of voters that each group has ever had. A rollback to a disk image can bring any of them back. */
   private final Map<String, Set<Set<String>>> voters = new TreeMap<>();
 
   /** The voters of all groups when all hosts last served. */
@@ -21,13 +24,13 @@ final class Excuses {
   /** The hosts whose data was emptied, damaged or rolled back. */
   private final Set<String> harmed = new TreeSet<>();
 
-  /** For each image in use, what was acknowledged when it was taken. */
+  /** For each disk image to which a host was rolled back: the acknowledged history of each group when the image was taken. */
   private final List<Map<String, String>> images = new ArrayList<>();
 
   private final Map<String, Integer> changes = new TreeMap<>();
   private boolean isRecovering;
 
-  /** Whether an image may be from an abandoned history. */
+  /** Whether an earlier recovery or rollback may have abandoned a history, from which a disk image could come. */
   private boolean mayHaveBranched;
 
   void onVoters(String group, Collection<String> names) {
@@ -36,7 +39,7 @@ final class Excuses {
     }
   }
 
-  /** Ends all excuses. */
+  /** Called when all hosts serve again. The earlier mistakes then excuse no further loss. */
   void onServing(List<List<String>> presentPlaces) {
     mayHaveBranched |= isRecovering || !images.isEmpty();
     places = presentPlaces;
@@ -66,7 +69,10 @@ final class Excuses {
     isRecovering = true;
   }
 
-  /** Returns whether these hosts can elect no leader, whatever their images, if all others have all commands. */
+  /**
+   * Returns whether rolling back these hosts can't lose data, because they are a minority of every set of voters so far. Assumes
+   * that all other hosts have all commands.
+   */
   boolean isHarmlessRollback(List<String> hosts) {
     return !mayHaveBranched
         && voters.values().stream()
@@ -83,7 +89,10 @@ final class Excuses {
     return !images.isEmpty() || places.stream().anyMatch(harmed::containsAll);
   }
 
-  /** A rollback loses only what was acknowledged after one of its images. The workload "cluster" checks what a recovery loses. */
+  /**
+   * Returns whether the change of a group's history from {@code before} to {@code after} is excused. A rollback may lose only
+   * what was acknowledged after one of its disk images. A recovery may lose anything here; the workload "cluster" checks it.
+   */
   boolean explainsLoss(String group, String before, String after) {
     return isRecovering
         || images.stream()
@@ -92,15 +101,16 @@ final class Excuses {
   }
 
   /**
-   * Counts a change of the history, and returns whether it is explained. Each image can begin a history, and the former one can win once
-   * more. Two histories can take turns only if two majorities have no host in common, and only until these have met.
+   * Counts a switch of the group to another history, and returns whether it is excused. Each rollback excuses two: to a new
+   * history, and back. Histories may alternate more often only if two majorities have no host in common, and only until their
+   * hosts have met.
    */
   boolean takeChange(String group, boolean haveHostsMet) {
     return (maySplit(group) && !haveHostsMet)
         || changes.merge(group, 1, Integer::sum) <= 2 * images.size() + (isRecovering ? 1 : 0);
   }
 
-  /** Returns whether images may have given the group two majorities without a common host. */
+  /** Returns whether rollbacks may have given the group two majorities without a common host. */
   boolean maySplit(String group) {
     Set<Set<String>> sets = voters.getOrDefault(group, Set.of());
     return !images.isEmpty()

@@ -54,7 +54,10 @@ final class Journal implements StateMachine<Bytes> {
     return Bytes.utf8(history);
   }
 
-  /** A false alarm is logged with an exception, which fails the run. */
+  /**
+   * Provides a digest, so that the divergence check runs. A false alarm of that check is logged with an exception, which fails
+   * the run.
+   */
   @Override
   public Optional<LongSupplier> captureDigest(int finalized) {
     long digest = history.hashCode();

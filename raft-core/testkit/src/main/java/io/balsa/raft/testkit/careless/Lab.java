@@ -55,7 +55,7 @@ final class Lab {
     world.onLoggedFailure(this::checkLogged);
   }
 
-  /** Only the files may cause exceptions. */
+  /** Fails the run for a logged exception, unless damaged files, an I/O error or a killed process have caused it. */
   private void checkLogged(Throwable failure) {
     if (Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
         .noneMatch(
@@ -93,7 +93,7 @@ final class Lab {
     world.trace().note(source.toString(), text);
   }
 
-  /** Fails the run, even if the caller would swallow an exception. */
+  /** Fails the run unless the condition holds, even if the caller would swallow an exception. */
   void check(boolean condition, String property, Supplier<String> explanation) {
     if (!condition) {
       world.fail(new PropertyViolation(property, explanation.get()));

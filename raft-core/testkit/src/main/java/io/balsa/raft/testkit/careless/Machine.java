@@ -117,7 +117,7 @@ final class Machine {
     restartAfter(0);
   }
 
-  /** Kills the server. The next one has the disk and the settings that the machine has after this time. */
+  /** Kills the server, and starts a new one after this time, with the disk and the settings that the machine has by then. */
   void restartAfter(long nanos) {
     stop();
     isOn = true;

@@ -12,7 +12,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Applies the rows of the table in decision 85 to any subset of the hosts. */
+/**
+ * Makes an operator's mistakes with the data directories of any subset of the hosts, such as emptying, rolling back or swapping
+ * them. The table in decision 85 lists the cases.
+ */
 final class Mistakes {
   enum Kind {
     EMPTIED(0.4),

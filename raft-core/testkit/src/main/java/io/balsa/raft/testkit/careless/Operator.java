@@ -79,7 +79,10 @@ final class Operator {
     settle();
   }
 
-  /** Leaves orders in the metadata, which the next mistakes can roll back or copy. */
+  /**
+   * Requests a snapshot, pins a leader and drains a host. The metadata records these requests, so the next mistakes can roll them
+   * back or copy them.
+   */
   void giveOrders() {
     String group = lab.pick(lab.groups);
     String leader = lab.pick(site.running()).name;
@@ -107,7 +110,10 @@ final class Operator {
     }
   }
 
-  /** Acts only on what two statuses in a row say, because the cluster solves most problems by itself. */
+  /**
+   * Follows the advice of the cluster's status until all hosts serve. Acts only on problems that two statuses in a row report,
+   * because the cluster solves most problems by itself.
+   */
   void settle() {
     Advice advice = new Advice(site, this);
     List<String> before = List.of();
@@ -149,7 +155,10 @@ final class Operator {
         .toList();
   }
 
-  /** Returns the problems. No excuse covers a ready cluster: each replica that answers must have a new command. */
+  /**
+   * Uses every group of a cluster that reports no problem, and returns the problems found. Each replica that answers must have a
+   * newly written command, whatever mistakes came before.
+   */
   private List<String> useAllHosts(ClusterStatus status) {
     List<String> problems = new ArrayList<>(unready());
     for (String group : lab.groups) {

@@ -8,7 +8,7 @@ import io.balsa.raft.testkit.world.SimProcess;
 import io.balsa.raft.testkit.world.SimTransport;
 import org.jspecify.annotations.Nullable;
 
-/** The network of a process, which must never turn to an endpoint of another site. */
+/** The network of a process. Checks that the process never contacts an endpoint of another site. */
 record WatchedNetwork(Site site, SimProcess process) implements Transport.Network {
   private String checked(String endpoint) {
 

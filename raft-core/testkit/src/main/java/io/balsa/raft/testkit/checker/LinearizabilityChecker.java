@@ -109,7 +109,7 @@ public final class LinearizabilityChecker {
     }
   }
 
-  // The result of the search is a map from strings to plain values.
+  // Converts the result of the search, a map from strings to plain values, to a verdict.
 
   private static Verdict verdict(Object result) {
     Map<?, ?> map = (Map<?, ?>) result;

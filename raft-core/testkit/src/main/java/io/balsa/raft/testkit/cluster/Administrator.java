@@ -57,7 +57,10 @@ final class Administrator {
     act(center.random.nextInt(Integer.MAX_VALUE));
   }
 
-  /** Administrators with the same choice do the same kind of thing. */
+  /**
+   * Starts the action that {@code choice} selects, unless one is running. Administrators with the same choice do the same kind of
+   * thing.
+   */
   void act(int choice) {
     if (isIdle) {
       isIdle = false;
@@ -135,7 +138,7 @@ final class Administrator {
     }
   }
 
-  /** Often takes the change back at once, so that hosts get places which they have just lost. */
+  /** Changes the number of replicas. Often raises it again at once, so that hosts get back the replicas that they have just lost. */
   private void setReplicas() {
     boolean takesBack = center.oneIn(2);
     if (takesBack && center.world.isEnabled("late-links", 0.5)) {
@@ -232,7 +235,10 @@ final class Administrator {
     return client.status().hosts().stream().map(host -> site.host(host.name())).toList();
   }
 
-  /** Archives commands of the new version. A host without replicas is the first choice for a restore. */
+  /**
+   * Provokes a restore of new-version commands on a host with the old version: upgrades the present hosts, adds the other hosts,
+   * and restores a group. A restore prefers a host without replicas.
+   */
   private void restoreOnOldHost() {
     upgrade(presentHosts());
     finalizeUpgrade();
@@ -247,7 +253,7 @@ final class Administrator {
     host.process().ifPresent(SimProcess::crash);
   }
 
-  /** A new client can't know that a cluster exists. */
+  /** Calls bootstrap on the existing cluster, sometimes from a new client, which can't know that a cluster exists. */
   private void bootstrapAgain() {
     if (center.oneIn(2) && site.wanted.isEmpty()) {
       site.hasRepeatedBootstrap = true;
@@ -278,7 +284,7 @@ final class Administrator {
     }
   }
 
-  /** Destroys disks, and says so. */
+  /** Destroys the disks of these hosts, and starts a recovery that names them as lost. */
   private void loseHosts(List<Host> chosen) {
     List<Host> lost = chosen.stream().filter(mistakes::isInPlace).toList();
     if (site.damage.recoveries < 2 && lost.size() < site.hosts.size()) {

@@ -46,7 +46,10 @@ final class ApplicationHost extends Machine {
     }
   }
 
-  /** Without Logback, the run doesn't see the logs, and a restart with other code could hide a divergence. */
+  /**
+   * Fails the run if the host's health reports a divergence. Without Logback, the run doesn't see the logs, and a restart with
+   * other code could hide the divergence.
+   */
   private void checkHealth(String problem) {
     center.check(!problem.contains("has diverged"), "ReplicasRun", () -> this + ": " + problem);
   }

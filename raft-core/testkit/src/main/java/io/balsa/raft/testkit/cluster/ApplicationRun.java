@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-/** Three servers and any clients with a user's code, in one world. {@code SimCluster} has the contracts. */
+/** Three servers and any clients with a user's code, in one world. {@code SimCluster} documents the behavior. */
 public final class ApplicationRun implements AutoCloseable {
   static final String SEEDS = "n1=n1,n2=n2,n3=n3";
   private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -70,7 +70,10 @@ public final class ApplicationRun implements AutoCloseable {
         : clients.stream().map(ApplicationClient::process).toList();
   }
 
-  /** A host may only report the faults of its disk. On a client, calls time out and jobs fail. */
+  /**
+   * Fails the run for a logged assertion error, and for any exception on a host other than a storage shortage. Clients may log
+   * exceptions, because their calls time out and their jobs fail.
+   */
   private void checkLogged(Throwable failure) {
     String source = World.currentProcess().orElseThrow().host();
     boolean isHost = hosts.stream().anyMatch(host -> host.address.equals(source));
@@ -117,7 +120,7 @@ public final class ApplicationRun implements AutoCloseable {
     awaitReady();
   }
 
-  /** Mixes the releases, goes back entirely, and upgrades entirely. The finalization ends when the faults allow it. */
+  /** Upgrades some hosts, rolls all of them back, and then upgrades all. The finalization ends when the faults allow it. */
   public void upgradeWithFaults(Consumer<RaftServer.Builder> next, long nanos) {
     long phase = nanos / 5;
     beginFaults(nanos);

@@ -38,7 +38,10 @@ class ChainMachine implements StateMachine<Bytes>, SessionListener, AutoCloseabl
   /** The last time at which the node was known to hear a leader. */
   long leaderHeardAt = -World.FOREVER;
 
-  /** Whether the closed replica was a voter in the newest membership of any replica, as long as it had its files. */
+  /**
+   * Whether the group still needed this closed replica: it remained a voter in the newest known membership for as long as its
+   * files existed.
+   */
   boolean wasNeeded;
 
   /** Whether the state has come from a snapshot or a file, and so without its events. */
@@ -150,7 +153,10 @@ class ChainMachine implements StateMachine<Bytes>, SessionListener, AutoCloseabl
             .array());
   }
 
-  /** A false alarm is logged with an exception, which fails the run. */
+  /**
+   * Provides a digest, so that the divergence check runs. A false alarm of that check is logged with an exception, which fails
+   * the run.
+   */
   @Override
   public Optional<LongSupplier> captureDigest(int finalized) {
     long digest = chain.hash;

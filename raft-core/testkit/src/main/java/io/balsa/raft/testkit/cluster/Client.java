@@ -27,7 +27,7 @@ final class Client {
     this.center = center;
     this.site = site;
     process = center.world.newProcess(site.name + name);
-    // A client's seeds must outlast the moves.
+    // If hosts can move in this run, the client's seeds include both endpoints of each host.
     boolean mayMove = center.world.isEnabled("new-endpoints", 0.25);
     String spare =
         site.hosts.stream()
@@ -42,7 +42,10 @@ final class Client {
             .connect();
   }
 
-  /** Mistakes begin only after this, because no client can tell that the first cluster that it meets is the wrong one. */
+  /**
+   * Polls the status in the background until the client has learned its cluster's id. The operator's mistakes begin only
+   * afterwards, because a client can't tell that the first cluster it reaches is the wrong one.
+   */
   void meetCluster() {
     process.spawn(
         () -> {
@@ -57,7 +60,7 @@ final class Client {
     return knowsCluster;
   }
 
-  /** Blocks. Returns "" or the message of the call's failure. */
+  /** Makes an administrative call, and returns "" or the message of its failure. Blocks. */
   @CanIgnoreReturnValue
   String attempt(String description, Consumer<RaftAdmin> call) {
     center.note(process, description);
@@ -76,7 +79,7 @@ final class Client {
     return failure.startsWith("not finished");
   }
 
-  /** Blocks. */
+  /** Returns the cluster's status, and checks that it comes from this site's cluster. Blocks. */
   ClusterStatus status() {
     long askedAt = center.world.now();
     ClusterStatus status = raft.admin().status();
@@ -88,7 +91,7 @@ final class Client {
     return status;
   }
 
-  /** Blocks. Returns like {@link #attempt}. */
+  /** Starts a recovery with these lost hosts, and returns "" or the message of its failure. Blocks. */
   @CanIgnoreReturnValue
   String recover(Collection<String> lost) {
     Damage damage = site.damage;

@@ -10,7 +10,10 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 
-/** What the operator has done to the copies of a cluster. Tells whether the cluster has an excuse for needing a recovery. */
+/**
+ * Records what the operator has done to a cluster's data directories, to decide whether the cluster may legitimately need a
+ * recovery.
+ */
 final class Damage {
   /** All hosts whose directories were ever replaced. */
   final SortedSet<String> replaced = new TreeSet<>();
@@ -77,7 +80,10 @@ final class Damage {
     changedAt = world.now();
   }
 
-  /** Takes the cluster at its word, so that a status that is ready too early causes a loss without an excuse. */
+  /**
+   * Counts all replicas as refilled once the status says "ready". If it says so too early, the next loss of a directory has no
+   * excuse, and fails the run.
+   */
   void onStatus(ClusterStatus status, long askedAt) {
     if (status.isReady() && askedAt > changedAt && riskyCalls == 0) {
       refilling.clear();

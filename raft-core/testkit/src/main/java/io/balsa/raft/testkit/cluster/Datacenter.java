@@ -31,7 +31,7 @@ final class Datacenter {
   final Duration sessionTtl;
   final List<Site> sites = new ArrayList<>();
 
-  /** The ids of all clusters so far. Each is checked at the site that has founded it, before its directories can move. */
+  /** The ids of all clusters so far. Each is checked at the site that has bootstrapped it, before its directories can move. */
   final Set<Long> clusters = new HashSet<>();
 
   final Histories histories = new Histories(this);
@@ -68,7 +68,10 @@ final class Datacenter {
     world.onLoggedFailure(this::checkLogged);
   }
 
-  /** Only disks, archives, old versions and earlier directories may cause exceptions. */
+  /**
+   * Fails the run for a logged exception, unless a fault of a disk or archive, an old version, an outdated directory or a killed
+   * process explains it.
+   */
   private void checkLogged(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof IOException
@@ -131,7 +134,7 @@ final class Datacenter {
     world.trace().note(source.toString(), text);
   }
 
-  /** Fails the run, even if the caller would swallow an exception. */
+  /** Fails the run unless the condition holds, even if the caller would swallow an exception. */
   void check(boolean condition, String property, Supplier<String> explanation) {
     if (!condition) {
       world.fail(new PropertyViolation(property, explanation.get()));

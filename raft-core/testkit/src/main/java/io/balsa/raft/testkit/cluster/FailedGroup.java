@@ -11,7 +11,7 @@ record FailedGroup(Datacenter center, Client operator, List<Host> hosts) {
   /** The state machines of this group fail at each command. */
   static final String NAME = "z";
 
-  /** Blocks. */
+  /** Makes the group fail, and checks that the cluster stays ready. Blocks. */
   void check() {
     operator.attempt("create " + NAME, admin -> admin.createGroup(NAME));
     requireReady();

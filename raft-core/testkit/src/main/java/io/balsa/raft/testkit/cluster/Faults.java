@@ -101,7 +101,10 @@ final class Faults {
         });
   }
 
-  /** The host's groups continue, while its view of the metadata ages and requests wait. */
+  /**
+   * Stalls the thread with which a host follows the metadata. Its groups continue, while its view of the metadata ages and
+   * requests wait.
+   */
   private void stallAgent() {
     long nanos = center.someNanos();
     anyHost()
@@ -126,7 +129,10 @@ final class Faults {
         nanos);
   }
 
-  /** The first host usually leads the metadata group. Its followers then see each past state of the metadata, while other groups move on. */
+  /**
+   * Delays one link, often from the first host, which usually leads the metadata group. The follower then sees each outdated
+   * state of the metadata, while other groups move on.
+   */
   private void delayLinks() {
     Target site = targets.get();
     Machine from = center.oneIn(2) ? site.hosts().get(0) : center.pick(site.hosts());

@@ -39,7 +39,10 @@ final class GroupCalls {
     var unused = call(client, "delete", name, false, admin -> admin.deleteGroup(name));
   }
 
-  /** The replicas of a deleted group are neither moved nor refilled. */
+  /**
+   * Undeletes a group. It may have lost its majority meanwhile, because the replicas of a deleted group are neither moved nor
+   * refilled.
+   */
   void undelete(Client client, String name) {
     site.damage.risk(
         () -> call(client, "undelete", name, true, admin -> admin.undeleteGroup(name)));
@@ -53,7 +56,7 @@ final class GroupCalls {
         () -> call(client, "restore", name, true, admin -> admin.restoreGroup(name, moment)));
   }
 
-  /** Returns whether the outcome is known. */
+  /** Makes a call that creates or deletes a group, and records its expected effect. Returns whether its outcome is known. */
   private boolean call(
       Client client, String verb, String name, boolean makesLive, Consumer<RaftAdmin> call) {
     boolean isAlone = busy.add(name);
@@ -94,7 +97,10 @@ final class GroupCalls {
     return deletions.getOrDefault(name, 0);
   }
 
-  /** A recovery of the metadata may undo any call. */
+  /**
+   * Checks that each group exists exactly if the last call has created it. After an unknown outcome, or a recovery that may have
+   * undone any call, checks only that no name has two groups.
+   */
   void checkExistence(ClusterStatus status) {
     for (String name : NAMES) {
       long count =

@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Checks the states of all replicas against each other, and against what the operator has asked for. */
 final class Histories {
-  /** Recoveries that don't know of each other use different thousandths of an epoch (decision 75). */
+  /**
+   * The range of terms that counts as one {@link Era}. Recoveries that don't know of each other use different thousandths of an
+   * epoch (decision 75).
+   */
   private static final long TERMS_PER_ERA = EntryId.TERMS_PER_EPOCH / 1_000;
 
   private record EraKey(long group, long terms) {}
@@ -51,7 +54,7 @@ final class Histories {
     this.owners = new SessionOwners(center);
   }
 
-  /** The caller must propose the command before it asks for another one. */
+  /** Returns a new, unique command. The caller must propose it before asking for another one. */
   Command newCommand(RaftService caller, Site site, String group, int version) {
     callers.put(++commands, caller);
     return new Command(site.cluster, group, commands, version);
@@ -133,7 +136,10 @@ final class Histories {
     extend(replica, era, replica.chain);
   }
 
-  /** A group can remove a closed replica, whose host may delete it afterwards. */
+  /**
+   * Marks closed replicas as no longer needed if a newer membership has removed them from the voters. Their hosts may then delete
+   * them.
+   */
   void onMembership(long group, NodeStatus seen) {
     for (ChainMachine closed : replicas) {
       if (closed.group == group
@@ -188,7 +194,10 @@ final class Histories {
                         && other.status().membershipId().compareTo(own.membershipId()) > 0);
   }
 
-  /** The new era must contain all that the survivor had applied, and each other voter that wasn't named as lost. */
+  /**
+   * Checks that a recovery was legitimate, and sets the history that must survive it: all that was applied by the survivor, or by
+   * another voter that wasn't named as lost.
+   */
   private void onRecovery(Site site, Era era, ChainMachine survivor) {
     center.world.reached("GROUP_RECOVERED");
     center.check(
@@ -240,7 +249,10 @@ final class Histories {
     return onRestore(replica, next.hash, id);
   }
 
-  /** All replicas, replays and restores see the same finalized version in a command, and at least the one that it requires. */
+  /**
+   * Checks that all replicas, replays and restores see the same finalized version for a command, and at least the version that it
+   * requires.
+   */
   private void checkVersion(ChainMachine replica, Logged entry) {
     int seen = replica.finalizedVersion();
     int first = versions.computeIfAbsent(entry, any -> seen);
@@ -283,7 +295,7 @@ final class Histories {
     era.history = longer;
   }
 
-  /** A name passes to another group only by a deletion, unless hosts were declared lost. */
+  /** Checks that a name passes to another group only after a deletion, unless hosts were declared lost. */
   private void onNewCommand(ChainMachine replica, Command command) {
     center.world.reached(command.version() > 1 ? "NEW_COMMAND_APPLIED" : "COMMAND_APPLIED");
     Name name = new Name(command.cluster(), replica.name);

@@ -48,7 +48,7 @@ final class Host extends Machine {
   /** The endpoints of the site when the server was configured. */
   private String endpoints = "";
 
-  /** Stays in the configuration after the move. */
+  /** The server's setting {@code movedFrom}, or "". It stays in the configuration after the move. */
   private String movedFrom = "";
 
   Host(Datacenter center, Site site, String name, boolean isWitness) {
@@ -146,14 +146,16 @@ final class Host extends Machine {
               .exceptionally(failure -> onFailure(started, failure, used.disk.errors() > errors));
     } catch (RaftException e) {
       Matcher elsewhere = ELSEWHERE.matcher(String.valueOf(e.getMessage()));
-      // A crash can hide from the operator that a host has claimed a new directory.
+      // The server may refuse a directory that belongs to another host, even if no owner is
+      // recorded here: a crash can hide that a host has claimed a new directory.
       if (e instanceof InvalidConfigException
           && String.valueOf(e.getMessage()).contains("belongs to node")
           && !used.owner.equals(name)) {
         center.world.reached("DIRECTORY_OF_OTHER_HOST_REFUSED");
         stop(3 * World.SECOND);
       } else if (hasLeftHome && elsewhere.find()) {
-        // The operator also declares a directory of the other site as moved.
+        // The directory has run at another endpoint, so the operator declares a move, even for a
+        // directory of the other site.
         center.world.reached("MOVE_DECLARED");
         movedFrom = elsewhere.group(1);
         stop(0);

@@ -20,7 +20,7 @@ final class Importer {
     this.site = site;
   }
 
-  /** Doesn't block. */
+  /** Starts an import on this host, if it can take one. Doesn't block. */
   void start(Host host, boolean crashes) {
     RaftServer server = host.server().orElse(null);
     if (server != null && !host.isWitness && host.cluster() == site.cluster) {
@@ -56,7 +56,10 @@ final class Importer {
     }
   }
 
-  /** {@link Histories} then checks that all later states continue these. */
+  /**
+   * Checks that all replicas begin with the same one of the allowed imports. {@link Histories} checks that all later states
+   * continue it.
+   */
   private void check(List<Chain> allowed) {
     if (site.groups.deletions(GROUP) == 0 && site.damage.recoveries == 0) {
       List<Chain> states = center.histories.statesOf(site, GROUP);

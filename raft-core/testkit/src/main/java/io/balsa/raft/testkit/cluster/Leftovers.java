@@ -13,7 +13,7 @@ import java.util.TreeMap;
 final class Leftovers {
   private Leftovers() {}
 
-  /** Blocks. */
+  /** Checks the stored replicas of each host against the status. Blocks. */
   static void check(Datacenter center, Site site, ClusterStatus status) {
     for (ClusterStatus.Host listed : status.hosts()) {
       Host host = site.host(listed.name());

@@ -87,7 +87,8 @@ final class LockUsers {
     long token = hold.token();
     center.note(process, "holds token " + token);
     boolean isNew = holds.put(token, () -> process.isAlive() && hold.isValid()) == null;
-    // A former majority that still runs renews and grants locks.
+    // Skips the checks if a recovery may have split the group, because a former majority that still
+    // runs keeps renewing and granting locks.
     if (!site.damage.maySplit) {
       center.check(isNew, "OneHolder", () -> process + " has received the used token " + token);
       if (hold.isValid()) {

@@ -94,7 +94,8 @@ final class Mistakes {
     if (host.server().isEmpty() || host.cluster() != host.site.cluster) {
       return;
     }
-    // A repair may discard a voter only after another replica has seen its demotion.
+    // Records which replicas their groups still need. A repair may discard a voter only after
+    // another replica has seen its demotion.
     directory
         .replicas
         .values()
@@ -133,7 +134,10 @@ final class Mistakes {
             });
   }
 
-  /** To its new host, a directory of the other site looks like one that an earlier installation has left. */
+  /**
+   * Swaps the data directories of two hosts for a while. To its new host, a directory of the other site looks like one that an
+   * earlier installation has left.
+   */
   private void swapDirectories() {
     Optional<Host> one =
         Optional.of(center.pick(center.hosts()))

@@ -9,12 +9,15 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** The administrators' orders about leaders and snapshots. Checks them, and the zones, against the replicas themselves. */
+/**
+ * Makes administrative requests to drain hosts, pin leaders and take snapshots. Checks their effects, and the spread over zones,
+ * on the replicas themselves.
+ */
 final class Orders {
   private final Datacenter center;
   private final Site site;
 
-  /** The last completed order about each host or group, unless its order among the calls is {@link #uncertain}. */
+  /** The last successful request about each host or group. It doesn't count if the host or group is in {@link #uncertain}. */
   private final Map<String, String> last = new HashMap<>();
 
   private final Set<String> busy = new HashSet<>();
@@ -25,7 +28,7 @@ final class Orders {
     this.site = site;
   }
 
-  /** Blocks. */
+  /** Makes a random request: drain, undrain, pin, unpin or snapshot. Blocks. */
   void give(Client client) {
     String host = center.pick(site.hosts).name;
     String group = center.oneIn(4) ? "y" : "x";

@@ -13,7 +13,10 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** The operator after the faults, who does only what the status and the errors advise. A cluster without an excuse needs no recovery. */
+/**
+ * The operator after the faults, who does only what the status and the errors advise. The cluster may need a recovery only if the
+ * recorded {@link Damage} explains it.
+ */
 final class Repair {
   private static final int ROUNDS_MAX = 12;
   private static final int POLLS_PER_ROUND = 8;
@@ -102,7 +105,10 @@ final class Repair {
     return status;
   }
 
-  /** A host that has moved without data needs an administrator. */
+  /**
+   * Adds each host again whose recorded endpoint is outdated. A host that has moved without its data can't correct the endpoint
+   * itself.
+   */
   private void correctEndpoints(ClusterStatus status) {
     Stream<String> outdated =
         status.hosts().stream()

@@ -16,7 +16,8 @@ final class SessionOwners {
 
   private final Datacenter center;
 
-  // Used only for lookups, never iterated.
+  // The commands that acquire something for their session. Like the following maps, used only for
+  // lookups, and never iterated.
   private final Set<Command> takes = new HashSet<>();
   private final Map<Command, Owner> owners = new HashMap<>();
   private final Map<Owner, Long> endedAt = new HashMap<>();

@@ -85,7 +85,10 @@ final class Site {
         .collect(Collectors.joining(","));
   }
 
-  /** Another cluster writes only beside this one. Alone, it would look like a predecessor, whose data the operator wants back. */
+  /**
+   * Returns a group's archive for a host of the cluster {@code user}. A foreign cluster gets it only once this site's cluster has
+   * written to it. As the only writer, it would look like a predecessor whose data the operator wants back.
+   */
   Archive archive(String group, long user) {
     Archive empty = new Archive(new MemoryObjects(), Optional.empty());
     Archive own =
@@ -102,7 +105,8 @@ final class Site {
     if (cluster == 0) {
       cluster = id;
     }
-    // No host can tell a new installation from one whose first hosts have all lost their disks.
+    // A second cluster is legitimate only if bootstrap was repeated after all initial hosts had
+    // lost their disks. No host can tell that from a new installation.
     boolean isAskedFor = hasRepeatedBootstrap && first.stream().allMatch(each -> each.hasLeftHome);
     center.check(
         cluster == id || isAskedFor,

@@ -9,7 +9,7 @@ import java.util.List;
  * survives. During the faults, a group rarely reaches five voters in time.
  */
 record StaleSurvivor(Datacenter center, Client operator) {
-  /** Destroys the other hosts, so it must come last. Blocks. */
+  /** Runs the scenario. It destroys all but two hosts, so it must be the last step of a run. Blocks. */
   void check() {
     Site site = operator.site;
     List<Host> survivors =

@@ -89,7 +89,7 @@ final class User {
     watchers.add(watcher);
   }
 
-  /** Lasts for longer than a short session, but ends before the pending calls time out. */
+  /** Disconnects the client for longer than a short session's TTL, but not until its pending calls time out. */
   private void disconnect() {
     center.note("net", "cuts off " + client.process);
     center.network.cut(
@@ -99,7 +99,10 @@ final class User {
         center.random.nextLong(4 * World.SECOND, 7 * World.SECOND));
   }
 
-  /** The future completes with the era that has answered, or empty after a failure. */
+  /**
+   * Proposes a new command, and checks its result. The future completes with the {@link Era} that has answered, or empty after a
+   * failure.
+   */
   private CompletableFuture<Optional<Era>> propose(
       RaftService service, SimProcess process, String group) {
     Command command =
@@ -181,7 +184,7 @@ final class User {
     return Optional.of(era);
   }
 
-  /** Each group of a ready cluster must serve, in its last era. Blocks. */
+  /** Checks that each group of a ready cluster serves, in its latest {@link Era}. Blocks. */
   void useOnceMore(List<String> live) {
     for (String group : GroupCalls.NAMES) {
       if (live.contains(group)) {

@@ -145,7 +145,7 @@ final class Watcher {
     return events;
   }
 
-  /** The subscriber of a ready group must arrive at its last state. Blocks. */
+  /** Checks that the subscriber of a ready group arrives at the group's latest state. Blocks. */
   void awaitAll(List<String> live) {
     if (live.contains(group)) {
       Era serving =

@@ -19,7 +19,8 @@ public final class MemoryFileSet implements Snapshot {
 
   /** @param state must not change afterwards */
   public MemoryFileSet(byte[] state) {
-    // Different states thus often have a first file of the same name and size.
+    // Splits at a power of two, so that different states often have a first file of the same name
+    // and size.
     int split = Integer.highestOneBit(state.length);
     Part first = new Part("a", split);
     this.table = new FileTable(List.of(first, new Part("b", state.length - split)));

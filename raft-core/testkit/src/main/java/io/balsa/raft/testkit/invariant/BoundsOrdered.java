@@ -11,7 +11,7 @@ import java.util.Map;
  * on the node's disk. During the installation of a snapshot, the base may exceed the applied index.
  */
 public final class BoundsOrdered implements Property {
-  /** Used only for lookups, never iterated. */
+  /** The index of the snapshot that each node has last begun to install. Used only for lookups, never iterated. */
   private final Map<NodeId, Long> installing = new HashMap<>();
 
   @Override

@@ -12,7 +12,7 @@ import java.util.Set;
 public final class LeaderCompleteness implements Property {
   private final CommittedLog committed;
 
-  /** Used only for lookups, never iterated. */
+  /** The terms whose leaders have been checked. Used only for lookups, never iterated. */
   private final Set<Long> checkedTerms = new HashSet<>();
 
   LeaderCompleteness(CommittedLog committed) {

@@ -18,7 +18,7 @@ import java.util.Map;
 public final class LogMatching implements Property {
   private record Written(Entry entry, EntryId prev) {}
 
-  /** Used only for lookups, never iterated. */
+  /** The first entry that any node has written with each id, and its predecessor. Used only for lookups, never iterated. */
   private final Map<EntryId, Written> written = new HashMap<>();
 
   @Override

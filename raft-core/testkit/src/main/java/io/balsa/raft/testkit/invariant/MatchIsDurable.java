@@ -26,7 +26,7 @@ public final class MatchIsDurable implements Property {
   private final ClusterView cluster;
   private final LostDisks lostDisks;
 
-  /** Used only for lookups, never iterated. */
+  /** The state of each leader at its previous check. Used only for lookups, never iterated. */
   private final Map<NodeId, Leadership> leaderships = new HashMap<>();
 
   MatchIsDurable(ClusterView cluster, LostDisks lostDisks) {
@@ -62,7 +62,10 @@ public final class MatchIsDurable implements Property {
         new Leadership(status.term(), node.incarnation(), membership, status.matchIndex()));
   }
 
-  /** A learner's acknowledgements aren't durable: it can lose its disk, and be admitted again, while they are in flight. */
+  /**
+   * Checks that a new voter's match index starts at 0. Its acknowledgements as a learner don't count: it can lose its disk, and
+   * be admitted again, while they are in flight.
+   */
   private void checkNewVoters(CoreStatus leader, Membership before) {
     for (NodeId voter : leader.membership().membership().voters()) {
       long matchIndex = leader.matchIndex().getOrDefault(voter, 0L);

@@ -13,7 +13,7 @@ import java.util.Map;
 public final class StateMachineSafety implements Property {
   private final CommittedLog committed;
 
-  /** Used only for lookups, never iterated. */
+  /** The last index that each node has applied. Used only for lookups, never iterated. */
   private final Map<NodeId, Long> applied = new HashMap<>();
 
   StateMachineSafety(CommittedLog committed) {

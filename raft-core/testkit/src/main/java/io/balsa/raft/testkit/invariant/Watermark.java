@@ -9,7 +9,7 @@ final class Watermark {
   private final Property property;
   private final String label;
 
-  /** Used only for lookups, never iterated. */
+  /** The highest value of each node since its start. Used only for lookups, never iterated. */
   private final Map<NodeId, Long> highest = new HashMap<>();
 
   Watermark(Property property, String label) {

@@ -56,7 +56,7 @@ final class ScenarioCluster implements ClusterView {
     invariants = new Property() {};
   }
 
-  // Output.
+  // ---- Output
 
   void print(String line) {
     if (!quiet) {
@@ -78,7 +78,7 @@ final class ScenarioCluster implements ClusterView {
     return lines;
   }
 
-  // The network.
+  // ---- The network
 
   void send(ScenarioNode from, NodeId to, Message message) {
     invariants.onSent(from, to, message);

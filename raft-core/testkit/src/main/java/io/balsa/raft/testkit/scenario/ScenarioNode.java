@@ -116,7 +116,7 @@ final class ScenarioNode implements NodeView {
     return snapshot.map(SnapshotMeta::index).orElse(durableLog.base().index());
   }
 
-  // The view for the invariants.
+  // ---- The view for the invariants
 
   @Override
   public NodeId id() {
@@ -157,7 +157,7 @@ final class ScenarioNode implements NodeView {
     return core.successor(voter -> true);
   }
 
-  // Time.
+  // ---- Time
 
   void passTime(long nanos) {
     long target = nowNanos + nanos;
@@ -199,7 +199,7 @@ final class ScenarioNode implements NodeView {
     step(new Input.TimePassed());
   }
 
-  // Inputs.
+  // ---- Inputs
 
   /** Passes an input to the core, followed by the reports of all resulting writes and applied entries. */
   void step(Input input) {
@@ -287,7 +287,7 @@ final class ScenarioNode implements NodeView {
     }
   }
 
-  // The disk.
+  // ---- The disk
 
   private void write(PersistBatch batch) {
     cache.write(batch);
@@ -325,7 +325,7 @@ final class ScenarioNode implements NodeView {
     durableLog.compact(base);
   }
 
-  // The network.
+  // ---- The network
 
   private void releaseSends() {
     while (!waitingSends.isEmpty() && waitingSends.get(0).afterPersistId() <= durableId) {
@@ -392,7 +392,7 @@ final class ScenarioNode implements NodeView {
     }
   }
 
-  // The state machine, which consists only of its applied index and snapshots.
+  // ---- The state machine, which consists only of its applied index and snapshots
 
   private void apply(long fromIndex, long throughIndex) {
     for (Entry entry : cache.entries(fromIndex, throughIndex)) {
@@ -457,7 +457,7 @@ final class ScenarioNode implements NodeView {
     step(new Input.SnapshotTaken(status.appliedIndex(), throughIndex));
   }
 
-  // Crashes.
+  // ---- Crashes
 
   void crash() {
     running = false;

@@ -15,7 +15,7 @@ import java.util.Map;
 
 /** Checks the flow control of one core: the size of its appends, and their number while a follower doesn't respond. */
 final class AppendLimits {
-  /** The number of appends that a leader may send in addition to two windows. */
+  /** The number of unanswered appends that a leader may send beyond twice its in-flight limit. */
   private static final int PROBES = 4;
 
   private final Simulation<?> simulation;
@@ -64,7 +64,10 @@ final class AppendLimits {
     }
   }
 
-  /** The core only estimates sizes, so this check needs commands of equal size, and ignores memberships. */
+  /**
+   * Checks that an append stays near the size limit. The core only estimates sizes, so this check needs commands of equal size,
+   * and ignores memberships.
+   */
   private void checkSize(Send.Append append) {
     LogImage log = node.cache();
     long count = append.last().index() - append.prev().index();

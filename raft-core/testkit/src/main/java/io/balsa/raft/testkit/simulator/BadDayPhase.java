@@ -16,10 +16,16 @@ final class BadDayPhase<S extends StateMachine<?>> {
   /** The length of each observation, in election timeouts. */
   private static final int OBSERVED_ELECTIONS = 25;
 
-  /** A commit takes two flushes, and a new segment of the log five more. Each takes up to 1.5 election timeouts. */
+  /**
+   * The longest allowed time between commits on slow disks, in election timeouts. A commit takes two flushes, and a new segment
+   * of the log five more. Each flush takes up to 1.5 election timeouts.
+   */
   private static final int SLOW_GAP_ELECTIONS = 11;
 
-  /** Detecting the failure takes 1.5 timeouts. Two attempts take three flushes each, and a new segment four. */
+  /**
+   * The longest allowed failover on slow disks, in election timeouts. Detecting the failure takes 1.5 timeouts. Two attempts at
+   * an election take three flushes each, and a new segment four.
+   */
   private static final int SLOW_FAILOVER_ELECTIONS = 17;
 
   private static final int FAST_GAP_ELECTIONS = 2;
@@ -67,7 +73,8 @@ final class BadDayPhase<S extends StateMachine<?>> {
   private void slowDisks(SimNode<S> leader) {
     begin(Coverage.ALL_DISKS_SLOW);
     simulation.nodes().forEach(node -> node.disk().slowDown(election / 2, election * 3 / 2));
-    // A witness receives entries only after the other voters have stored them, or failed to.
+    // Allows twice the time with witnesses, which receive entries only after the other voters have
+    // stored them, or failed to.
     int rounds = simulation.swarm().witnesses > 0 ? 2 : 1;
     demandProgress(() -> write(1), rounds * SLOW_GAP_ELECTIONS, 0);
     if (isReplaceable()) {

@@ -35,7 +35,7 @@ final class ClientHistory {
 
   private record Seen(long number, Object value) {}
 
-  /** A run can capture thousands of large states, so only their digests are kept. */
+  /** A state that a node has captured. A run can capture thousands of large states, so only their digests are kept. */
   private record Captured(NodeId node, String kind, Object digest) {}
 
   /** The highest index that any client has observed so far. */

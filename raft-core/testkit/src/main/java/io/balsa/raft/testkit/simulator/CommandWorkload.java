@@ -48,7 +48,10 @@ class CommandWorkload<S extends StateMachine<?>> implements SimDurableWorkload<S
       return SessionStateMachine.withoutSession(super.command(random, number));
     }
 
-    /** The number is random, because runs share the workload, and so large that it doesn't repeat. */
+    /**
+     * Proposes one command. Its number is random instead of counted, because runs share the workload, and so large that it
+     * doesn't repeat.
+     */
     @Override
     public CompletableFuture<?> work(RaftSession<R> session, SplittableRandom random) {
       return session.propose(super.command(random, random.nextLong(1L << 48)));

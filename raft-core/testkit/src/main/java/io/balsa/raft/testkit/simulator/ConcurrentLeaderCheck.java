@@ -33,7 +33,10 @@ final class ConcurrentLeaderCheck<S extends StateMachine<?>> {
     }
   }
 
-  /** The first read without a lease keeps the client busy if the leader is cut off. */
+  /**
+   * Repeats lease reads on the leader around the end of its lease. If the leader is cut off, the first read without a lease
+   * hangs, which ends the series.
+   */
   private void readUntilLeaseEnds(SimNode<S> leader) {
     long electionNanos = simulation.swarm().electionNanos;
     SimClient<S> client = phase.newClient();

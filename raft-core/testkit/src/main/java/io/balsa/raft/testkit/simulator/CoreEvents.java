@@ -132,7 +132,8 @@ final class CoreEvents {
   }
 
   private void countEffects(Ready ready) {
-    // A read that is granted in the iteration in which it began hasn't waited for another node.
+    // A read that is granted in the iteration in which it began has used the lease, because it
+    // hasn't waited for another node.
     for (ReadDecision read : ready.reads()) {
       if (read instanceof ReadDecision.Granted && read.readId() == leaseRead) {
         simulation.reached(Coverage.READ_BY_LEASE);

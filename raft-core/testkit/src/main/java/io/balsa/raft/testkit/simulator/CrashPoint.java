@@ -11,7 +11,7 @@ import java.util.List;
  */
 @Internal
 public enum CrashPoint {
-  // The event loop.
+  // Crash points in the event loop.
   INPUT_RECEIVED,
   STEPPED_NOT_WRITTEN,
   WRITE_SUBMITTED,
@@ -25,7 +25,7 @@ public enum CrashPoint {
   COMPACTION_SUBMITTED,
   MEMBERSHIP_SUBMITTED,
 
-  // The disk.
+  // Crash points around the disk.
   FLUSH_DONE,
 
   HARD_STATE_DURABLE,
@@ -44,7 +44,7 @@ public enum CrashPoint {
   COMMIT_ADVANCED,
   TIMEOUT_NOW_SENT,
 
-  // The applier.
+  // Crash points in the applier.
   APPLY_BEGINS,
   PARTLY_APPLIED,
   APPLIED_NOT_REPORTED,
@@ -64,7 +64,7 @@ public enum CrashPoint {
   INSTALL_BEGINS,
   INSTALLED_NOT_REPORTED,
 
-  // Recovery.
+  // Crash points during recovery.
   RECOVERY_BEGINS(Cause.RECOVERY),
   RECOVERY_LOG_READ(Cause.RECOVERY),
   RECOVERY_SNAPSHOT_RESTORED(Cause.RECOVERY),

@@ -40,7 +40,8 @@ final class DiskFaults<S extends StateMachine<?>> {
   void slowDown() {
     SimNode<S> node = phase.interestingNode();
     phase.start(Coverage.DISK_SLOW, "the disk of " + node.id() + " is slow");
-    // Stalls, unlike a long flush, end as soon as the node is healed.
+    // Simulates the slowness with repeated stalls, which, unlike a long flush, end as soon as the
+    // node is healed.
     long flushNanos =
         Math.max(5 * World.MILLI, simulation.swarm().writeNanos * phase.random().nextInt(10, 100));
     phase.repeat(

@@ -81,7 +81,10 @@ final class ExpectedLog {
     confirm(unconfirmed.size());
   }
 
-  /** Checks that the core learns of whole writes. It would wait for the rest until it happens to write again. */
+  /**
+   * Checks that the core is told the last batch of each completed write. Otherwise, it would wait for the remaining batches until
+   * it happens to write again.
+   */
   void onReported(long persistId) {
     if (!unreportedWrites.remove(persistId)) {
       throw new PropertyViolation(
@@ -139,7 +142,7 @@ final class ExpectedLog {
     durable = recovered;
   }
 
-  /** A crash may undo compactions. */
+  /** Returns whether the recovered log equals the expected one. It may begin earlier, because a crash may undo compactions. */
   private static boolean matches(LogImage recovered, LogImage expected) {
     SnapshotMeta base = expected.base();
     return recovered.hardState().equals(expected.hardState())

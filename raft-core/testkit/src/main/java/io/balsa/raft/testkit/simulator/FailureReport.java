@@ -79,7 +79,10 @@ final class FailureReport {
     commands.describe().ifPresent(text::append);
   }
 
-  /** The library adds an exception with the position of the entry, which the report shows anyway. */
+  /**
+   * Removes the exception in which the session layer wraps a failure. It adds only the position of the entry, which the report
+   * shows anyway.
+   */
   private static Throwable withoutWrapper(Throwable failure) {
     Throwable cause = failure.getCause();
     StackTraceElement[] frames = failure.getStackTrace();

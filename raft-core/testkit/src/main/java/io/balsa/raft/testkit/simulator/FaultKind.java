@@ -7,7 +7,7 @@ import java.util.Locale;
  * that faults of another kind would reveal.
  */
 enum FaultKind {
-  // Processes.
+  // Faults of processes.
   CRASHES,
   CRASH_POINTS,
   CRASH_LOOPS,
@@ -17,7 +17,7 @@ enum FaultKind {
   BROKEN_STATE_MACHINES,
   GRACEFUL_STOPS,
 
-  // Networks.
+  // Faults of the network.
   PARTITIONS,
   PARTIAL_GRAPHS,
   LOSS_BURSTS,
@@ -30,7 +30,7 @@ enum FaultKind {
   /** Nodes receive false reports that a peer's process has ended. */
   HINTS,
 
-  // Disks.
+  // Faults of disks.
   DISK_STALLS,
   SLOW_DISKS,
   DISK_ERRORS,
@@ -38,11 +38,11 @@ enum FaultKind {
   /** Some crashed nodes restart with a blank disk. */
   LOST_DISKS,
 
-  // Clocks.
+  // Faults of clocks.
   DRIFTS,
   CLOCK_JUMPS,
 
-  // Leadership.
+  // Changes of the leadership.
   TRANSFERS,
   TRANSFER_STORMS,
   ELECTION_STORMS;

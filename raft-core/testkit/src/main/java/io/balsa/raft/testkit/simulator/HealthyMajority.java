@@ -91,7 +91,10 @@ final class HealthyMajority<S extends StateMachine<?>> {
     return majority;
   }
 
-  /** An operator doesn't wait until the group has recovered. This change leaves the quorums as they are. */
+  /**
+   * Changes a voter's endpoint, like an operator who doesn't wait until the group has recovered. This membership change leaves
+   * the quorums as they are.
+   */
   private void changeEndpoint(SimNode<S> leader) {
     MembershipEntry current = leader.status().membership();
     NodeId moved = current.membership().voters().first();

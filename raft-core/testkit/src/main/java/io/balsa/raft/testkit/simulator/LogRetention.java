@@ -20,7 +20,10 @@ final class LogRetention {
 
   private long compactableThrough;
 
-  /** The inputs of this iteration of the event loop. With several, a full log or a follower's silence may explain a compaction. */
+  /**
+   * The number of inputs in this iteration of the event loop. The check needs exactly one: with several, a full log or a
+   * follower's silence may explain a compaction.
+   */
   private int inputs;
 
   void onInput(Input input) {

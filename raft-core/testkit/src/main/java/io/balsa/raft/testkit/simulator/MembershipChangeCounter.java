@@ -17,7 +17,7 @@ import java.util.TreeSet;
 final class MembershipChangeCounter {
   private final Simulation<?> simulation;
 
-  /** Used only for lookups, never iterated. */
+  /** The id of each node's membership when it was last seen. Used only for lookups, never iterated. */
   private final Map<NodeId, EntryId> latestMemberships = new HashMap<>();
 
   private final Set<NodeId> removed = new TreeSet<>();

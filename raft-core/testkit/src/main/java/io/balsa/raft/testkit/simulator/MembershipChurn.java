@@ -218,7 +218,8 @@ final class MembershipChurn<S extends StateMachine<?>> {
     if (ready) {
       return new MembershipChange(Optional.empty(), all, new TreeSet<>(), false);
     }
-    // Without promotable learners, the witnesses could be too many.
+    // In runs with witnesses, the learners are promotable. Otherwise, the share of witnesses could
+    // be too high.
     SortedSet<NodeId> promotable =
         simulation.swarm().witnesses > 0 ? learners : Collections.emptySortedSet();
     return new MembershipChange(Optional.empty(), voters, learners, promotable, false);

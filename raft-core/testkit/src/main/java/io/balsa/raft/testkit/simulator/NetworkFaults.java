@@ -24,7 +24,7 @@ final class NetworkFaults<S extends StateMachine<?>> {
     this.phase = phase;
   }
 
-  // Partitions.
+  // ---- Partitions
 
   void partition() {
     cutAround(
@@ -119,7 +119,7 @@ final class NetworkFaults<S extends StateMachine<?>> {
     network.cut(links, nanos);
   }
 
-  // Single links.
+  // ---- Single links
 
   private Link anyLink() {
     NodeId from = phase.interestingNode().id();
@@ -166,7 +166,7 @@ final class NetworkFaults<S extends StateMachine<?>> {
     phase.anyNode().reportUnreachable(phase.anyNode().id());
   }
 
-  // Link quality.
+  // ---- Link quality
 
   void loseMostMessages() {
     phase.start(Coverage.LOSS_BURST, "most messages are lost");

@@ -69,7 +69,8 @@ final class NodeRequests {
         return new Outcome.Committed<>(entry.id(), new EntryResult.Refused(refused.reason()));
       }
     }
-    // An invalid command must never reach the log, like a rejected one.
+    // Reports a command that was refused before it reached the log as rejected, so that the run
+    // checks that it never appears there.
     return new Outcome.Rejected<>(RejectReason.NO_LEADER, Optional.empty());
   }
 

@@ -76,7 +76,10 @@ final class ObservedLogStore implements LogStore {
     own.forEach(batch -> passPoints(batch, lastIndex, true));
   }
 
-  /** The cache has the only readable copy of the entries that wait for the disk, so it must exceed its budget for them. */
+  /**
+   * Checks that the entries that wait for the disk are cached, even beyond the cache's budget, because the cache has their only
+   * readable copy.
+   */
   private void checkCache() {
     SimNode<?> node = life.node();
     if (node.isSettled() && !node.isWitness() && !node.raftNode().stopped().isDone()) {

@@ -50,7 +50,7 @@ final class ProcessFaults<S extends StateMachine<?>> {
                 phase.later(late.contains(node) ? phase.between(10, 20_000) : 0, node::restart));
   }
 
-  // Crashes.
+  // ---- Crashes
 
   void crashOne() {
     crash(phase.interestingNode());
@@ -142,7 +142,7 @@ final class ProcessFaults<S extends StateMachine<?>> {
         .arm(CrashPoint.STATE_MACHINE_THROWS, Optional.empty(), this::restartLater);
   }
 
-  // Stops and pauses.
+  // ---- Stops and pauses
 
   void stopGracefully() {
     SimNode<S> node = phase.interestingNode();
@@ -182,7 +182,7 @@ final class ProcessFaults<S extends StateMachine<?>> {
     }
   }
 
-  // Clocks.
+  // ---- Clocks
 
   /** Makes a clock jump ahead by seconds, as if it had continued while the machine was suspended. */
   void jumpClock() {

@@ -73,7 +73,7 @@ final class QuiescencePhase<S extends StateMachine<?>> {
         "a quiescent group doesn't acknowledge a write");
   }
 
-  /** A call must time out although the group runs no timers of its own. */
+  /** Checks that a read behind a blocked query times out, although a quiescent group runs no timers of its own. */
   private void readBehindBlockedQuery(SimNode<S> node) {
     simulation.world().sleep(2 * electionNanos()); // The last timer writes the commit hint.
     long timeout = simulation.swarm().raft.readTimeoutNanos() * 5 / 4 + electionNanos();
@@ -126,7 +126,10 @@ final class QuiescencePhase<S extends StateMachine<?>> {
     }
   }
 
-  /** A group doesn't become quiescent before the voter with the highest priority leads. */
+  /**
+   * Returns how many election timeouts a step may take. With priorities, that is longer, because a group becomes quiescent only
+   * once the voter with the highest priority leads.
+   */
   private int elections() {
     return simulation.swarm().priorities ? Run.PRIORITY_ELECTIONS : ELECTIONS;
   }

@@ -40,7 +40,10 @@ final class Run<S extends StateMachine<?>> {
    */
   static final int PRIORITY_ELECTIONS = 300;
 
-  /** After a full disk, the driver waits up to 4 s before it writes again, and 10 s before it accepts a snapshot. */
+  /**
+   * The extra time that a run allows after a full disk. The driver then waits up to 4 s before it writes again, and 10 s before
+   * it accepts a snapshot.
+   */
   private static final long FULL_DISK_NANOS = 16 * World.SECOND;
 
   private final Simulation<S> simulation;
@@ -147,7 +150,8 @@ final class Run<S extends StateMachine<?>> {
         };
     long timeout =
         PROGRESS_ELECTIONS * electionNanos() * 5 / 4 + lateMessageNanos() + catchUpNanos(majority);
-    // A late message may have told a witness about an entry whose command only the others have.
+    // Tolerates a lack of progress if the majority can no longer elect a leader: a late message may
+    // have told a witness about an entry whose command only the unreachable nodes have.
     if (!awaitCatchingUp(hasProgressed, timeout)
         && (simulation.swarm().witnesses == 0 || healthy.canElect(majority))) {
       throw new PropertyViolation(
@@ -286,7 +290,7 @@ final class Run<S extends StateMachine<?>> {
       return;
     }
     boolean isAutomatic = swarm.majorityStarts && !swarm.churn;
-    // A late request could change the membership again.
+    // Waits until the network is empty, because a late request could change the membership again.
     simulation.world().sleep(simulation.network().emptyAt() - simulation.world().now());
     note("make all nodes voters");
     if (!awaitCatchingUp(

@@ -80,7 +80,7 @@ final class SentMessages {
     }
   }
 
-  /** A replayed response must not match a request of a later incarnation. */
+  /** Checks that a node doesn't reuse a read's id after a restart. A replayed response could otherwise match the new request. */
   private void checkUnique(Read read, long incarnation) {
     Long before = readers.put(read, incarnation);
     if (before != null && before != incarnation) {

@@ -150,7 +150,7 @@ final class SessionClient<R> implements RaftSession.Timer {
             });
   }
 
-  // The timer and transport of the session.
+  // ---- The timer and transport of the session
 
   @Override
   public long nanoTime() {

@@ -19,7 +19,8 @@ final class SessionExpiryCheck {
   private final Simulation<?> simulation;
   private final SessionHistory sessions = new SessionHistory();
 
-  // Used only for lookups, never iterated.
+  // When each session's renewal was sent. Like the next map, used only for lookups, and never
+  // iterated.
   private final Map<Long, Long> renewalsSentAt = new HashMap<>();
   private final Map<Bytes, Long> reportsProposedAt = new HashMap<>();
 

@@ -222,7 +222,7 @@ final class SimNode<S extends StateMachine<?>> implements NodeView {
     return witness == null ? states.appliedIndex() : witness.status().appliedIndex();
   }
 
-  // Starts and stops.
+  // ---- Starts and stops
 
   /** Starts a process if the node is down. The start takes some time. */
   void restart() {
@@ -336,7 +336,10 @@ final class SimNode<S extends StateMachine<?>> implements NodeView {
     }
   }
 
-  /** Often ends the process in the middle of a deletion, which is too rare for an armed crash point. */
+  /**
+   * Often ends the process after it has written the tombstone of a deleted group. Deletions are too rare for an armed crash point
+   * to hit them.
+   */
   void onTombstoneWritten() {
     if (simulation.swarm().has(FaultKind.CRASH_POINTS)
         && !simulation.crashPoints().isDisarmed()

@@ -128,7 +128,10 @@ final class Simulation<S extends StateMachine<?>> implements ClusterView {
     return badDay;
   }
 
-  /** With tiny segments, nearly each write on a slow disk would start a new one, and take many flushes instead of one. */
+  /**
+   * Returns the size of the log's segments. Runs with slow disks use larger ones, or nearly each write would start a new segment,
+   * and take many flushes instead of one.
+   */
   int segmentBytes() {
     return badDay.equals(Optional.of(BadDayPhase.Kind.SLOW_DISKS)) ? 128 << 10 : swarm.segmentBytes;
   }
@@ -220,7 +223,10 @@ final class Simulation<S extends StateMachine<?>> implements ClusterView {
     namedInTerm.put(target, highestTerm());
   }
 
-  /** Returns whether the node may owe its present term to a request, which priorities and distances don't undo. */
+  /**
+   * Returns whether the node may lead its term because a transfer has named it. Priorities and distances don't move such a pinned
+   * leader.
+   */
   boolean mayBePinned(SimNode<S> node) {
     Long term = namedInTerm.get(node.id());
     return term != null && node.status().term() <= term + 1;

@@ -39,7 +39,7 @@ public final class SimulatorSeeds extends WorldRunner {
     return found;
   }
 
-  /** Each run draws all of its switches at the start. */
+  /** Returns 1, because each run decides on all kinds of faults at its start, and so reveals all their names. */
   @Override
   public int seedsForAllNames() {
     return 1;

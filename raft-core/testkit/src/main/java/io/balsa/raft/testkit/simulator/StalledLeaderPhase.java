@@ -9,7 +9,10 @@ import java.util.function.Consumer;
 final class StalledLeaderPhase<S extends StateMachine<?>> {
   private static final int HAND_OVER_ELECTIONS = 10;
 
-  /** Longer than a leader waits before it hands over to a voter with a higher priority. */
+  /**
+   * The number of election timeouts for which the stalled node must not lead again. That is longer than a leader waits before it
+   * hands over to a voter with a higher priority.
+   */
   private static final int OBSERVED_ELECTIONS = 7;
 
   private final Simulation<S> simulation;

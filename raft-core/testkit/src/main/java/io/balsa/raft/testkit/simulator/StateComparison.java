@@ -43,7 +43,10 @@ final class StateComparison<S extends StateMachine<?>> {
   private static final String RESET_MISTAKE =
       "load or restore doesn't set or clear all fields, so a part of the previous state remains";
 
-  /** A state machine that isn't deterministic can reach the same wrong state several times in a row. */
+  /**
+   * How often the log is replayed at most to explain a difference. A state machine that isn't deterministic can reach the same
+   * wrong state several times in a row.
+   */
   private static final int REPLAYS_MAX = 10;
 
   private final Machines<S> machines;

@@ -25,7 +25,7 @@ final class StateExcerpt {
   /** The maximum length of a list that isn't split, and of an element without commas. */
   private static final int ELEMENT_MAX = 100;
 
-  /** Shorter gaps aren't worth a mark. */
+  /** The fewest characters that an excerpt replaces with a note. Shorter parts are printed in full. */
   private static final int GAP_MIN = 40;
 
   /**

@@ -26,7 +26,7 @@ final class Scheduler {
   private static final Executor CARRIERS = Executors.newCachedThreadPool(Carrier::new);
   private static final int EVENTS_PER_SECOND_MAX = 1_000_000;
 
-  /** The real time after which an event counts as hung, if it is waiting and if it is computing. */
+  /** The real time after which an event counts as hung: this limit if its thread is waiting, and the next one if it is computing. */
   private static final int WAITING_SECONDS_MAX = 10;
 
   private static final int RUNNING_SECONDS_MAX = 60;
@@ -163,7 +163,10 @@ final class Scheduler {
     throw cause instanceof RuntimeException e ? e : new IllegalStateException(cause);
   }
 
-  /** The queue is never empty here, because it contains the timeout of the creator's call. */
+  /**
+   * Runs events on this thread until another thread must continue, or the run ends. The queue is never empty here, because it
+   * contains the timeout of the blocking call that the world's creator has made.
+   */
   private void runEvents() {
     Carrier carrier = (Carrier) Thread.currentThread();
     carrier.scheduler = this;
@@ -191,7 +194,10 @@ final class Scheduler {
     }
   }
 
-  /** Waits for the baton. Counts its checks instead of reading a clock, so that a suspended JVM doesn't look hung. */
+  /**
+   * Blocks the world's creator until it may run again, and detects hung events meanwhile. Counts its checks instead of reading a
+   * clock, so that a suspended JVM doesn't look hung.
+   */
   private void superviseCarriers() {
     boolean isInterrupted = false;
     long seen = -1;

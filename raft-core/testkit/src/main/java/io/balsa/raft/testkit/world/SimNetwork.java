@@ -158,7 +158,7 @@ public final class SimNetwork {
     lossUntil = 0;
   }
 
-  // Packets.
+  // ---- Packets
 
   /**
    * Sends a packet, unless the sender has crashed. {@code arrival} runs never, once or twice, outside any process.

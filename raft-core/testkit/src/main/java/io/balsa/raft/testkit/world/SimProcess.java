@@ -86,7 +86,7 @@ public final class SimProcess implements RaftRuntime {
     main.execute(task);
   }
 
-  // Faults.
+  // ---- Faults
 
   public boolean isAlive() {
     return !hasCrashed && !world.scheduler.isClosed();
@@ -202,7 +202,7 @@ public final class SimProcess implements RaftRuntime {
     wallClockOffsetMillis += millis;
   }
 
-  // RaftRuntime.
+  // ---- The methods of RaftRuntime
 
   @Override
   public long nanoTime() {

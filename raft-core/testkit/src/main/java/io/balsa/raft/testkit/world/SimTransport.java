@@ -50,7 +50,10 @@ public class SimTransport implements Transport {
         : connectedFrom(peer).orElse(callers.getOrDefault(peer, known));
   }
 
-  /** The Netty transport connects to each peer that it knows, even if it has no message for it. */
+  /**
+   * Returns the host from which a peer would have connected to this transport. The Netty transport connects to each peer that it
+   * knows, even if it has no message for it.
+   */
   private Optional<String> connectedFrom(NodeId peer) {
     return network.transports.values().stream()
         .filter(

@@ -31,7 +31,7 @@ public final class World implements AutoCloseable {
 
   private static final long JOIN_NANOS_MAX = 600 * SECOND;
 
-  /** Logback is an optional dependency. */
+  /** Whether Logback, an optional dependency, is on the class path. */
   private static final boolean HAS_LOGBACK =
       LoggerFactory.getILoggerFactory().getClass().getName().startsWith("ch.qos.logback.");
 
@@ -59,7 +59,7 @@ public final class World implements AutoCloseable {
     this.restoreLogs = HAS_LOGBACK ? ProcessLogs.divert(this) : () -> {};
   }
 
-  // Randomness.
+  // ---- Randomness
 
   public long seed() {
     return seed;
@@ -90,7 +90,7 @@ public final class World implements AutoCloseable {
     return switches;
   }
 
-  // Time.
+  // ---- Time
 
   /** Returns the nanoseconds since the start of the run. */
   public long now() {
@@ -143,7 +143,7 @@ public final class World implements AutoCloseable {
     return future.join();
   }
 
-  // Processes.
+  // ---- Processes
 
   /** Starts a process on the host with this name. Each restart is a new process. */
   public SimProcess newProcess(String host) {
@@ -155,7 +155,7 @@ public final class World implements AutoCloseable {
     return Scheduler.processOfThread();
   }
 
-  // Results.
+  // ---- Results
 
   /** Ends the run after the current event, unless it has already failed. Returns the argument. */
   @CanIgnoreReturnValue

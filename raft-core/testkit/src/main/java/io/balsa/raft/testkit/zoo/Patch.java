@@ -20,7 +20,10 @@ import java.util.regex.Pattern;
  * thread-safe.
  */
 public final class Patch {
-  /** The source text that class initializers depend on, including the tables of switches on enums. They don't run again. */
+  /**
+   * Matches the source text that class initializers depend on, including the tables of switches on enums. A patch that changes
+   * such text needs a class loader, because initializers don't run again.
+   */
   private static final Pattern INITIALIZERS =
       Pattern.compile(
           "static final [^;{]*=[^;]*;|static \\{[^}]*|enum \\w+[^;]*|case [A-Z][A-Z_0-9,\\s]*");

@@ -143,7 +143,7 @@ final class ClusterIdentityTest {
     assertThat(add(N3, 0)).isEqualTo(sum);
   }
 
-  /** {@code guarantees.md} lists this risk. */
+  /** Shows a known risk of bootstrapping by a majority, which {@code guarantees.md} lists. */
   @Test
   void blankMajorityThatReachesNoMemberBootstrapsASeparateCluster() {
     config.bootstrapQuorum(BootstrapQuorum.MAJORITY);

@@ -61,7 +61,10 @@ final class ArchivedGroup {
   boolean hasStalledRegistry;
   Duration clockError = Duration.ZERO;
 
-  /** Stands in for a part of the state, so that the tests' indexes don't depend on it. */
+  /**
+   * Records the archive's writers in memory instead of in the replicated state, so that this adds no log entries that shift the
+   * tests' indexes.
+   */
   private final Optional<Writer.Registry> registry =
       Optional.of(
           new Writer.Registry() {

@@ -85,7 +85,7 @@ final class ArchiverTest {
     assertThat(group.leader().archiver().status().lag()).isZero();
   }
 
-  /** A heartbeat is then always due, so the queue of uploads is never empty. */
+  /** With such slow writes, another rewrite of the head is always due, so the queue of uploads is never empty. */
   @Test
   void logIsUploadedEvenIfEachHeadTakesLongerThanTheProofInterval() {
     ArchivedGroup group = start(1);

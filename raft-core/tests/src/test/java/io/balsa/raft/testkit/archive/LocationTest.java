@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A timeline stays in one location, or a restore from the other would pass for the latest state. */
+/** A timeline must stay in one location. Otherwise, a restore from an abandoned location would return old data as the latest state. */
 @Tag("slow")
 final class LocationTest {
   private static final Timeline TIMELINE = new Timeline("t1", "t1", Optional.empty(), 0);

@@ -129,7 +129,10 @@ final class OwnershipTest {
         .hasMessageContaining("written by two clusters");
   }
 
-  /** The log that would contradict the copy is gone, and no segments overlap. */
+  /**
+   * A copy of the cluster writes entries that the original has compacted without uploading them, so no entry or segment
+   * contradicts the copy.
+   */
   @Test
   void copyThatWritesOnlyIntoAGapIsNoticed() throws IOException {
     long common = production.write(4);

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Decides linearizability by trying every order of a few operations. It shares no code with the checker. */
 final class BruteForce {
-  /** Enough for a few million orders. */
+  /** The most operations in a history that this class can check. They have up to a few million orders. */
   private static final int OPERATIONS_MAX = 9;
 
   /**

@@ -23,7 +23,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class LongHistoryTest {
   private static final int OPERATIONS = Integer.getInteger("history.operations", 8_000);
 
-  /** Early, because the checker searches longer for the conflicting operations if more operations precede the violation. */
+  /**
+   * The position from which a violation is planted. It is early, because the checker searches longer for the conflicting
+   * operations if more operations precede the violation.
+   */
   private static final int VIOLATION_FROM = 600;
 
   private static final SearchLimits LIMITS = new SearchLimits(Duration.ofMinutes(10), 256 << 20);

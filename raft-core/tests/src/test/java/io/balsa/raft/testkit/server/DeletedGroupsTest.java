@@ -83,7 +83,7 @@ final class DeletedGroupsTest {
     assertNameIsBlockedBy(host, groups.get(0));
   }
 
-  /** The metadata still shows three voters, of which the survivor would be a minority. */
+  /** A recovery has made the survivor the only voter, but the metadata still shows three voters, of which it would be a minority. */
   @Test
   void emptiedSurvivorOfAnUnreportedRecoveryDoesNotReleaseTheName() {
     servers.install();
@@ -117,7 +117,10 @@ final class DeletedGroupsTest {
     assertNameIsBlockedBy(survivor, name);
   }
 
-  /** It may form a majority with a directory that the metadata doesn't know, such as a later one of a witness. */
+  /**
+   * The host's former directory may return, and form a majority with a directory that the metadata doesn't know, such as a later
+   * one of a witness.
+   */
   @Test
   void emptyDirectoryOfAMinorityDoesNotReleaseTheName() {
     servers.install();
@@ -172,7 +175,7 @@ final class DeletedGroupsTest {
     assertThat(servers.add("a", 1)).isEqualTo(1);
   }
 
-  /** Cluster seed 86. */
+  /** A regression test for seed 86 of the cluster simulation. */
   @Test
   void statusAdvisesOnAPlaceOfARemovedHost() {
     servers.install();
@@ -271,7 +274,10 @@ final class DeletedGroupsTest {
     servers.awaitReady();
   }
 
-  /** The places follow the groups' random ids, and the cluster's own groups have further rules. */
+  /**
+   * Returns a host without replicas of the built-in groups, which have further rules. It must be searched, because the placement
+   * depends on the groups' random ids.
+   */
   private String hostOfOnlyOrdinaryGroups() {
     return Servers.FIRST.stream()
         .filter(host -> groupsOn(host).stream().noneMatch(group -> group.startsWith("balsa.")))

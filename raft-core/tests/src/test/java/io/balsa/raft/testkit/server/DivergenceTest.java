@@ -272,7 +272,7 @@ final class DivergenceTest extends DivergingAccounts {
     assertRepairLeaves(71);
   }
 
-  /** Leaves the history, a total of 70, only on n3. */
+  /** Makes all replicas but that on n3 diverge, so that only n3 keeps the acknowledged total of 70. */
   private void divergeInStateExceptN3() {
     effect = Effect.STATE;
     install();

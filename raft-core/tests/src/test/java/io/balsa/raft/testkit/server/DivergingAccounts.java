@@ -70,7 +70,7 @@ abstract class DivergingAccounts {
     FAILING
   }
 
-  /** The only place in which the total shows. */
+  /** Where the account's total is visible to the divergence check: only in results, only in events, or only in the state. */
   enum Effect {
     RESULT,
     EVENT,

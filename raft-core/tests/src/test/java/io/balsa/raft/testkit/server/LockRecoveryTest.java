@@ -28,7 +28,7 @@ final class LockRecoveryTest {
   private final ManualRuntime runtime = cluster.runtime;
   private boolean isHolderCut;
 
-  /** Its TTL is longer than any that the hosts know. */
+  /** Acquires a lock with a client that reaches only this host. The lock's TTL of an hour is longer than any that the hosts know. */
   private LockHold holdThrough(String host) {
     Transport.Dialer dialer =
         (any, request, timeout) ->

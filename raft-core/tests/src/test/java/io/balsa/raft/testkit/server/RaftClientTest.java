@@ -123,7 +123,7 @@ final class RaftClientTest {
     assertThat(dialed).hasSizeLessThan(4).containsOnly(find(true));
   }
 
-  /** A client that waits for the timeout of its attempt loses its locks. */
+  /** If the client waited for its attempt at the former leader to time out, it would lose its locks. */
   @Test
   void commandDoesntWaitForSilentFormerLeader() {
     start("a", "b", "c");

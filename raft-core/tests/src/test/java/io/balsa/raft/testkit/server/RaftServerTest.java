@@ -173,7 +173,7 @@ final class RaftServerTest {
     assertThat(servers.sums()).isEqualTo(UNCHANGED);
   }
 
-  /** An administrator's status would wake the groups. */
+  /** The test never asks for the cluster's status, because that would wake the quiescent groups. */
   @Test
   void idleClusterRefillsLostDisksWithoutAnAdministrator() {
     servers.install();

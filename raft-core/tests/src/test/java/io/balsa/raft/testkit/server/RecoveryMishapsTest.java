@@ -145,7 +145,10 @@ final class RecoveryMishapsTest {
     assertThat(servers.sums()).isEqualTo(UNCHANGED);
   }
 
-  /** The stale replica still counts the other one as a voter, which denies it the vote because of the entries that it has deleted. */
+  /**
+   * The stale replica on n3 still counts n2 as a voter. But n2 denies its vote, because it once had a longer log, which it has
+   * deleted.
+   */
   @Test
   void replicaThatIsBeingRefilledDoesNotCountAsPartOfAMajority() {
     servers.install();
@@ -170,7 +173,7 @@ final class RecoveryMishapsTest {
     servers.crash("n1");
     servers.start("n3");
 
-    // Other groups may not have admitted n2 yet, so it shows no data of those.
+    // Also names n2 as lost, because it has no data of the groups that haven't admitted it yet.
     assertThat(servers.admin().recover(List.of("n1", "n2"))).contains("a");
     assertThat(servers.sums()).isEqualTo(UNCHANGED);
   }

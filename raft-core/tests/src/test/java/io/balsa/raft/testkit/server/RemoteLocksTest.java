@@ -134,7 +134,10 @@ final class RemoteLocksTest {
     assertThat(second.join().isValid()).isTrue();
   }
 
-  /** Otherwise, the other holds of the process would keep the lease, and with it the lock. */
+  /**
+   * The lock must be released although its callback blocks. The process's other locks keep renewing the shared lease, so it would
+   * never expire.
+   */
   @Test
   void blockedCallbackDoesNotKeepALostLock() {
     LockHold other = runtime.join(a.locks.acquire("other"));

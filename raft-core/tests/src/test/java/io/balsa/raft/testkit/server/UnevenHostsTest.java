@@ -68,7 +68,7 @@ final class UnevenHostsTest {
             .findFirst()
             .orElseThrow();
     String third = group.places().stream().filter(FIRST::contains).findAny().orElseThrow();
-    // The partition below would keep other groups from electing a leader.
+    // Deletes the other groups, because the partition below would keep them from electing a leader.
     servers.admin().status().groups().stream()
         .filter(each -> !List.of("balsa.metadata", group.name()).contains(each.name()))
         .forEach(each -> servers.admin().deleteGroup(each.name()));

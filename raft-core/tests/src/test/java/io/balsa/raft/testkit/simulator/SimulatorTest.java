@@ -8,7 +8,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Runs {@link SimulationBatch}.  */
+/** Tests the simulator with batches of seeds from {@link SimulationBatch}. */
 @Tag("slow")
 final class SimulatorTest {
   /** Situations too rare for {@link #SEEDS} seeds. The command-line simulator expects them in every thousand. */
@@ -21,12 +21,12 @@ final class SimulatorTest {
 
   private static final int SEEDS = 140;
 
-  /** Further seeds run only while a situation is missing. */
+  /** The highest seed. Seeds above {@link #SEEDS} run only while an expected situation hasn't been reached. */
   private static final int SEEDS_MAX = 1_000;
 
   private static final int SESSION_SEEDS = 15;
 
-  /** Short runs reach the expected situations in a quarter of the time that long runs need. */
+  /** The duration of the fault phase. Short runs reach the expected situations in a quarter of the time that long runs need. */
   private static final Duration FAULTS = Duration.ofSeconds(10);
 
   @Test

@@ -227,7 +227,7 @@ final class LeaderPlacementTest {
       }
     }
 
-    /** A priority outranks the distance, and leaves no pin behind. */
+    /** Makes a distant host the leader by raising its priority for a while. Unlike a transfer, this doesn't pin the leader. */
     @CanIgnoreReturnValue
     Host electFarLeader() {
       Host far = followers().get(0);
