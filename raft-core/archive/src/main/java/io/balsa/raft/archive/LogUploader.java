@@ -49,7 +49,7 @@ final class LogUploader {
     LOCATING
   }
 
-  /** The last entry that the state READING reads. */
+  /** The last entry that the state READING reads. The checkpoint is present if the segment ends with this entry. */
   private record Goal(long index, Optional<Bytes> checkpoint) {}
 
   private final UploadSession session;

@@ -8,8 +8,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks on a node that doesn't lead that it could continue the archive: it reaches the timeline with its own settings, and sees
- * the leader's proofs arrive. Confined to the archiver's lane.
+ * Checks, on a node that doesn't lead, that it could take over the archiving: it must reach the timeline with its own settings,
+ * and see the leader's periodic proofs of restorability there. Confined to the archiver's lane.
  */
 final class ProofWatch {
   static final String PROBE = "use the object store";

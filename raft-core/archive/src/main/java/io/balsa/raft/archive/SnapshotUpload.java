@@ -23,7 +23,10 @@ import org.slf4j.LoggerFactory;
 final class SnapshotUpload {
   private static final Logger logger = LoggerFactory.getLogger(SnapshotUpload.class);
 
-  /** Each part takes two round trips, and is in memory about three times meanwhile. */
+  /**
+   * The number of parts that are uploaded at the same time. Each takes two round trips, and is in memory about three times
+   * meanwhile.
+   */
   private static final int PARTS_IN_FLIGHT = 4;
 
   private final UploadSession session;

@@ -71,7 +71,7 @@ final class UploadQueue {
     return queuedBytes >= session.config.bufferBytes();
   }
 
-  /** Moves the head to {@code last}, and leaves a gap before it. */
+  /** Advances the timeline's head to {@code last} without uploading the entries up to it, which leaves a gap in the archive. */
   void skipTo(Position last) {
     end = last;
     enqueue(new Upload(last.index() + 1, last, Bytes.EMPTY, Optional.of(last)));

@@ -40,7 +40,10 @@ final class JsonRoundTrip {
 
   private static final String PLACEHOLDER = "placeholder ";
 
-  /** Deeper collections are copied whole, because each level needs many frames of the stack. */
+  /**
+   * The deepest nesting at which collections are copied in pieces. Deeper ones are copied whole, because each level needs many
+   * frames of the stack.
+   */
   private static final int LEVELS_MAX = 8;
 
   private final ObjectMapper mapper;

@@ -78,7 +78,7 @@ final class WorkerSession {
     return isEnding;
   }
 
-  /** Doesn't block; idempotent. */
+  /** Ends the session. Doesn't block; idempotent. */
   void end() {
     isEnding = true;
     opening.cancel(false);

@@ -267,7 +267,7 @@ final class Callbacks {
     }
   }
 
-  /** Doesn't wait for running callbacks. */
+  /** Shuts down the threads, without waiting for running callbacks. */
   void close() {
     pool.shutdown();
   }

@@ -57,7 +57,7 @@ public final class Subscriber {
     return Optional.ofNullable(failure);
   }
 
-  /** Doesn't wait for a callback that is running. Idempotent. */
+  /** Ends the subscription, without waiting for a running callback. Idempotent. */
   public void close() {
     end(new CancellationException("the subscription, or its client, is closed"));
   }

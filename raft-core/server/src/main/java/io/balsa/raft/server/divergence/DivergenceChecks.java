@@ -147,7 +147,7 @@ public final class DivergenceChecks implements AutoCloseable {
     return settings.config().electionTimeoutNanos();
   }
 
-  /** Doesn't wait for a digest that is being computed. */
+  /** Shuts down the threads, without waiting for a digest that is being computed. */
   @Override
   public void close() {
     lane.shutdown();

@@ -116,7 +116,7 @@ final class Quarantine {
         .isPresent();
   }
 
-  /** Returns the entries among which the replica has diverged, if it has. */
+  /** Returns the range of entries in which the replica has diverged, if it has. */
   Entries suspects(Comparison now) {
     return now.contradiction().orElseGet(() -> new Entries(agreedRound + 1, now.round()));
   }
@@ -181,7 +181,7 @@ final class Quarantine {
     }
   }
 
-  /** Records that the replica agrees, or that there is nothing to compare. */
+  /** Ends the quarantine, because the replica agrees with its group, or there is nothing to compare. */
   void lift(Comparison now, Standing standing) {
     if (!finding.isEmpty()) {
       finding = "";

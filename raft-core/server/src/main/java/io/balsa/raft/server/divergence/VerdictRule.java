@@ -36,7 +36,7 @@ record VerdictRule(Comparison round, Set<NodeId> voters, NodeId leader) {
         report -> missing().isEmpty() || (!losesHistory(report) && (isLate || isCertain(report))));
   }
 
-  /** Returns the voters whose reports could still overturn this winner. */
+  /** Returns the voters that haven't reported yet, if their reports could still overturn this winner. */
   SortedSet<NodeId> unheard(Report winner) {
     return isCertain(winner) ? new TreeSet<>() : missing();
   }

@@ -32,7 +32,7 @@ public final class EventBuffer implements EventSink {
   private volatile int version;
   private volatile Runnable listener = () -> {};
 
-  // The following fields are guarded by the monitor of the {@link EventMemory}.
+  // The following fields are guarded by the monitor of the EventMemory.
   private final EvictedKeys evicted = new EvictedKeys();
   private long entryBytes;
   private long evictedStamp;

@@ -293,7 +293,7 @@ final class AdminService {
         .thenApply(Bytes::utf8);
   }
 
-  /** Returns "" or the reason to repeat the request. */
+  /** Proposes a change of the metadata. The future has "" on success, or the reason to repeat the request. */
   private CompletableFuture<String> commit(RaftNode<Boolean> node, MetadataChange.Builder change) {
     int groups = change.getGroupsCount();
     Metadata.truncate(change, server.settings().config().commandBytesMax());
@@ -467,7 +467,7 @@ final class AdminService {
         });
   }
 
-  /** An {@link IllegalStateException} of the action is a reason to repeat the request. */
+  /** Runs an administrator's request on a replica. An {@link IllegalStateException} of the action is a reason to repeat the request. */
   private CompletableFuture<Bytes> startOnReplica(
       AdminRequest.Replica replica,
       Function<AdminRequest.Replica, CompletableFuture<Void>> action) {

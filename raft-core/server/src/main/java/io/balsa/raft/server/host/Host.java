@@ -210,7 +210,7 @@ public final class Host implements AutoCloseable {
     return stopped;
   }
 
-  /** Blocks. If it throws an exception, it can be repeated. */
+  /** Closes the host. Blocks. If it throws an exception, it can be repeated. */
   @Override
   public void close() {
     closeParts();

@@ -113,7 +113,7 @@ final class HostAgent {
     wake();
   }
 
-  /** Runs a round soon that looks at this group. Thread-safe. */
+  /** Schedules a round of the agent that rechecks this group. Thread-safe. */
   void wakeFor(long group) {
     followed.remove(group);
     wake();
@@ -124,7 +124,7 @@ final class HostAgent {
     wake();
   }
 
-  /** Runs a round soon. Thread-safe. */
+  /** Schedules a round of the agent. Thread-safe. */
   void wake() {
     if (!isScheduled.getAndSet(true)) {
       lane.execute(this::runWhenRested);

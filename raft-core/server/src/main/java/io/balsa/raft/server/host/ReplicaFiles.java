@@ -154,7 +154,7 @@ final class ReplicaFiles {
     mark(DAMAGED, damaged, group, damage);
   }
 
-  /** Returns the stored finding of a diverged replica, or "". */
+  /** Returns the stored description of how the replica has diverged, or "". */
   String divergence(long group) {
     return diverged.getOrDefault(group, "");
   }

@@ -528,7 +528,7 @@ final class Replicas {
         && members.directories().getOrDefault(self, 0L) == host.identity().directory();
   }
 
-  /** Returns whether a group is gone for good, or has arrived at its places, as far as this host can see. */
+  /** Returns whether a group is purged, or has finished moving to its assigned hosts, as far as this host can see. */
   private boolean isHealthy(GroupRecord group) {
     return group.getState() == GroupRecord.State.PURGED
         || (group.getState() == GroupRecord.State.LIVE

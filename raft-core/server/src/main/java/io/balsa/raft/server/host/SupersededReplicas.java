@@ -188,7 +188,10 @@ final class SupersededReplicas {
     }
   }
 
-  /** Moves the directory of the state machine to the copy, if {@link #begin} has made one, also before a crash. */
+  /**
+   * Completes the copy that {@link #begin} has started, if any, by moving the state machine's directory into it. This also works
+   * after a crash.
+   */
   void finish(GroupId group, Path state, boolean isRepair) throws IOException {
     Path copy = unfinished(group);
     if (!disk.exists(copy)) {

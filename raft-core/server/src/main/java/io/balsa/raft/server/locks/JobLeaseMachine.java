@@ -44,7 +44,7 @@ public final class JobLeaseMachine implements RaftNode.Aware, StateMachine<Bytes
    */
   private long barrierId;
 
-  /** Thread-safe. */
+  /** Returns a copy of all leases. Thread-safe. */
   List<JobLease> leases() {
     return List.copyOf(byId.values());
   }

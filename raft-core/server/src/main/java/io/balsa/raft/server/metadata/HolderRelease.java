@@ -19,10 +19,10 @@ public enum HolderRelease {
   CONFIRMED,
   /** The host was removed, or has a new directory. The cluster no longer waits for it, but the group's name stays taken. */
   UNCONFIRMED,
-  /** The administrator has named the host as lost, which also settles an earlier unconfirmed release. */
+  /** The administrator has named the host as lost. This also frees a group's name that {@link #UNCONFIRMED} has left taken. */
   LOST;
 
-  /** Returns the records that change if these hosts are released. */
+  /** Removes these hosts from the holders of all deleted groups, and returns the records that change. */
   public List<GroupRecord> apply(Collection<GroupRecord> groups, Predicate<String> hosts) {
     List<GroupRecord> changed = new ArrayList<>();
     for (GroupRecord group : groups) {

@@ -143,7 +143,8 @@ public record Metadata(
 
   /**
    * Returns the version with which a new group begins; empty until a host has registered its state machine. With a higher one, the
-   * hosts couldn't go back. With a lower one, commands would behave like old ones, and a later finalization would reset the newer fields.
+   * hosts couldn't be downgraded. With a lower one, commands would behave like old ones, and a later finalization would reset the
+   * newer fields.
    */
   public OptionalInt firstVersion(String name, boolean isDeclared) {
     if (!isDeclared) {

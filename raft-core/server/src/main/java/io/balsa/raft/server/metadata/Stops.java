@@ -18,7 +18,7 @@ public record Stops(GroupRecord group) {
     return group.getStopsList().stream().filter(stop -> stop.getHost().equals(host)).findAny();
   }
 
-  /** Returns whether this host's replica has stopped before it has ever served. */
+  /** Returns whether this host's newly added replica has stopped before it has ever served. */
   public boolean isOnArrival(String host) {
     return group.getStopsCount() > 0 && on(host).filter(GroupRecord.Stop::getOnArrival).isPresent();
   }

@@ -12,7 +12,7 @@ import io.balsa.raft.spi.Transport.ClientHandler;
  * @param seenIndex the last entry whose effect the client has seen; only for {@link Kind#LOCAL}
  */
 public record Request(Kind kind, String group, long seenIndex, Bytes body) {
-  /** Leaves room for the other fields of a request or a response. */
+  /** The size limit of a body. It leaves room for the other fields of a request or a response. */
   public static final int BODY_BYTES_MAX = ClientHandler.BYTES_MAX - 256;
 
   public Request(Kind kind, String group, Bytes body) {

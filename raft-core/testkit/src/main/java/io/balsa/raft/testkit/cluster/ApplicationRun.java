@@ -120,7 +120,7 @@ public final class ApplicationRun implements AutoCloseable {
     awaitReady();
   }
 
-  /** Upgrades some hosts, rolls all of them back, and then upgrades all. The finalization ends when the faults allow it. */
+  /** Upgrades some or all hosts, rolls all of them back, and then upgrades all. The finalization ends when the faults allow it. */
   public void upgradeWithFaults(Consumer<RaftServer.Builder> next, long nanos) {
     long phase = nanos / 5;
     beginFaults(nanos);
