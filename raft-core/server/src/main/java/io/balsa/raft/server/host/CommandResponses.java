@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class CommandResponses {
   private static final int RESPONSE_BYTES_TARGET = 1 << 20;
 
-  /** The size limit of the outcomes in one response. It leaves room for the other fields of a {@link WireOutcomes}. */
+  /** The size limit of a single outcome. It leaves room for the other fields of a {@link WireOutcomes}. */
   private static final int OUTCOME_BYTES_MAX = Request.BODY_BYTES_MAX - 16;
 
   /** The memory limit for outcomes that clients have yet to fetch. Above it, further ones are dropped like lost responses. */
