@@ -6,7 +6,7 @@
 # usage: examples/tools/system-tests/chart.sh life|runbooks IMAGE.tar
 #
 #   life       scales and rolls back the chart, loses its volumes, and forces a new cluster
-#   runbooks   runs the commands of docs/store/helm.md
+#   runbooks   runs the commands of docs/store/helm*.md
 set -Eeuo pipefail
 root=$(cd "$(dirname "$0")/../../.." && pwd -P)
 chart=$root/kvstore/packaging/helm/balsa
@@ -121,7 +121,7 @@ is_archived() { kubectl exec balsa-0 -- balsactl backup restore --dry-run --revi
 # runbook NAME [SED-SCRIPT]
 runbook() {
   local commands
-  commands=$(example helm.md "$@")
+  commands=$(example 'helm*.md' "$@")
   eval "$commands"
 }
 
@@ -273,11 +273,11 @@ runbooks() {
   kubectl exec deployment/balsa-toolbox -- balsactl get /jobs/1 | grep queued
 
   step "a second restore onto the kept volumes is refused"
-  runbook restore 's/^kubectl delete pvc.*/await has_pods 0/'
+  runbook restore '1d; s/kubectl delete pvc.*/await has_pods 0/'
   await grep "has data that this pod hasn't restored" balsa-0.log
 
   step "restore the snapshot from before the upgrade, without an archive and after an interrupted upload"
-  runbook restore s/=latest/=snapshot,backup.existingClaim=,backup.keySecret=,toolbox.enabled=false/
+  runbook restore '1d; s/restore=.*/restore=snapshot,backup.existingClaim=,backup.keySecret=,toolbox.enabled=false/'
   head -c -100 backup.db >part.db
   runbook upload s/backup.db/part.db/
   await awk '/^waiting for the snapshot/ { n++ } END { exit n < 2 }' balsa-0.log

@@ -140,7 +140,7 @@ runbook 2 verify
 step "replace a member"
 former=$(header 3 MemberID)
 on 3 'systemctl disable --now balsa; rm -r /var/lib/balsa'
-page=operations.md runbook 3 replace-member
+page=replace-member.md runbook 3 replace-member
 expect
 [[ $(header 3 MemberID) != "$former" ]]
 

@@ -66,8 +66,8 @@ await() {
   done
 }
 
-# example PAGE NAME [SED-SCRIPT]: prints the commands below "<!-- example:NAME -->" in a guide. The script fills in placeholders.
+# example PAGES NAME [SED-SCRIPT]: prints the commands below "<!-- example:NAME -->" in a guide. The script fills in placeholders.
 example() {
-  awk -v mark="<!-- example:$2 -->" '$0 == mark { getline; while (getline > 0 && !/^```/) print }' "$root/docs/store/$1" |
+  awk -v mark="<!-- example:$2 -->" '$0 == mark { getline; while (getline > 0 && !/^```/) print }' "$root"/docs/store/$1 |
     sed "${3-}" | grep . || fail "$1 has no example '$2'"
 }

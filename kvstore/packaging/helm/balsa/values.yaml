@@ -40,7 +40,7 @@ tls:
     issuer: ""
     issuerKind: Issuer
 
-# The continuous archive: see docs/store/backup.md. Without "url" or "existingClaim", the cluster has no backup.
+# The continuous archive: see docs/store/backup-setup.md. Without "url" or "existingClaim", the cluster has no backup.
 backup:
   # For example s3://bucket/balsa?region=eu-west-1
   url: ""

@@ -19,7 +19,7 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** Archives a server in S3, and verifies the archive. docs/library/operations.md contains the code between the markers. */
+/** Archives a server in S3, and verifies the archive. docs/library/backup.md contains the code between the markers. */
 final class BackupExample {
   private BackupExample() {}
 

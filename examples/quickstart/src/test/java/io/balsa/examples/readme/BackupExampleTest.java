@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the backup of docs/library/operations.md. */
+/** Runs the backup of docs/library/backup.md. */
 @Tag("slow")
 @Timeout(120)
 class BackupExampleTest {

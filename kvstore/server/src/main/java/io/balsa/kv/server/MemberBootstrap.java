@@ -119,7 +119,7 @@ final class MemberBootstrap {
     List<MembersResponse> answers = queryOthers(true, JOIN_TIMEOUT);
     while (answers.isEmpty() && !others().isEmpty() && runtime.nanoTime() < deadline) {
       log.info(
-          "waiting for a majority of the members at {}. If none can return, see 'If members remain' in docs/store/backup.md",
+          "waiting for a majority of the members at {}. If none can return, see docs/store/lost-majority.md",
           others());
       pause(runtime, config.raft().electionTimeout().multipliedBy(2));
       answers = queryOthers(true, JOIN_TIMEOUT);

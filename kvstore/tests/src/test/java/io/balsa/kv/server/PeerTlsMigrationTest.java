@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The steps that docs/store/security.md describes for introducing TLS between the members of a running cluster. */
+/** The steps that docs/store/switch-to-tls.md describes for introducing TLS between the members of a running cluster. */
 @Timeout(180)
 @Tag("slow")
 final class PeerTlsMigrationTest {

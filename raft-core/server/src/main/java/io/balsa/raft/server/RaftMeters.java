@@ -21,7 +21,7 @@ import java.util.function.ToDoubleFunction;
 /**
  * The metrics of a replica for Micrometer:
  * {@code builder.onOpen((group, node) -> new RaftMeters(group, node).bindTo(registry))}. Needs {@code micrometer-core},
- * which this module doesn't include. {@code docs/library/operations.md} lists the metrics.
+ * which this module doesn't include. {@code docs/library/monitoring.md} lists the metrics.
  */
 @SuppressWarnings("exports") // Only applications that use this class need Micrometer.
 public final class RaftMeters implements MeterBinder {

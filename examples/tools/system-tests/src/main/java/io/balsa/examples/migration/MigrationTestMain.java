@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
     description =
         """
         Moves a running cluster of three etcd members to three members of Balsa while clients write and \
-        watch, as described in docs/store/moving.md. Checks that no acknowledged write is missing, that no \
+        watch, as described in docs/store/move-running.md. Checks that no acknowledged write is missing, that no \
         watcher misses an event or receives one twice, and that writes pause for less than two seconds. \
         Needs etcd on the PATH. Exits with 1 after a violation.\
         """,

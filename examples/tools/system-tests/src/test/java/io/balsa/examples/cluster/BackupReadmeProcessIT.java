@@ -56,14 +56,16 @@ class BackupReadmeProcessIT {
   /** Runs examples of the page after its first write is archived. */
   private String withArchive(String... examples) throws Exception {
     int port = freeBasePort();
-    String page = "docs/store/backup.md";
+    String page = "docs/store/backup-setup.md";
     StringBuilder script = new StringBuilder(commands(page, "archive", port));
     script.append(
         "until "
             + bin
             + "/balsactl backup restore --from $archive --revision=2 --dry-run; do :; done\n");
     for (String example : examples) {
-      script.append(commands(page, example, port));
+      script.append(
+          commands(
+              example.equals("new-key") ? "docs/store/archive-owner.md" : page, example, port));
     }
     return sh(script.toString());
   }
@@ -72,7 +74,7 @@ class BackupReadmeProcessIT {
   @Tag("long")
   void backupIsRestoredToNewCluster() throws Exception {
     int port = freeBasePort();
-    String commands = commands("docs/store/backup.md", "backup", port);
+    String commands = commands("docs/store/snapshots.md", "backup", port);
     int restore = commands.indexOf("for n in");
     String before = commands.substring(0, restore);
     String after = commands.substring(restore);

@@ -505,7 +505,7 @@ public final class DataDirectory implements AutoCloseable {
       repair().setAside(state());
       disk.delete(filesIn(dir).resolve(OUTVOTED));
       log.warn(
-          "kept {}.damaged-N, because it may have writes that the cluster has lost. Restore or delete it; see 'Older copies of disks' in docs/store/operations.md",
+          "kept {}.damaged-N, because it may have writes that the cluster has lost. Restore or delete it; see 'Older copies of disks' in docs/store/replace-member.md",
           state());
     }
     repair().deleteFilesIn(state());

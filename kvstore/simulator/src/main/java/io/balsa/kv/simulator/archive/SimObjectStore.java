@@ -23,7 +23,7 @@ import java.util.function.Predicate;
 
 /**
  * A bucket. Calls of processes take time and can fail, and a failed change may take effect seconds later. Calls of oracles
- * succeed at once. A seed can add the quirks of real stores that docs/store/backup.md lists.
+ * succeed at once. A seed can add the quirks of real stores that docs/store/backup-setup.md lists.
  */
 final class SimObjectStore implements ObjectStore {
   private final StoreRun run;

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** The rescue that docs/store/operations.md describes under "Older copies of disks". */
+/** The rescue that docs/store/replace-member.md describes under "Older copies of disks". */
 final class OutvotedMemberTest {
   @AutoClose private final World world = new World(1, Set.of("small-limits"));
   private final SimMembers machines = new SimMembers(world);

@@ -289,7 +289,7 @@ final class ArchiverTest {
     assertThat(group.leader().archiver().status().error()).isEmpty();
   }
 
-  /** docs/store/backup.md derives the requests of a month from this figure. */
+  /** docs/store/backup-setup.md derives the requests of a month from this figure. */
   @Test
   void proofOfAnIdleGroupTakesAtMost16Listings() {
     var group = new ArchivedGroup(runtime, 1, archive, FIRST, CONFIG.withRetention(SECOND));
