@@ -15,7 +15,7 @@ import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
-/** Runs {@link GettingStarted} on three processes in a temporary directory, and kills the leader between two tickets. */
+/** Runs {@link TicketServer} on three processes in a temporary directory, and kills the leader between two tickets. */
 public final class TicketsTour {
   private static final List<String> HOSTS = List.of("n1", "n2", "n3");
   private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -60,7 +60,7 @@ public final class TicketsTour {
       status = installer.admin().status();
     }
     out.println(status + "\n");
-    GettingStarted.draw(seeds, out);
+    out.println("ticket " + TicketClient.draw(seeds));
 
     String leader =
         status.groups().stream()
@@ -70,7 +70,7 @@ public final class TicketsTour {
             .orElse("n1");
     out.println("killing " + leader);
     kill(Objects.requireNonNull(servers.get(leader)));
-    GettingStarted.draw(seeds, out);
+    out.println("ticket " + TicketClient.draw(seeds));
   }
 
   private void start(String name) {
@@ -82,7 +82,7 @@ public final class TicketsTour {
             "-Dlogback.configurationFile=io/balsa/kv/testkit/logback.xml",
             "-cp",
             System.getProperty("java.class.path"),
-            GettingStarted.class.getName(),
+            TicketServer.class.getName(),
             name,
             directory.resolve(name).toString(),
             seeds);

@@ -1,4 +1,4 @@
-/** {@code examples/bin/tickets}: a replicated object and a lock on three processes. docs/library/getting-started.md quotes it. */
+/** {@code examples/bin/tickets}: a replicated object on three processes. docs/library/getting-started.md quotes it. */
 @NullMarked
 package io.balsa.examples.tickets;
 

@@ -30,7 +30,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** README.md and the pages in docs quote code that compiles and works. */
 class ReadmeTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
-  private static final String TICKETS = "main/java/io/balsa/examples/tickets/GettingStarted.java";
   private static final String LOCKS = "test/java/io/balsa/examples/readme/LocksExample.java";
   private static final NodeId N1 = NodeId.of("n1");
   private static final NodeId N2 = NodeId.of("n2");
@@ -59,9 +58,6 @@ class ReadmeTest {
     "locks-semaphore, " + LOCKS,
     "locks-election, " + LOCKS,
     "follow-log, main/java/io/balsa/examples/readme/CounterCopy.java",
-    "tickets, " + TICKETS,
-    "tickets-server, " + TICKETS,
-    "tickets-client, " + TICKETS,
     "ledger, main/java/io/balsa/examples/ledger/Ledger.java",
     "ledger-service, main/java/io/balsa/examples/ledger/LedgerService.java",
     "ledger-simulation, test/java/io/balsa/examples/ledger/LedgerTest.java",
@@ -87,6 +83,16 @@ class ReadmeTest {
     assertThat(quoted).isEqualTo(compiled.stripTrailing().stripIndent() + "\n");
   }
 
+  /** The tutorial shows whole files, but puts them into the unnamed package. */
+  @ParameterizedTest
+  @CsvSource({"Tickets.java", "TicketCounter.java", "TicketServer.java", "TicketClient.java"})
+  void tutorialQuotesCompiledFiles(String file) throws IOException {
+    Path sources =
+        Trees.repository().resolve("examples/quickstart/src/main/java/io/balsa/examples/tickets");
+    String quoted = between(PAGES, "<!-- file:src/main/java/" + file + " -->\n```java\n", "```");
+    assertThat(sources.resolve(file)).hasContent("package io.balsa.examples.tickets;\n\n" + quoted);
+  }
+
   /** The pages must show the imports of their examples, for readers without an IDE. The examples' own types need none. */
   @ParameterizedTest
   @CsvSource({
@@ -97,7 +103,6 @@ class ReadmeTest {
     "store-test, test/java/io/balsa/examples/readme/InventoryTest.java",
     "orders orders-host orders-call, main/java/io/balsa/examples/readme/OrdersExample.java",
     "follow-log, main/java/io/balsa/examples/readme/CounterCopy.java",
-    "tickets tickets-server tickets-client, " + TICKETS,
     "ledger, main/java/io/balsa/examples/ledger/Ledger.java",
     "job-simulation, test/java/io/balsa/examples/jobs/JobQueueTest.java",
     "s3 verify-archive, main/java/io/balsa/examples/readme/BackupExample.java",

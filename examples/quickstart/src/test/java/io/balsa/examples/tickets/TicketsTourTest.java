@@ -18,6 +18,6 @@ class TicketsTourTest {
     var out = new ByteArrayOutputStream();
     TicketsTour.run(new PrintStream(out, true, UTF_8));
     assertThat(out.toString(UTF_8))
-        .containsSubsequence("3 replicas: ready", "ticket 1,", "killing", "ticket 2,");
+        .containsSubsequence("3 replicas: ready", "ticket 1", "killing", "ticket 2");
   }
 }
