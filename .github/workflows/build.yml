@@ -49,6 +49,7 @@ jobs:
           distribution: temurin
           java-version: 17
           cache: maven
+      - uses: mamba-org/setup-micromamba@v2 # docs/site/build installs its generator with it
       - run: docs/site/build
       - uses: actions/upload-artifact@v6
         with:

@@ -15,7 +15,7 @@ jobs:
       - name: Install the programs that the commands need
         run: |
           apt-get update
-          apt-get install --yes --no-install-recommends binutils ca-certificates curl git jq mmdebstrap npm python3-venv umoci unzip zip
+          apt-get install --yes --no-install-recommends binutils ca-certificates curl git jq mmdebstrap npm python3 umoci unzip zip
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
         with:
@@ -27,6 +27,7 @@ jobs:
             25
             17
       - run: RUNTIME_JDK="$JAVA_HOME_25_X64" examples/tools/run release --twice
+      - uses: mamba-org/setup-micromamba@v2 # docs/site/build installs its generator with it
       - run: docs/site/build --javadoc target/release/balsa-*-javadoc.zip
       - uses: actions/upload-artifact@v6
         with:

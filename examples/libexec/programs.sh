@@ -1,5 +1,5 @@
 #!/bin/sh
-# Provides the outside programs that tests need, and prints the directories to put in front of the PATH:
+# Provides the outside programs that tests and the site need, and prints the directories to put in front of the PATH:
 #
 #   programs=$(examples/libexec/programs.sh etcd kubernetes) && PATH=$programs:$PATH
 #
@@ -7,7 +7,7 @@
 # (~/.cache by default), from Go's modules, conda-forge or Debian's packages. Nothing else changes, and root isn't needed.
 set -eu
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/balsa/programs
-names='arm64-jdk etcd kubernetes helm prometheus go spin chromium xfsprogs strace faketime'
+names='arm64-jdk etcd kubernetes helm prometheus go spin chromium xfsprogs strace faketime mdbook lychee'
 
 # For each name: what it stands for, how to recognize it, and how to install it. Debian's packages have the system's version.
 describe() {
@@ -57,6 +57,14 @@ describe() {
       version=debian what='the library libfaketime.so.1'
       works() { has libfaketime.so.1; }
       install() { from_debian libfaketime && cp root/usr/lib/*/faketime/libfaketime.so.1 bin/ && chmod +x bin/*; } ;;
+    mdbook)
+      version=0.5.2 what='mdBook 0.5'
+      works() { prints 'v0\.5\.' mdbook --version; }
+      install() { from_conda mdbook && expose mdbook; } ;;
+    lychee)
+      version=0.23.0 what='lychee 0.23'
+      works() { prints ' 0\.23\.' lychee --version; }
+      install() { from_conda lychee && expose lychee; } ;;
     arm64-jdk)
       version=25 what='a JDK 25 for arm64, whose directory the command arm64-jdk prints'
       works() { has arm64-jdk && [ -d "$(arm64-jdk)/jmods" ]; }
