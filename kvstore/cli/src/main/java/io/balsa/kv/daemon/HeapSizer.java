@@ -5,7 +5,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Sizes the old generation by the live data, and the young generation by the load (decision 56). Confined to its own thread.
+ * Sizes the old generation by the live data, and the young generation by the load (decision 52). Confined to its own thread.
  *
  * <p>The serial collector resizes the heap only in a full collection, which JDK 25 delays until the heap has reached its maximum.
  * This class therefore decides when to collect.

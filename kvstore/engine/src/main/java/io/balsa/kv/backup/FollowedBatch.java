@@ -9,7 +9,7 @@ import java.util.Deque;
 import java.util.function.Consumer;
 
 /**
- * Divides a sequence of events among the commands of a standby cluster (decision 69). The events between two calls of
+ * Divides a sequence of events among the commands of a standby cluster (decision 22). The events between two calls of
  * {@link #commit} become visible together, however many commands they take. Not thread-safe.
  */
 public final class FollowedBatch {

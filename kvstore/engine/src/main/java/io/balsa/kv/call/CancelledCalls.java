@@ -12,7 +12,7 @@ import java.util.function.Supplier;
  * Limits the calls that have ended without a response. Their work can go on waiting for a leader or for the state machine,
  * where the limit of open calls doesn't see it. Such a call therefore counts until a read barrier that began after its end
  * has passed or failed, which takes one round trip on a healthy member. At the limit, new calls wait before their request is
- * read, so that cancelling them leaves nothing behind (decision 70). Thread-safe; no method blocks.
+ * read, so that cancelling them leaves nothing behind (decision 37). Thread-safe; no method blocks.
  */
 public final class CancelledCalls {
   private final long oneRpcMax;

@@ -14,7 +14,7 @@ import java.io.IOException;
 
 /**
  * A request in protobuf's wire format. Two bytes of it can become several objects, so it is measured before it is decoded
- * (decision 70). Immutable.
+ * (decision 37). Immutable.
  */
 public final class EncodedRequest {
   /** A request or its headers reserve no memory up to this size, and a client without a user may send no more. */

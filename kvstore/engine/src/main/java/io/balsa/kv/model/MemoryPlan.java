@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
  *
  * @param heapBytes the heap that the member may use
  * @param baseBytes the part of the heap that sizes the caches and queues, also those outside the heap. They fill under any
- *     load. The heap beyond the base only raises the limits of clients (decision 70)
+ *     load. The heap beyond the base only raises the limits of clients (decision 37)
  * @param commandBytes the size of the largest command
  * @param hasArchive whether the member uploads a continuous archive
  */
@@ -157,7 +157,7 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
         + (shared - base) / 100 * part.percentBeyondBase;
   }
 
-  /** The memory that a part keeps when it lends to others, so that no borrower can starve it (decision 84). */
+  /** The memory that a part keeps when it lends to others, so that no borrower can starve it (decision 37). */
   public long keptBytes(Part part) {
     return bytes(part) / 4;
   }

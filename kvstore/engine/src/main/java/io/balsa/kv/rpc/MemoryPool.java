@@ -6,7 +6,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
 /**
- * The memory of connections, calls and watches, which lend to each other (decision 84). Clients keep these for any time, so an
+ * The memory of connections, calls and watches, which lend to each other (decision 37). Clients keep these for any time, so an
  * {@link Account} refuses what doesn't fit, where a {@link MemoryBudget} would let it wait. Thread-safe.
  */
 public record MemoryPool(Account connections, Account calls, Account watches) {

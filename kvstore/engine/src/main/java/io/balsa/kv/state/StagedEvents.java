@@ -19,7 +19,7 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * The events that a standby has received for revisions that aren't complete yet (decision 69). Stateless.
+ * The events that a standby has received for revisions that aren't complete yet (decision 22). Stateless.
  *
  * <p>Each event has its own row, so followers may repeat pieces and cut them differently. Invariant: the rows of a
  * revision are numbered from 0 without gaps, and only future revisions have rows.

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers whether a client's connection has made an authenticated call. Such a connection may use more memory, but gains no
- * permission (decision 70). Thread-safe.
+ * permission (decision 37). Thread-safe.
  */
 public final class ClientSession {
   /** The session of clients that haven't connected through a port, such as those in this JVM. */

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The lanes "balsa-apply", which run the {@link ApplyQueue}s of all groups on this host. Normally, there is one worker.
- * Another one starts while a group blocks it (decision 28). Thread-safe.
+ * Another one starts while a group blocks it (decision 16). Thread-safe.
  */
 final class ApplyThreads {
   /*

@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
-/** Estimates how long a commit would take under each leader, from round trips and flushes (decision 94). */
+/** Estimates how long a commit would take under each leader, from round trips and flushes (decision 83). */
 final class CommitTimes {
   /** The minimum gain in commit time that justifies a leadership transfer. The zones of one region differ by less. */
   private static final long GAIN_NANOS_MIN = Duration.ofMillis(5).toNanos();

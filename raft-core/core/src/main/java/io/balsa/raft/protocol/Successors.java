@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Chooses the voter that replaces a leader, with one method for each reason (decisions 83 and 94). A leader that could stay
+ * Chooses the voter that replaces a leader, with one method for each reason (decision 83). A leader that could stay
  * gets a successor only if that voter is clearly better: where all disks are slow, an election only adds an outage.
  */
 final class Successors {

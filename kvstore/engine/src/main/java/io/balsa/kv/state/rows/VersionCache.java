@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * otherwise the largest part of its cost. Thread-safe.
  *
  * <p>The cache also keeps the value of a key once a client has read it or a watcher has requested its previous values.
- * Further writes replace this value. Keys that are only written use no memory for values (decision 30).
+ * Further writes replace this value. Keys that are only written use no memory for values (decision 42).
  *
  * <p>The apply thread updates the cache with each write, before it publishes the write. A cached version is therefore at
  * least as new as any published state. If its revision is part of such a state, it is the key's version in this state.

@@ -1,5 +1,5 @@
 /**
- * Measures the round trips between hosts, on behalf of all their groups (decision 94). Runs on the event loop, and depends
+ * Measures the round trips between hosts, on behalf of all their groups (decision 83). Runs on the event loop, and depends
  * only on messages and the model.
  */
 @NullMarked
