@@ -11,6 +11,7 @@ final class Churn implements AutoCloseable {
   private static final int ONE_FAILURE_IN = 100;
 
   private final String name;
+  private final boolean toleratesFailures;
   private final AtomicLong done = new AtomicLong();
   private final AtomicLong failed = new AtomicLong();
   private final Repeater thread;
@@ -19,8 +20,18 @@ final class Churn implements AutoCloseable {
 
   /** @param change receives the number of earlier attempts */
   Churn(String name, Duration pause, LongConsumer change) {
+    this(name, pause, change, true);
+  }
+
+  private Churn(String name, Duration pause, LongConsumer change, boolean toleratesFailures) {
     this.name = name;
+    this.toleratesFailures = toleratesFailures;
     this.thread = new Repeater(name, () -> pause, () -> attempt(change));
+  }
+
+  /** Starts a change that is itself a check, so that a single failure fails the run. */
+  static Churn withoutFailures(String name, Duration pause, LongConsumer check) {
+    return new Churn(name, pause, check, false);
   }
 
   private void attempt(LongConsumer change) {
@@ -29,7 +40,9 @@ final class Churn implements AutoCloseable {
       done.incrementAndGet();
     } catch (RuntimeException e) {
       lastFailure = "; last failure: " + e;
-      failed.incrementAndGet();
+      if (failed.incrementAndGet() == 1) {
+        System.out.println("first failure of the " + name + ": " + e);
+      }
     }
   }
 
@@ -40,7 +53,8 @@ final class Churn implements AutoCloseable {
 
   /** Returns whether a change has succeeded since the last call of {@link #mark}, and hardly any has failed. */
   boolean hasHappened() {
-    return done.get() > doneAtMark && failed.get() * ONE_FAILURE_IN <= done.get();
+    long failuresMax = toleratesFailures ? done.get() / ONE_FAILURE_IN : 0;
+    return done.get() > doneAtMark && failed.get() <= failuresMax;
   }
 
   /** Starts no further change. */

@@ -56,7 +56,9 @@ final class Clients {
         new Churn("compactions", Duration.ofSeconds(10), this::compact),
         new Churn("leases", Duration.ofMillis(30), this::useLease),
         new Churn(
-            "watches", Duration.ofMillis(20), n -> inTurn(streams, n).watchOnce(n + 1, "keys/")),
+            "watches",
+            Duration.ofMillis(20),
+            n -> roundRobin(streams, n).watchOnce(n + 1, "keys/")),
         new Churn("tokens", Duration.ofMillis(100), this::logIn),
         new Churn("connections", Duration.ofMillis(100), this::connect));
   }
@@ -122,7 +124,8 @@ final class Clients {
 
   /** Connects, logs in and reads, and disconnects while a watch is open. */
   private void connect(long n) {
-    var builder = StoreClient.builder(List.of(inTurn(members, n).clientUrl())).tls(tls.forGrpc());
+    var builder =
+        StoreClient.builder(List.of(roundRobin(members, n).clientUrl())).tls(tls.forGrpc());
     try (StoreClient client = builder.user(ROOT, PASSWORD).timeout(WatchStream.TIMEOUT).build()) {
       Await.done(client.watchPrefix("keys/", 0, event -> {}));
       Await.done(client.getPrefix("steady/"));
@@ -130,10 +133,10 @@ final class Clients {
   }
 
   private StoreClient client(long n) {
-    return inTurn(members, n).client();
+    return roundRobin(members, n).client();
   }
 
-  static <T> T inTurn(List<T> all, long n) {
+  static <T> T roundRobin(List<T> all, long n) {
     return all.get((int) (n % all.size()));
   }
 }

@@ -50,7 +50,7 @@ final class Operator {
 
   /** Replaces a member's certificate, and waits until the member presents the new one. */
   private void renewCertificate(long n) {
-    ClusterMember member = Clients.inTurn(lasting, n);
+    ClusterMember member = Clients.roundRobin(lasting, n);
     Certificate renewed = cluster.tls().orElseThrow().renew(member).bundle().getCertificate();
     Await.until(
         member + " presents its new certificate",
@@ -84,7 +84,8 @@ final class Operator {
         "promote " + added,
         () -> calls.memberPromote(MemberPromoteRequest.newBuilder().setID(id).build()));
 
-    var move = MoveLeaderRequest.newBuilder().setTargetID(idOf(Clients.inTurn(lasting, n))).build();
+    var move =
+        MoveLeaderRequest.newBuilder().setTargetID(idOf(Clients.roundRobin(lasting, n))).build();
     onceAccepted(
         "move the leadership", () -> cluster.awaitLeader().client().maintenance().moveLeader(move));
 

@@ -26,9 +26,10 @@ import picocli.CommandLine.Option;
     name = "soak",
     description =
         """
-        Runs three members with TLS and authentication under load, while keys, leases, watches, connections, tokens, \
+        Runs three members with TLS, authentication and a backup under load, while keys, leases, watches, connections, tokens, \
         certificates and the third member come and go. Fails if a kind of churn doesn't happen, or if the heap, resident \
         memory, descriptors, threads, disk or latency of the other two members rise after the first third of the run. \
+        Also fails if the archive keeps growing, or if a restore from it differs from the live keys. \
         Needs Linux. Set BALSA_SERVER to test a package.\
         """,
     mixinStandardHelpOptions = true,
@@ -55,7 +56,7 @@ public final class SoakMain implements Callable<Integer> {
       names = "--out",
       paramLabel = "DIR",
       description =
-          "The directory for soak.csv, soak.svg and histograms of the heaps (default: target/soak).")
+          "The directory for soak.csv, soak.svg, the archive and histograms of the heaps (default: target/soak).")
   private Path out = Trees.repository().resolve("target/soak");
 
   private final Narrator narrator = new Narrator(System.out);
@@ -77,7 +78,8 @@ public final class SoakMain implements Callable<Integer> {
     Identity root = authority.issue(Clients.ROOT);
     MutualTls tls = new MutualTls(authority, root);
     ServerProgram server = ServerProgram.balsa().withEnvironment(Map.of("BALSA_HEAP", HEAP));
-    try (Cluster cluster = Cluster.of(server).tls(tls).flags(FLAGS).build()) {
+    Backup backup = new Backup(server, out);
+    try (Cluster cluster = Cluster.of(server).tls(tls).flags(FLAGS).flags(backup.flags()).build()) {
       List<ClusterMember> lasting = cluster.members().subList(0, 2);
       lasting.forEach(member -> addGauges(new Machine(member)));
       cluster.startAll();
@@ -87,8 +89,10 @@ public final class SoakMain implements Callable<Integer> {
       Clients clients = new Clients(lasting, tls);
       series.add(new Series(Quantity.LATENCY, "p50", () -> latency(0.5)));
       series.add(new Series(Quantity.LATENCY, "p99", () -> latency(0.99)));
+      series.add(new Series(Quantity.ARCHIVE, "all", () -> backup.archiveBytes() / MIB));
       List<Churn> churns = new ArrayList<>(clients.start());
       churns.addAll(new Operator(cluster, lasting, authority, root).start());
+      churns.addAll(backup.start(cluster, lasting));
       boolean passed = false;
       try {
         observe(cluster, lasting, clients, churns);

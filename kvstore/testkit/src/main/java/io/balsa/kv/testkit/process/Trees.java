@@ -109,11 +109,11 @@ public final class Trees {
 
   /** Returns the total size of all files in the directory. */
   public static long bytes(Path dir) {
-    try (Stream<Path> paths = Files.walk(dir)) {
-      return paths.map(Path::toFile).filter(File::isFile).mapToLong(File::length).sum();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    // Files.walk would fail if a running program deletes a file meanwhile.
+    File[] entries = dir.toFile().listFiles();
+    return entries == null
+        ? dir.toFile().length()
+        : Stream.of(entries).mapToLong(entry -> bytes(entry.toPath())).sum();
   }
 
   /** Deletes the directory and its content, if it exists. */

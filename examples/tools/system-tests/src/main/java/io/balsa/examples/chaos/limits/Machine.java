@@ -151,7 +151,7 @@ public record Machine(ClusterMember member) {
 
   /** Returns the size of the files on a disk, including deleted files that are still open. */
   public long usedBytes(Path disk) {
-    return bytes(disk.toFile())
+    return Trees.bytes(disk)
         + list(proc("fd").toFile()).stream()
             .filter(
                 fd ->
@@ -173,10 +173,6 @@ public record Machine(ClusterMember member) {
   }
 
   /** Unlike {@link Trees#bytes}, tolerates files that disappear. */
-  private static long bytes(File file) {
-    return file.length() + list(file).stream().mapToLong(Machine::bytes).sum();
-  }
-
   private static List<File> list(File dir) {
     File[] files = dir.listFiles();
     return files == null ? List.of() : List.of(files);
