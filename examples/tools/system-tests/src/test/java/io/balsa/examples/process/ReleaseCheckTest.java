@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @Tag("slow")
 final class ReleaseCheckTest {
-  private static final String SCRIPT = "examples/tools/run release-check";
+  private static final String SCRIPT = "examples/tools/scripts/release-check";
 
   /** Reports a skipped test, which passes in a second execution if the last argument is "twice". */
   private static final String MAVEN =
@@ -77,79 +77,97 @@ final class ReleaseCheckTest {
   void resumesWithTheChecksThatHaveNotPassed() throws Exception {
     String table =
         """
-        a | alone | | one | echo a >>../ran
-        b | alone | | two | echo b >>../ran; test -e ../mended; true
+        a | alone | | | one | echo a >>../ran
+        b | alone | | | two | echo b >>../ran; test -e ../mended; true
         """;
     assertThat(run(table)).isOne();
     assertThat(dir.resolve("work/results.md"))
         .content()
-        .containsPattern("b \\| two \\| 0:\\d+ \\| FAILED");
+        .containsPattern("b \\| two .* 0:\\d+ \\| FAILED");
 
     Files.createFile(dir.resolve("work/mended"));
-    commit("README.md");
     assertThat(run(table)).isZero();
     assertThat(dir.resolve("work/ran")).hasContent("a\nb\nb\n");
 
-    commit("Main.java");
-    assertThat(run(table)).isEqualTo(2);
-    assertThat(dir.resolve("output")).content().contains("--fresh");
     assertThat(run(table, "--fresh", "--only", "a")).isZero();
     assertThat(dir.resolve("work/ran")).hasContent("a\n");
     assertThat(dir.resolve("output")).content().contains("Not passed: b.");
   }
 
   @Test
+  void checkRunsAgainOnlyIfItsInputsOrItsCommandHaveChanged() throws Exception {
+    String table =
+        """
+        pages = docs/** *.md
+        build | first |       | | | printf B >>../ran; touch built
+        code  | alone |       | | | printf c >>../ran; test -e built
+        pages | alone | pages | | | printf p >>../ran; test -e built
+        whole | alone | all   | | | printf w >>../ran
+        """;
+    assertThat(checksThatRun(table)).isEqualTo("Bcpw");
+    assertThat(checksThatRun(table.replace("printf c", "printf C"))).isEqualTo("C");
+
+    commit("README.md");
+    assertThat(checksThatRun(table)).isEqualTo("Bpw");
+    shell("mkdir -p repository/docs/internals");
+    commit("docs/internals/release-results.md");
+    assertThat(checksThatRun(table)).isEqualTo("B");
+    commit("New.java");
+    assertThat(checksThatRun(table)).isEqualTo("Bcpw");
+
+    assertThat(run(table.replace("| pages |", "| page |"))).isEqualTo(2);
+    assertThat(dir.resolve("output")).content().contains("unknown set 'page'");
+  }
+
+  private String checksThatRun(String table) throws Exception {
+    Files.deleteIfExists(dir.resolve("work/ran"));
+    assertThat(run(table)).isZero();
+    return Files.readString(dir.resolve("work/ran"));
+  }
+
+  @Test
   void anotherMachineContinuesFromTheTableOfResults() throws Exception {
     String table =
         """
-        a | first | | one   | echo a >>../ran
-        b | alone | | two   | echo b >>../ran
-        c | alone | | three | echo c >>../ran; test -e ../../mended
-        d | alone | | four  | echo d >>../ran
+        a | first | | | one   | echo a >>../ran
+        b | alone | | | two   | echo b >>../ran
+        c | alone | | | three | echo c >>../ran; test -e ../../mended
+        d | alone | | | four  | echo d >>../ran
         """;
-    Trees.replace(dir.resolve("repository/examples/tools/release-checks.txt"), table);
-    commit("Main.java");
-    assertThat(run(table.replace("echo b", "true"))).isOne();
-    assertThat(run(table, "--import", dir.resolve("work/results.md").toString())).isEqualTo(2);
-    assertThat(dir.resolve("output")).content().contains("with its own checks");
-
-    assertThat(run(table, "--fresh", "--only", "b,c")).isOne();
-    shell("mv work/results.md repository/ && rm -rf work && touch mended");
-    commit("results.md");
-    String results = dir + "/repository/results.md";
+    assertThat(run(table, "--only", "b,c")).isOne();
+    shell("mv work/results.md . && rm -rf work && touch mended");
+    String results = dir + "/results.md";
 
     assertThat(run(table, "--import", results)).isZero();
     assertThat(dir.resolve("work/ran")).hasContent("a\nc\nd\n");
-    assertThat(dir.resolve("work/clone/results.md")).doesNotExist();
 
-    assertThat(run(table.replace("echo b", "false"), "--import", results)).isEqualTo(2);
     commit("Main.java");
-    assertThat(run(table, "--fresh", "--import", results)).isEqualTo(2);
-    assertThat(dir.resolve("output")).content().contains("more than Markdown has changed");
+    assertThat(run(table, "--fresh", "--import", results, "--only", "b")).isZero();
+    assertThat(dir.resolve("work/ran")).hasContent("a\nb\n");
   }
 
   @Test
   void repeatedCheckHasTheSameSeeds() throws Exception {
-    Trees.replace(dir.resolve("repository/examples/tools/run simulate"), "echo $* >>../ran; false\n");
-    shell("chmod +x repository/examples/tools/run simulate");
+    Trees.replace(dir.resolve("repository/examples/tools/run"), "echo $* >>../ran; false\n");
+    shell("chmod +x repository/examples/tools/run");
     commit("Main.java");
 
-    assertThat(run("a | alone | | | seeds 9")).isOne();
-    assertThat(run("a | alone | | | seeds 9")).isOne();
+    assertThat(run("a | alone | | | | seeds 9")).isOne();
+    assertThat(run("a | alone | | | | seeds 9")).isOne();
 
     assertThat(dir.resolve("work/ran")).content().matches("(.*--first \\d+ --seeds 9\n)\\1");
   }
 
   @Test
   void skippedTestFailsUnlessAnotherExecutionRunsIt() throws Exception {
-    assertThat(run("a | alone | | | junit verify")).isOne();
+    assertThat(run("a | alone | | | | junit verify")).isOne();
     assertThat(dir.resolve("output")).content().contains("skipped: io.balsa.EtcdTest#compares");
-    assertThat(run("a | alone | | | junit twice")).isZero();
+    assertThat(run("a | alone | | | | junit twice")).isZero();
   }
 
   @Test
   void missingProgramFailsAndFailedBuildEndsTheRun() throws Exception {
-    assertThat(run("a | first | nothing | | true\nb | alone | | | true")).isOne();
+    assertThat(run("a | first | | nothing | | true\nb | alone | | | | true")).isOne();
     assertThat(dir.resolve("work/results.md")).content().containsSubsequence("FAILED", "not run");
   }
 
@@ -157,16 +175,16 @@ final class ReleaseCheckTest {
   void onlyChecksOfTheLaneBesideOverlapWithOneThatWaits() throws Exception {
     String table =
         """
-        a | waits  | | | until test -e ../results/b; do sleep 0.1; done
-        b | beside | | | true
-        c | alone  | | | test -e ../results/a
+        a | waits  | | | | until test -e ../results/b.*; do sleep 0.1; done
+        b | beside | | | | true
+        c | alone  | | | | test -e ../results/a.*
         """;
     assertThat(run(table)).isZero();
   }
 
   @Test
   void interruptionEndsAllProcessesAndRecordsNoResult() throws Exception {
-    String table = "a | alone | | | sleep 600 & echo $! >../child; mv ../child ../pid; wait";
+    String table = "a | alone | | | | sleep 600 & echo $! >../child; mv ../child ../pid; wait";
     Process check = start(table);
     Path pid = dir.resolve("work/pid");
     Await.until("the check runs", Duration.ofMinutes(1), () -> Files.exists(pid));

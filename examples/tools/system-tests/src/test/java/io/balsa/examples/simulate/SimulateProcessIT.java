@@ -47,8 +47,9 @@ class SimulateProcessIT {
 
   private static Finished simulate(Map<String, String> environment, String... args)
       throws IOException, InterruptedException {
-    Path script = Trees.repository().resolve("examples/tools/run simulate");
-    List<String> command = Stream.concat(Stream.of(script.toString()), Stream.of(args)).toList();
+    Path script = Trees.repository().resolve("examples/tools/run");
+    List<String> command =
+        Stream.concat(Stream.of(script.toString(), "simulate"), Stream.of(args)).toList();
     return Finished.run(command, "", environment, DEADLINE);
   }
 }
