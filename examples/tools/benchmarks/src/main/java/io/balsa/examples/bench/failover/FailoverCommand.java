@@ -25,9 +25,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "failover",
     description = {
-      "Stops the leader of a new three-member cluster with SIGKILL, SIGSTOP or SIGTERM while four"
-          + " clients write to each member. Alternates between Balsa and etcd. Both use heartbeats"
-          + " of 100 ms and an election timeout of 1 s."
+      "Stops the leader of a new three-member cluster with SIGKILL, SIGSTOP or SIGTERM. Meanwhile, a put starts every 4 ms, round-robin at the members, even if earlier puts hang. Alternates between Balsa and etcd. Both use heartbeats of 100 ms and an election timeout of 1 s."
     },
     footerHeading = "%nFigures:%n",
     footer = {
@@ -51,7 +49,11 @@ public final class FailoverCommand extends BenchCommand {
       List.of("--heartbeat-interval=100", "--election-timeout=1000");
   private static final Duration AFTER = Duration.ofMillis(500);
   private static final Duration RECOVERY_DEADLINE = Duration.ofSeconds(60);
-  private static final Duration BACKOFF = Duration.ofMillis(5);
+  private static final Duration PERIOD = Duration.ofMillis(4);
+
+  /** Enough to keep the pace while each put hangs until etcd's request timeout of 7 s. */
+  private static final int WRITERS = 600 * Subject.MEMBERS;
+
   private static final String VALUE = "\0".repeat(256);
 
   @Mixin private TargetOptions targets = new TargetOptions();
@@ -124,12 +126,11 @@ public final class FailoverCommand extends BenchCommand {
   }
 
   private Outage strike(Fault fault, Cluster cluster) {
-    int writers = cluster.members().size() * Outage.WRITERS_PER_MEMBER;
     WriteLoad.Write put =
         (writer, number) ->
             Await.done(
                 cluster.member(Outage.member(writer)).client().put("writer-" + writer, VALUE));
-    try (WriteLoad load = WriteLoad.closedLoop(writers, BACKOFF, put)) {
+    try (WriteLoad load = WriteLoad.openLoop(WRITERS, PERIOD, put)) {
       ClusterMember leader = cluster.awaitLeader();
       cluster.runFor(Duration.ofSeconds(warmUp));
       long from = System.nanoTime();

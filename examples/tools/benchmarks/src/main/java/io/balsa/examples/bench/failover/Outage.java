@@ -1,5 +1,6 @@
 package io.balsa.examples.bench.failover;
 
+import io.balsa.examples.bench.kv.Subject;
 import io.balsa.kv.testkit.cluster.WriteLoad;
 import java.util.List;
 
@@ -10,11 +11,9 @@ import java.util.List;
  * @param failed the number of failed puts, except puts that were sent to the faulty member after the fault
  */
 record Outage(long silenceNanos, long failed) {
-  static final int WRITERS_PER_MEMBER = 4;
-
   /** Returns the index of the member that a writer uses. */
   static int member(int writer) {
-    return writer / WRITERS_PER_MEMBER;
+    return writer % Subject.MEMBERS;
   }
 
   /** @param victim the index of the member with the fault */

@@ -46,9 +46,6 @@ class OutageTest {
 
   private static WriteLoad.Attempt put(int member, long start, long end, boolean acknowledged) {
     return new WriteLoad.Attempt(
-        member * Outage.WRITERS_PER_MEMBER,
-        start,
-        end,
-        acknowledged ? Optional.empty() : Optional.of("UNAVAILABLE"));
+        member, start, end, acknowledged ? Optional.empty() : Optional.of("UNAVAILABLE"));
   }
 }
