@@ -74,7 +74,7 @@ func draw(seed uint64) (w world) {
 
 func pick[T any](random *rand.Rand, from ...T) T { return from[random.IntN(len(from))] }
 
-func (f fault) String() string { return strings.ReplaceAll(f.text, "WHO", f.scope.text) }
+func (f fault) String() string { return strings.ReplaceAll(f.text, "MEMBERS", f.scope.text) }
 
 func (w world) String() string {
 	parts := []string{w.faults[0].String()}

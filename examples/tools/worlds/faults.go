@@ -18,7 +18,7 @@ type kind struct {
 	variants         []variant
 }
 
-// A variant is a fault of a certain strength. In its text, WHO stands for the members. Its effect lasts until the context ends.
+// A variant is a fault of a certain strength. In its text, MEMBERS stands for the members. Its effect lasts until the context ends.
 type variant struct {
 	text   string
 	inject func(ctx context.Context, s *stage, members []int)
@@ -32,13 +32,13 @@ func (v variant) mild() variant {
 }
 
 var (
-	fullVolume = variant{text: "a full volume at WHO", inject: fill, expect: atMembers("disk-full")}
-	restarts   = variant{text: "a graceful restart of WHO", inject: restart, expect: atMembers("member-restarted")}.mild()
-	crashes    = variant{text: "a crash of WHO", inject: crash, expect: atMembers("member-restarted")}
+	fullVolume = variant{text: "a full volume at MEMBERS", inject: fill, expect: atMembers("disk-full")}
+	restarts   = variant{text: "a graceful restart of MEMBERS", inject: restart, expect: atMembers("member-restarted")}.mild()
+	crashes    = variant{text: "a crash of MEMBERS", inject: crash, expect: atMembers("member-restarted")}
 
-	cutFromPeers   = cut("no packets from peers to WHO", func(i int) []int { return []int{(i + 1) % voters, (i + 2) % voters, voters} })
-	cutFromClients = cut("no packets from clients to WHO", func(int) []int { return []int{clientSite} }).mild()
-	cutFromOnePeer = cut("no packets from one peer to WHO", func(i int) []int { return []int{(i + 1) % voters} })
+	cutFromPeers   = cut("no packets from peers to MEMBERS", func(i int) []int { return []int{(i + 1) % voters, (i + 2) % voters, voters} })
+	cutFromClients = cut("no packets from clients to MEMBERS", func(int) []int { return []int{clientSite} }).mild()
+	cutFromOnePeer = cut("no packets from one peer to MEMBERS", func(i int) []int { return []int{(i + 1) % voters} })
 )
 
 // A change of this table changes the worlds of all seeds.
@@ -67,14 +67,14 @@ func lasting(text string, expect oracle, change func(s *stage, i int) (undo func
 }
 
 func slowFlushes(leastMs, mostMs int) variant {
-	return lasting(fmt.Sprintf("flushes of %d to %d ms at WHO", leastMs, mostMs), atMembers("disk-slow"), func(s *stage, i int) func() {
+	return lasting(fmt.Sprintf("flushes of %d to %d ms at MEMBERS", leastMs, mostMs), atMembers("disk-slow"), func(s *stage, i int) func() {
 		s.m[i].flushes.delay.Store(&delayRange{time.Duration(leastMs) * ms, time.Duration(mostMs) * ms})
 		return func() { s.m[i].flushes.delay.Store(nil) }
 	})
 }
 
 func slowVolume(iops float64) variant {
-	return lasting(fmt.Sprintf("%g IOPS at WHO", iops), atMembers("disk-slow"), func(s *stage, i int) func() {
+	return lasting(fmt.Sprintf("%g IOPS at MEMBERS", iops), atMembers("disk-slow"), func(s *stage, i int) func() {
 		s.m[i].disk.model.Store(&model{iops: iops, mbPerSecond: 10, accessMs: 5, flushMs: 10})
 		return func() { s.m[i].disk.model.Store(&model{}) }
 	})
@@ -85,14 +85,14 @@ func slowLinks(rttMs, lossPercent float64) variant {
 	if lossPercent > 0 {
 		expect = onLinks("link-lossy")
 	}
-	return lasting(fmt.Sprintf("round trips of %g ms with %g %% loss to WHO", rttMs, lossPercent), expect, func(s *stage, i int) func() {
+	return lasting(fmt.Sprintf("round trips of %g ms with %g %% loss to MEMBERS", rttMs, lossPercent), expect, func(s *stage, i int) func() {
 		s.place(i, path{rttMs: rttMs, lossPercent: lossPercent})
 		return func() { s.place(i, path{}) }
 	})
 }
 
 func starve(millicores int) variant {
-	return lasting(fmt.Sprintf("a CPU limit of %dm at WHO", millicores), atMembers("cpu-throttled"), func(s *stage, i int) func() {
+	return lasting(fmt.Sprintf("a CPU limit of %dm at MEMBERS", millicores), atMembers("cpu-throttled"), func(s *stage, i int) func() {
 		s.m[i].group.limitCPU(millicores)
 		return func() { s.m[i].group.limitCPU(0) }
 	})
@@ -112,7 +112,7 @@ func cut(text string, senders func(i int) []int) variant {
 }
 
 func littleSpace(freeMiB int64) variant {
-	return lasting(fmt.Sprintf("only %d MiB free at WHO", freeMiB), atMembers("disk-almost-full"), func(s *stage, i int) func() {
+	return lasting(fmt.Sprintf("only %d MiB free at MEMBERS", freeMiB), atMembers("disk-almost-full"), func(s *stage, i int) func() {
 		s.m[i].disk.occupy(freeMiB * mib)
 		return s.m[i].disk.vacate
 	})

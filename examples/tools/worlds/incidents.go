@@ -29,25 +29,25 @@ var incidents = []incident{
 	borrowed("lossy-links", plain, slowLinks(50, 10), aFollower),
 	borrowed("cut-link", plain, cutFromOnePeer, theSecondFollower),
 	borrowed("isolated", plain, cutFromPeers, aFollower),
-	staged("closed-peer-port", plain, "a firewall before the peer port of WHO", closePeerPort, aFollower, atMembers("peer-port-closed")),
-	staged("frozen", plain, "SIGSTOP for WHO", freeze, aFollower, atMembers("member-hung")),
+	staged("closed-peer-port", plain, "a firewall before the peer port of MEMBERS", closePeerPort, aFollower, atMembers("peer-port-closed")),
+	staged("frozen", plain, "SIGSTOP for MEMBERS", freeze, aFollower, atMembers("member-hung")),
 	staged("flood", plain, "a client that lists and writes as fast as it can", flood, allVoters,
 		anywhere("client-flood", siteAddress(floodSite))),
 	borrowed("full-volume", plain, fullVolume, aFollower),
 	borrowed("stalled-leader", plain, slowFlushes(2000, 6000), theLeader),
-	staged("stopped", plain, "SIGTERM for WHO", shutDown, aFollower, atMembers("member-down")),
+	staged("stopped", plain, "SIGTERM for MEMBERS", shutDown, aFollower, atMembers("member-down")),
 	borrowed("starved", plain, starve(50), aFollower),
-	staged("lost-majority", plain, "SIGKILL for WHO", kill, bothFollowers, lostMajority),
+	staged("lost-majority", plain, "SIGKILL for MEMBERS", kill, bothFollowers, lostMajority),
 
-	staged("expired-certificates", equipped, "expired peer certificates at WHO", expire, allVoters, atMembers("certificate-expired")),
+	staged("expired-certificates", equipped, "expired peer certificates at MEMBERS", expire, allVoters, atMembers("certificate-expired")),
 	staged("failing-backup", equipped, "a read-only archive", protectArchive, allVoters, anywhere("backup-failing", "")),
 	staged("exceeded-quota", equipped, "an import beyond the quota", exceedQuota, allVoters, anywhere("quota-exceeded", "")),
 	borrowed("crowd", equipped, repeated(crowd(700)), allVoters),
-	staged("differing-settings", equipped, "another request limit at WHO", misconfigure, aFollower, atMembers("settings-differ")),
-	staged("clock-skew", equipped, "a clock that is 90 s ahead at WHO", skewClock, theSecondFollower, atMembers("clock-skew")),
-	staged("power-failure", equipped, "a power failure, after which WHO stay off", cutPower, bothFollowers, lostMajority),
+	staged("differing-settings", equipped, "another request limit at MEMBERS", misconfigure, aFollower, atMembers("settings-differ")),
+	staged("clock-skew", equipped, "a clock that is 90 s ahead at MEMBERS", skewClock, theSecondFollower, atMembers("clock-skew")),
+	staged("power-failure", equipped, "a power failure, after which MEMBERS stay off", cutPower, bothFollowers, lostMajority),
 
-	staged("lost-majority-auth", guarded, "SIGTERM for WHO, with authentication", shutDown, bothFollowers, lostMajority),
+	staged("lost-majority-auth", guarded, "SIGTERM for MEMBERS, with authentication", shutDown, bothFollowers, lostMajority),
 	staged("power-failure-auth", guarded, "the power failure, with authentication", cutPower, bothFollowers, lostMajority),
 
 	borrowed("crash", supervised(world{}), crashes, theLeader),
@@ -56,7 +56,7 @@ var incidents = []incident{
 // staged returns an incident with a fault that the drawn worlds lack.
 func staged(name string, on *setup, text string, plant func(*stage, []int) func(), at scope, expect oracle) incident {
 	return incident{
-		name: name, text: strings.ReplaceAll(text, "WHO", at.text), setup: on, isMendable: true,
+		name: name, text: strings.ReplaceAll(text, "MEMBERS", at.text), setup: on, isMendable: true,
 		plant: func(s *stage) func() { return plant(s, at.members) },
 		right: func(asked int) []diagnosis { return expect(at.members, asked) },
 	}
