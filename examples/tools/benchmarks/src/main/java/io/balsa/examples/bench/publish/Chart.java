@@ -1,57 +1,67 @@
 package io.balsa.examples.bench.publish;
 
-import io.balsa.examples.bench.publish.Pair.Figure;
 import java.util.List;
 
 /** Draws ratios as bars in SVG. The scale is logarithmic, so a loss is as long as a gain by the same factor. */
 final class Chart {
-  private static final int AXIS_X = 530;
-  private static final int BAR_WIDTH_MAX = 180;
+  private static final int AXIS_X = 560;
+  private static final int BAR_WIDTH_MAX = 130;
   private static final int ROW_HEIGHT = 26;
+  private static final int DETAIL_HEIGHT = 18;
+
+  /**
+   * One comparison.
+   *
+   * @param detail a second line below the label; empty for none
+   * @param text the text at the end of the bar
+   */
+  record Bar(String label, String detail, double ratio, boolean isLoss, String text) {
+    private double length() {
+      return Math.abs(StrictMath.log(ratio));
+    }
+  }
 
   private static final String FRAME =
       """
-      <svg xmlns="http://www.w3.org/2000/svg" width="780" height="%1$s" font-family="sans-serif" font-size="13">
+      <svg xmlns="http://www.w3.org/2000/svg" width="780" height="%1$s" viewBox="0 0 780 %1$s" font-family="sans-serif" font-size="13">
       <rect width="780" height="%1$s" fill="white"/>
-      <text x="8" y="18" fill="#666">Balsa divided by etcd, logarithmic scale</text>
-      <text x="%2$s" y="18" dx="-10" text-anchor="end" fill="#b4500a">worse than etcd</text>
-      <text x="%2$s" y="18" dx="10" fill="#1f6fb2">better than etcd</text>
+      <text x="8" y="18" fill="#666">%4$s, logarithmic scale</text>
+      <text x="%2$s" y="18" dx="-10" text-anchor="end" fill="#b4500a">Balsa is worse</text>
+      <text x="%2$s" y="18" dx="10" fill="#1f6fb2">Balsa is better</text>
       %3$s<path d="M%2$s 4V%1$s" stroke="#444"/>
       </svg>
       """;
 
   private static final String BAR =
       """
-      <g transform="translate(0 %s)"><path d="M0 0H780" stroke="#e4e4e4"/><text x="8" y="18">%s</text>
+      <g transform="translate(0 %s)"><path d="M0 0H780" stroke="#e4e4e4"/><text x="8" y="18">%s</text>%s
       <path d="M%s 13H%s" stroke="%s" stroke-width="16"/><text x="%s" y="18" text-anchor="%s">%s</text></g>
       """;
 
+  private static final String DETAIL = "<text x=\"8\" y=\"35\" fill=\"#666\">%s</text>";
+
   private Chart() {}
 
-  static String of(Figure figure, List<Pair> pairs) {
-    double longest = pairs.stream().mapToDouble(pair -> length(pair, figure)).reduce(1, Math::max);
-    StringBuilder bars = new StringBuilder();
+  static String of(String title, List<Bar> bars) {
+    double longest = bars.stream().mapToDouble(Bar::length).reduce(1, Math::max);
+    StringBuilder rows = new StringBuilder();
     int y = ROW_HEIGHT;
-    for (Pair pair : pairs) {
-      int direction = pair.isLoss(figure) ? -1 : 1;
-      long end = AXIS_X + direction * Math.round(BAR_WIDTH_MAX * length(pair, figure) / longest);
-      String color = pair.isLoss(figure) ? "#b4500a" : "#1f6fb2";
-      bars.append(
+    for (Bar bar : bars) {
+      int direction = bar.isLoss ? -1 : 1;
+      long end = AXIS_X + direction * Math.round(BAR_WIDTH_MAX * bar.length() / longest);
+      rows.append(
           BAR.formatted(
               y,
-              pair.label(),
+              bar.label,
+              bar.detail.isEmpty() ? "" : DETAIL.formatted(bar.detail),
               AXIS_X,
               end,
-              color,
+              bar.isLoss ? "#b4500a" : "#1f6fb2",
               end + direction * 6L,
-              direction < 0 ? "end" : "start",
-              pair.ratioText(figure)));
-      y += ROW_HEIGHT;
+              bar.isLoss ? "end" : "start",
+              bar.text));
+      y += ROW_HEIGHT + (bar.detail.isEmpty() ? 0 : DETAIL_HEIGHT);
     }
-    return FRAME.formatted(y, AXIS_X, bars);
-  }
-
-  private static double length(Pair pair, Figure figure) {
-    return Math.abs(StrictMath.log(pair.ratio(figure)));
+    return FRAME.formatted(y, AXIS_X, rows, title);
   }
 }

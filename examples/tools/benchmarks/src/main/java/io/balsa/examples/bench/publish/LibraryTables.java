@@ -24,7 +24,7 @@ record LibraryTables(List<Row> rows) {
 
       ## The library
 
-      The systems take turns in short rounds, and each figure is the median of its rounds. The last column divides Balsa's rate (for events,
+      The systems alternate in short rounds, and each figure is the median of its rounds. The last column divides Balsa's rate (for events,
       its p50 latency) by that of the row in each round. It shows the median of these ratios, and its 95 % confidence interval.
 
       | | commands/s | CPU µs | p50 ms | p99 ms | Balsa divided by this |

@@ -31,7 +31,7 @@ record Pair(Row balsa, Row etcd) {
     String workload = balsa.text("workload") + balsa.text("fault");
     String label =
         switch (workload) {
-          case "lifecycle" -> "new Kubernetes: " + balsa.text("case");
+          case "lifecycle" -> "new cluster, Kubernetes' calls: " + balsa.text("case");
           case "reads" -> "list through kube-apiserver, " + balsa.text("case");
           case "warm" -> "after " + count(balsa, "warmUpSeconds") + " s: " + balsa.text("case");
           case "service" -> "one member on its own core, full load, " + balsa.text("case");
@@ -39,9 +39,9 @@ record Pair(Row balsa, Row etcd) {
           case "size" ->
               "%s keys of %s B: %s in %s"
                   .formatted(count(balsa, "keys"), count(balsa, "valueBytes"), step(), unit());
-          case "quiet" -> "first " + count(balsa, "seconds") + " s: 250 calls a second";
           case "watch" -> "watch, " + count(balsa, "clients") + " watchers";
           case "kill" -> "leader killed (SIGKILL)";
+          case "pause" -> "leader frozen (SIGSTOP)";
           case "stop" -> "leader stopped (SIGTERM)";
           default ->
               workload
@@ -99,6 +99,10 @@ record Pair(Row balsa, Row etcd) {
   /** A ratio that is printed as 1.00 is no loss. */
   static boolean isLoss(double ratio, boolean isRate) {
     return isRate ? ratio < 0.995 : ratio >= 1.005;
+  }
+
+  Chart.Bar bar(Figure figure) {
+    return new Chart.Bar(label(), "", ratio(figure), isLoss(figure), ratioText(figure));
   }
 
   String ratioText(Figure figure) {

@@ -6,29 +6,26 @@ import org.jspecify.annotations.Nullable;
 
 /** A benchmark whose results are published. Each has its own file, so it can be repeated without the others. */
 enum Part {
-  SERVICE("fresh --only service,paced", 1, ""),
-  LIFECYCLE("fresh --only lifecycle", 3, ""),
-  READS("fresh --only reads", 3, "--through single,all --lists 100"),
-  QUIET("fresh --only quiet", 1, "--seconds 60"),
-  KV("kv --only put,range,watch --clients 1,100", 3, "--warm-up 4 --seconds 1.5"),
-  WARM("fresh --only warm", 1, "--warm-up 40"),
-  FAILOVER("failover --faults kill,stop --warm-up 15", 3, ""),
-  SITES("sites --warm-up 30 --seconds 3", 1, ""),
-  SIZE("size", 1, ""),
-  GROWTH("size --bytes 4000 --keys 250000,1250000,4500000 --only memory,put,restart", 1, ""),
-  LIBRARY("raft --warm-up 40 --seconds 1", 3, "");
+  SERVICE("fresh --only service,paced", 3),
+  LIFECYCLE("fresh --only lifecycle", 3),
+  READS("fresh --only reads --through single,all --lists 100", 3),
+  KV("kv --only put,range,watch --clients 1,100 --warm-up 4 --seconds 1.5", 3),
+  WARM("fresh --only warm", 3),
+  FAILOVER("failover --faults kill,pause,stop --warm-up 10", 7),
+  SITES("sites --warm-up 30 --seconds 3", 3),
+  SIZE("size", 3),
+  GROWTH("size --bytes 4000 --keys 250000,1250000,4500000 --only memory,put,restart", 3),
+  LIBRARY("raft --warm-up 40 --seconds 1", 9);
 
-  private static final int ROUNDS = 5;
-  private static final int LIBRARY_ROUNDS = 9;
+  /** With fewer rounds, one outlier could decide the median. */
+  static final int ROUNDS_MIN = 3;
 
   private final String command;
-  private final int shortRounds;
-  private final String shortOptions;
+  private final int defaultRounds;
 
-  Part(String command, int shortRounds, String shortOptions) {
+  Part(String command, int defaultRounds) {
     this.command = command;
-    this.shortRounds = shortRounds;
-    this.shortOptions = shortOptions;
+    this.defaultRounds = defaultRounds;
   }
 
   /** Returns whether the part needs the store's package and etcd. */
@@ -37,11 +34,10 @@ enum Part {
   }
 
   /** Returns the arguments of {@code bench}. */
-  String arguments(boolean isShort, @Nullable Integer rounds) {
-    int fullRounds = this == LIBRARY ? LIBRARY_ROUNDS : ROUNDS;
-    int count = rounds != null ? rounds : isShort ? shortRounds : fullRounds;
-    String arguments = command + (this == FAILOVER ? " --tries " : " --rounds ") + count;
-    return isShort ? (arguments + " " + shortOptions).strip() : arguments;
+  String arguments(@Nullable Integer rounds) {
+    return command
+        + (this == FAILOVER ? " --tries " : " --rounds ")
+        + (rounds != null ? rounds : defaultRounds);
   }
 
   /** Returns the file with JSON lines: a description of the run, then Balsa's and etcd's row for each case, or those of the libraries. */

@@ -28,7 +28,7 @@ import picocli.CommandLine.Spec;
     name = "publish",
     mixinStandardHelpOptions = true,
     description =
-        "Compares the package with a Java runtime in kvstore/target/packages with etcd, and rewrites the figures of README.md and docs/reference/benchmarks.md after each part. A part that fails keeps its earlier results. Needs etcd, kube-apiserver, git, tar and taskset on the PATH, and 40 GB of free disk. The part sites needs root. The part library needs only git, and no package.")
+        "Compares the package with a Java runtime in kvstore/target/packages with etcd, and rewrites docs/reference/benchmarks.md and the README's chart after each part. A part that fails keeps its earlier results. Needs etcd, kube-apiserver, git, tar and taskset on the PATH, and 40 GB of free disk. The part sites needs root. The part library needs only git, and no package.")
 public final class PublishCommand implements Callable<Integer> {
   @Spec private CommandSpec command = CommandSpec.create();
 
@@ -40,15 +40,10 @@ public final class PublishCommand implements Callable<Integer> {
   private List<Part> parts = List.of(Part.values());
 
   @Option(
-      names = "--short",
-      description = "Fewer and shorter rounds: about an hour instead of four hours.")
-  private boolean isShort;
-
-  @Option(
       names = "--rounds",
       paramLabel = "N",
       description =
-          "Rounds per case (default: 5, or 9 for the library; short: 3, or 1 for the long parts).")
+          "Rounds per case, at least 3 (default: 3, but 7 for failover and 9 for the library).")
   private @Nullable Integer rounds;
 
   @Option(names = "--render-only", description = "Use the existing results.")
@@ -57,7 +52,16 @@ public final class PublishCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     Path root = Trees.repository();
+    if (rounds != null && rounds < Part.ROUNDS_MIN) {
+      throw new HarnessException(
+          "--rounds must be at least "
+              + Part.ROUNDS_MIN
+              + ", or one outlier could decide a figure");
+    }
     if (rendersOnly) {
+      if (command.commandLine().getParseResult().matchedOptions().size() > 1) {
+        throw new HarnessException("--render-only measures nothing, so it takes no other option");
+      }
       new Pages(root).write();
       return 0;
     }
@@ -93,7 +97,7 @@ public final class PublishCommand implements Callable<Integer> {
     Path server = dir.resolve("bin/balsa");
     List<String> failed = new ArrayList<>();
     for (Part part : parts) {
-      String arguments = part.arguments(isShort, rounds);
+      String arguments = part.arguments(rounds);
       out.printf("%npart %d of %d: bench %s%n", parts.indexOf(part) + 1, parts.size(), arguments);
       long start = System.nanoTime();
       Path json = dir.resolve(part + ".jsonl");
@@ -119,7 +123,8 @@ public final class PublishCommand implements Callable<Integer> {
   /** Runs a benchmark in its own JVM, with the package's default settings. Returns whether it succeeded. */
   private static boolean bench(Path root, Path server, String arguments, Path json)
       throws IOException {
-    ProcessBuilder bench = new ProcessBuilder(root.resolve("examples/tools/run").toString(), "bench");
+    ProcessBuilder bench =
+        new ProcessBuilder(root.resolve("examples/tools/run").toString(), "bench");
     bench.command().addAll(List.of(arguments.split(" ")));
     bench.command().add("--json=" + json);
     bench.environment().keySet().removeIf(name -> name.matches("BALSA_.*|ETCD_.*|JAVA_OPTS"));

@@ -19,7 +19,8 @@ class PagesTest {
   void pagesAndChartsMatchTheCommittedResults() throws IOException {
     Map<Path, String> files = new Pages(Trees.repository()).render();
 
-    assertThat(files).hasSize(2 + Figure.values().length); // two pages, and a chart of each figure
+    assertThat(files)
+        .hasSize(2 + Figure.values().length); // the page, the overview, and a chart of each figure
     files.forEach(
         (file, text) ->
             assertThat(file)
