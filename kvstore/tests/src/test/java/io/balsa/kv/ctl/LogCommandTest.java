@@ -118,7 +118,7 @@ final class LogCommandTest {
   }
 
   @Test
-  void verifyDetectsEveryFlippedBitOfFileLog() throws IOException {
+  void verifyDetectsRandomlyFlippedBitsOfFileLog() throws IOException {
     Path log = filesIn(member(0)).resolve("log");
     Path segment = log.resolve("0000000000000001.wal");
     byte[] whole = Files.readAllBytes(segment);

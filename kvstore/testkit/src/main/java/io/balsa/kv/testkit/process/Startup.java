@@ -24,7 +24,7 @@ public record Startup(String name, Path log, ProcessRef process, BooleanSupplier
    */
   public static void await(List<Startup> programs, Duration patience) {
     List<Startup> starting = new ArrayList<>(programs);
-    StartupProgress progress = new StartupProgress(programs);
+    StartupProgress progress = new StartupProgress(programs, System::nanoTime);
     Duration interval = patience.compareTo(CHECK_INTERVAL) < 0 ? patience : CHECK_INTERVAL;
     Duration reportAfter = REPORT_INTERVAL;
     while (!Await.holds(interval, () -> removeReady(starting))) {

@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
 /** Detects whether starting programs make progress: they log new messages or use CPU time. Not thread-safe. */
@@ -13,17 +14,21 @@ final class StartupProgress {
   private static final Duration CPU_STEP = Duration.ofSeconds(5);
 
   private final List<Startup> programs;
-  private final long startedAt = System.nanoTime();
+  private final LongSupplier nanoClock;
+  private final long startedAt;
   private final Set<String> messages = new HashSet<>();
   private Duration cpuTime = Duration.ZERO;
-  private long progressAt = startedAt;
+  private long progressAt;
 
-  StartupProgress(List<Startup> programs) {
+  StartupProgress(List<Startup> programs, LongSupplier nanoClock) {
     this.programs = programs;
+    this.nanoClock = nanoClock;
+    this.startedAt = nanoClock.getAsLong();
+    this.progressAt = startedAt;
   }
 
   Duration totalTime() {
-    return Duration.ofNanos(System.nanoTime() - startedAt);
+    return Duration.ofNanos(nanoClock.getAsLong() - startedAt);
   }
 
   Duration timeWithoutProgress() {
@@ -40,9 +45,9 @@ final class StartupProgress {
             .reduce(Duration.ZERO, Duration::plus);
     if (hasNewMessage || used.minus(cpuTime).compareTo(CPU_STEP) >= 0) {
       cpuTime = used;
-      progressAt = System.nanoTime();
+      progressAt = nanoClock.getAsLong();
     }
-    return Duration.ofNanos(System.nanoTime() - progressAt);
+    return Duration.ofNanos(nanoClock.getAsLong() - progressAt);
   }
 
   /** Returns a line such as {@code waiting for n1, n2 to pass a health check (20 s); n1 last logged: became leader}. */

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,16 +38,18 @@ class StartupTest {
   @Test
   void onlyNewMessagesAreProgress() throws IOException {
     Startup member = member();
-    StartupProgress progress = new StartupProgress(List.of(member));
+    AtomicLong nanos = new AtomicLong();
+    StartupProgress progress = new StartupProgress(List.of(member), nanos::get);
     log(member, "WARN [main] KvServer: waiting for n2: 1 of 3 members connected");
-    Duration first = progress.timeWithoutProgress();
+    assertThat(progress.timeWithoutProgress()).isZero();
+    nanos.set(Duration.ofSeconds(20).toNanos());
     log(member, "WARN [main] KvServer: waiting for n2: 2 of 3 members connected");
-    assertThat(progress.timeWithoutProgress()).isGreaterThan(first);
-    Duration before = progress.totalTime();
+    assertThat(progress.timeWithoutProgress()).hasSeconds(20);
+
     log(member, "INFO [main] KvServer: became leader");
-    assertThat(progress.timeWithoutProgress()).isLessThan(before);
+    assertThat(progress.timeWithoutProgress()).isZero();
     assertThat(progress.describe(List.of(member)))
-        .isEqualTo("waiting for n1 to pass a health check (0 s); n1 last logged: became leader");
+        .isEqualTo("waiting for n1 to pass a health check (20 s); n1 last logged: became leader");
   }
 
   private static void log(Startup member, String line) throws IOException {
