@@ -37,6 +37,7 @@ public final class Candidate {
       return;
     }
     Hold hold = requests.get();
+    hold.markAsLeadership();
     current = hold;
     var unused =
         hold.acquired

@@ -19,6 +19,10 @@ public final class Hold {
   private final CompletableFuture<Void> lost = new CompletableFuture<>();
   private final LockClient client;
   private final long requestedAt;
+  private volatile boolean isLeadership;
+
+  /** Whether the application has released this leadership, and the callbacks of {@link #lost} have returned. */
+  private volatile boolean hasSteppedDown;
 
   // The following fields are guarded by the monitor of this object.
   private State state = new Waiting();
@@ -60,7 +64,8 @@ public final class Hold {
 
   public CompletableFuture<Void> release() {
     close();
-    return lost.isDone() ? lost() : released.copy();
+    // A callback of lost() must not wait for the release, which is sent only after it returns.
+    return lost.isDone() && !hasSteppedDown ? lost() : released.copy();
   }
 
   public void close() {
@@ -70,6 +75,11 @@ public final class Hold {
   /** Returns a future that completes with this object. Cancelling it withdraws the request. */
   public CompletableFuture<Hold> acquired() {
     return acquired;
+  }
+
+  /** Makes {@link #lost} complete at a release too, because a leader stops its background work there. */
+  void markAsLeadership() {
+    isLeadership = true;
   }
 
   long number() {
@@ -109,8 +119,9 @@ public final class Hold {
       state = new Ended();
     }
     client.limitRelease(this);
-    if (cause != null) {
+    if (cause != null || isLeadership) {
       lost.complete(null); // The holder stops working before another one starts.
+      hasSteppedDown = cause == null;
     }
     client.release(this);
     if (cause != null) {

@@ -204,6 +204,25 @@ final class RemoteLocksTest {
   }
 
   @Test
+  void leaderThatStepsDownStopsItsWorkBeforeAnotherLeads() {
+    List<LockHold> terms = new ArrayList<>();
+    var unused = a.locks.elect("x", "a", terms::add);
+    runtime.advance(ofSeconds(1));
+    LeaderElection next = b.locks.elect("x", "b", terms::add);
+    LockHold leadership = terms.get(0);
+    var overlapped =
+        leadership.lost().thenApply(lost -> runtime.runUntil(next::isLeader, ofSeconds(1)));
+    var releasedInCallback = leadership.lost().thenApply(lost -> leadership.release().isDone());
+
+    leadership.close();
+
+    assertThat(overlapped).isCompletedWithValue(false);
+    assertThat(releasedInCallback).isCompletedWithValue(true);
+    assertThat(leadership.release()).isNotDone();
+    assertThat(runtime.runUntil(next::isLeader, ofSeconds(1))).isTrue();
+  }
+
+  @Test
   void candidateCampaignsAgainUntilItIsClosed() {
     List<LockHold> terms = new ArrayList<>();
     LeaderElection first = a.locks.elect("x", "a", terms::add);
