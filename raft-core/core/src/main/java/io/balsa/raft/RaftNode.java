@@ -1,5 +1,7 @@
 package io.balsa.raft;
 
+import static io.balsa.raft.model.HostIdentity.NO_CLUSTER;
+
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.balsa.raft.driver.GroupDriver;
 import io.balsa.raft.model.Bytes;
@@ -518,7 +520,7 @@ public final class RaftNode<R> implements AutoCloseable {
                       "no leader was elected within "
                           + timeout.toMillis()
                           + " ms"
-                          + (identity().cluster() == 0
+                          + (identity().cluster() == NO_CLUSTER
                               ? ". The cluster isn't bootstrapped; see RaftNode.bootstrap"
                               : "")));
     } catch (InterruptedException e) {

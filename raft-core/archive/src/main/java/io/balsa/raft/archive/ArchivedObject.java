@@ -12,8 +12,12 @@ import io.balsa.raft.model.Internal;
 @Internal
 public record ArchivedObject(
     String name, long firstIndex, LogPoint last, long sizeBytes, Writer writer) {
+  boolean isSnapshot() {
+    return firstIndex == 0;
+  }
+
   /** Returns the first entry of a segment, or the last one of a snapshot. */
   long startIndex() {
-    return firstIndex == 0 ? last.index() : firstIndex;
+    return isSnapshot() ? last.index() : firstIndex;
   }
 }

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -59,12 +60,15 @@ public final class Archiver implements AutoCloseable {
   private LogPoint restorable = NOTHING;
   private long sampledIndex;
   private long sampledNanos;
-  private long handoverIndex = -1;
+
+  /** The commit index at which this node learned that another node leads; empty while it knows of no such leader. */
+  private OptionalLong handoverIndex = OptionalLong.empty();
+
   private long handoverEndNanos;
   private long provenNanos;
 
-  /** The timestamp of the latest proof of restorability that this node has written or read; -1 before the first. */
-  private long proofMillis = -1;
+  /** The time of the latest proof, made by any node, that the archive was complete; empty before the first. */
+  private OptionalLong proofMillis = OptionalLong.empty();
 
   /** The earliest time at which an upload session may start. A {@link RefusedException} postpones it. */
   private long reopenNanos;
@@ -261,7 +265,7 @@ public final class Archiver implements AutoCloseable {
     Optional<Timeline> timeline = target.get().map(Target::timeline);
     if (timeline.isEmpty() || !known.equals(timeline)) {
       provenNanos = nanos;
-      proofMillis = -1;
+      proofMillis = OptionalLong.empty();
       isReached = false;
     }
     if (!known.equals(timeline) || !wanted.equals(timeline.filter(any -> isResponsible))) {
@@ -323,13 +327,15 @@ public final class Archiver implements AutoCloseable {
   private boolean isResponsible(NodeStatus now) {
     long nanos = node.runtime().nanoTime();
     if (now.isLeader() || now.leader().isEmpty()) {
-      handoverIndex = -1;
+      handoverIndex = OptionalLong.empty();
       return now.isLeader() || wanted.isPresent();
-    } else if (handoverIndex < 0) {
-      handoverIndex = now.commitIndex();
+    } else if (handoverIndex.isEmpty()) {
+      handoverIndex = OptionalLong.of(now.commitIndex());
       handoverEndNanos = nanos + UPLOADS_PER_HANDOVER * config.uploadInterval().toNanos();
     }
-    return session != null && restorable.index() < handoverIndex && nanos < handoverEndNanos;
+    return session != null
+        && restorable.index() < handoverIndex.getAsLong()
+        && nanos < handoverEndNanos;
   }
 
   /** Returns the group's target if uploading it is another node's job; empty while this node is responsible. */
@@ -365,16 +371,16 @@ public final class Archiver implements AutoCloseable {
   synchronized void onProofSeen(Timeline timeline, long millis) {
     if (known.equals(Optional.of(timeline))) {
       isReached = true;
-      if (proofMillis >= 0 && millis != proofMillis && millis != 0) {
+      if (proofMillis.isPresent() && millis != proofMillis.getAsLong() && millis != 0) {
         onProven(millis);
       }
-      proofMillis = millis;
+      proofMillis = OptionalLong.of(millis);
     }
   }
 
   synchronized void onProven(long millis) {
     provenNanos = node.runtime().nanoTime();
-    proofMillis = millis;
+    proofMillis = OptionalLong.of(millis);
   }
 
   /**
@@ -406,7 +412,7 @@ public final class Archiver implements AutoCloseable {
   }
 
   synchronized boolean hasSuccessor() {
-    return handoverIndex >= 0;
+    return handoverIndex.isPresent();
   }
 
   synchronized boolean isFlushRequested() {

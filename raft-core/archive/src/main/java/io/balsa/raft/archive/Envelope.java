@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
 final class Envelope {
   private static final int MAGIC = 0x42415243; // "BARC"
   private static final byte VERSION = 4;
+  private static final int UNENCRYPTED = 0;
+  private static final int ENCRYPTED = 1;
   private static final int NONCE_BYTES = 12;
   private static final int HEADER_BYTES = 6 + NONCE_BYTES;
   private static final int TAG_BYTES = 16;
@@ -47,7 +49,7 @@ final class Envelope {
     Bytes content = crypt(Cipher.ENCRYPT_MODE, name, nonce, body);
     byte[] object = new byte[HEADER_BYTES + content.size() + Integer.BYTES];
     ByteBuffer out = ByteBuffer.wrap(object);
-    out.putInt(MAGIC).put(VERSION).put((byte) (key == null ? 0 : 1)).put(nonce);
+    out.putInt(MAGIC).put(VERSION).put((byte) (key == null ? UNENCRYPTED : ENCRYPTED)).put(nonce);
     content.writeTo(out);
     out.putInt(checksum(name, Bytes.wrap(object, 0, out.position())));
     return Bytes.wrap(object);
@@ -66,7 +68,7 @@ final class Envelope {
     } else if (header.getInt() != MAGIC || header.get() != VERSION) {
       throw new ArchiveException(
           name, "has an unknown format: use the release that wrote it, or a newer one");
-    } else if ((header.get() == 0) != (key == null)) {
+    } else if ((header.get() == UNENCRYPTED) != (key == null)) {
       throw new ArchiveException(
           name,
           key == null

@@ -109,7 +109,7 @@ final class Forks {
     long index = object.startIndex() - 1;
     long millis = 0;
     try {
-      if (object.firstIndex() != 0) {
+      if (!object.isSnapshot()) {
         millis =
             reader.archive.get(object.name(), ObjectCodec::segment).previous().point().timeMillis();
       }

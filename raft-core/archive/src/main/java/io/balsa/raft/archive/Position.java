@@ -7,9 +7,11 @@ import io.balsa.raft.model.SnapshotMeta;
 /**
  * Identifies an entry. The time distinguishes entries of unrelated logs, whose terms and indexes often agree.
  *
- * @param term 0 if it is unknown. An unknown time is 0, too
+ * @param term may be {@link #UNKNOWN}, as may the time of the point
  */
 record Position(long term, LogPoint point) {
+  static final long UNKNOWN = 0;
+
   static Position of(Entry entry) {
     return new Position(entry.term(), LogPoint.of(entry));
   }
@@ -20,15 +22,21 @@ record Position(long term, LogPoint point) {
 
   /** Returns the entry before the first one in the log. Its time is unknown. */
   static Position baseOf(NodeStatus status) {
-    return new Position(status.baseTerm(), new LogPoint(status.firstIndex() - 1, 0));
+    return new Position(status.baseTerm(), new LogPoint(status.firstIndex() - 1, UNKNOWN));
   }
 
   /** Returns whether this and another position of the same index can't be the same entry. */
   boolean contradicts(Position other) {
-    long millis = point.timeMillis();
-    long otherMillis = other.point.timeMillis();
-    return (term != 0 && other.term != 0 && term != other.term)
-        || (millis != 0 && otherMillis != 0 && millis != otherMillis);
+    return (hasTerm() && other.hasTerm() && term != other.term)
+        || (hasTime() && other.hasTime() && point.timeMillis() != other.point.timeMillis());
+  }
+
+  boolean hasTerm() {
+    return term != UNKNOWN;
+  }
+
+  boolean hasTime() {
+    return point.timeMillis() != UNKNOWN;
   }
 
   long index() {

@@ -33,10 +33,10 @@ final class ProofLoop {
   private LogPoint uploaded = new LogPoint(0, 0);
 
   /** The first known entry after the latest gap in the uploaded log, or the entry at which this session began. */
-  private Position gap = new Position(0, uploaded);
+  private Position gap = new Position(Position.UNKNOWN, uploaded);
 
-  /** The index through which the latest check found the archive restorable, or -1 if it wasn't restorable. */
-  private long checkedIndex = -1;
+  /** An entry that the store could restore at the latest check; empty if there was none. */
+  private OptionalLong checkedIndex = OptionalLong.empty();
 
   /**
    * The recent checks that found no fork, the oldest first. Only the first can be old enough for {@link #comparedIndex} to rely
@@ -110,7 +110,7 @@ final class ProofLoop {
    * proof states that all entries that were committed at its time can be restored.
    */
   private void report() {
-    if (checkedIndex < gap.index()) {
+    if (checkedIndex.isEmpty() || checkedIndex.getAsLong() < gap.index()) {
       return;
     }
     session.archiver.onRestorable(session, uploaded);
@@ -205,8 +205,9 @@ final class ProofLoop {
   private void onInspected(Finding finding) {
     session.archiver.onOutcome(OWN, finding.conflict().map(RefusedException::new).orElse(null));
     Need need = need(finding.listed(), finding.end());
-    checkedIndex = need == Need.MISSING ? -1 : finding.end().index();
-    pending = pending.filter(proof -> checkedIndex >= 0);
+    checkedIndex =
+        need == Need.MISSING ? OptionalLong.empty() : OptionalLong.of(finding.end().index());
+    pending = pending.filter(proof -> checkedIndex.isPresent());
     report();
     if (upload != Upload.RUNNING) {
       upload(need);
@@ -239,11 +240,11 @@ final class ProofLoop {
       passed.add(new Passed(session.node.runtime().nanoTime(), finding.end().index()));
       // Doesn't replace a proof that still waits for its entries to be uploaded. With slow uploads,
       // no proof would ever complete.
-      if (pending.isEmpty() && checkedIndex >= 0) {
+      if (pending.isEmpty() && checkedIndex.isPresent()) {
         pending = Optional.of(new LogPoint(committed.get(), millis));
       }
       report();
-      if (pending.isPresent() || checkedIndex < 0) {
+      if (pending.isPresent() || checkedIndex.isEmpty()) {
         heartbeat.run(); // Even without a proof, this timeline is alive.
       }
     }

@@ -212,7 +212,8 @@ public final class TimelineReader {
     long last = span.before().get().index();
     long end = span.after().map(LogPoint::index).orElse(last);
     ArchiveCursor cursor =
-        new ArchiveCursor(this, new Position(0, span.before().get()), LogPoint.LATEST);
+        new ArchiveCursor(
+            this, new Position(Position.UNKNOWN, span.before().get()), LogPoint.LATEST);
     while (last < end - 1) {
       for (Entry entry : cursor.next().orElseThrow(() -> cursor.missing(end)).entries()) {
         if (entry.timeMillis() > timeMillis) {
@@ -226,7 +227,7 @@ public final class TimelineReader {
 
   /** Reads the application's checkpoint for the object's last entry. It is empty in segments that ended at their size limit. */
   public Bytes checkpoint(ArchivedObject object) throws IOException {
-    return object.firstIndex() == 0
+    return object.isSnapshot()
         ? manifest(object).checkpoint()
         : archive.get(object.name(), ObjectCodec::segment).checkpoint();
   }
@@ -238,7 +239,9 @@ public final class TimelineReader {
   /** Returns a cursor for a state that already contains this timeline's entries up to the index. */
   public ArchiveCursor after(long index) throws IOException {
     return new ArchiveCursor(
-        this, new Position(0, new LogPoint(index, 0)), fork(snapshots(), index));
+        this,
+        new Position(Position.UNKNOWN, new LogPoint(index, Position.UNKNOWN)),
+        fork(snapshots(), index));
   }
 
   /** Returns whether two logs have written this timeline, as far as a restore of its end would notice. */

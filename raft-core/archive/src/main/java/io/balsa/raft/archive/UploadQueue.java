@@ -80,8 +80,7 @@ final class UploadQueue {
   /** Queues a segment. If the time of its previous entry is unknown, the archive may lack that entry. */
   void add(ObjectCodec.SegmentBody segment) {
     Position previous = segment.previous();
-    Optional<Position> afterGap =
-        Optional.of(previous).filter(base -> base.point().timeMillis() == 0);
+    Optional<Position> afterGap = Optional.of(previous).filter(base -> !base.hasTime());
     end = segment.last();
     enqueue(new Upload(previous.index() + 1, end, ObjectCodec.encode(segment), afterGap));
   }
@@ -92,7 +91,7 @@ final class UploadQueue {
    */
   private void writeHeartbeat() {
     isHeartbeatDue = !queue.isEmpty();
-    if (queue.isEmpty() && end.term() != 0) {
+    if (queue.isEmpty() && end.hasTerm()) {
       enqueue(new Upload(end.index() + 1, end, Bytes.EMPTY, Optional.empty()));
     }
   }

@@ -7,6 +7,14 @@ package io.balsa.raft.comparison;
  * @param rank lower is better. It is stored
  */
 public record Standing(long rank) implements Comparable<Standing> {
+  /*
+   * The rank puts all standings on one scale, from the best to the worst:
+   *
+   *   0           1, 2, ...             AGREED_RANK_LIMIT   ..., MAX - 4    MAX - 3   MAX - 2    MAX - 1   MAX
+   *   CONFIRMED   agreedSince(round)                        loadedWith(n)   LOADED    REPLAYED   SUSPECT   CONTRADICTED
+   */
+  private static final long AGREED_RANK_LIMIT = Long.MAX_VALUE / 2;
+
   /** The best standing: the replica's state descends, without a replay, from a state that a final verdict has confirmed. */
   public static final Standing CONFIRMED = agreedSince(0);
 
@@ -34,7 +42,7 @@ public record Standing(long rank) implements Comparable<Standing> {
 
   /** Returns whether the state has agreed with a verdict, that is, whether this standing comes from {@link #agreedSince}. */
   public boolean hasAgreed() {
-    return rank < Long.MAX_VALUE / 2;
+    return rank < AGREED_RANK_LIMIT;
   }
 
   /**

@@ -8,6 +8,7 @@ import io.balsa.raft.message.Message.ProposeRequest;
 import io.balsa.raft.model.MembershipChange;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.protocol.ProposalDecision;
+import io.balsa.raft.protocol.proposal.ProposalIds;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,8 +19,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Passes membership changes from followers to the leader. Used only on the event loop.
  *
- * <p>The messages are those for forwarded commands. The ids of membership changes are negative, so that the two can't be
- * confused. As with commands, a follower never repeats a request: if it receives no response, the outcome is unknown.
+ * <p>The messages are those for forwarded commands. {@link ProposalIds#isMembershipChange} tells the two kinds
+ * apart. As with commands, a follower never repeats a request: if it receives no response, the outcome is unknown.
  */
 final class ForwardedChanges {
   private static final Logger log = LoggerFactory.getLogger(ForwardedChanges.class);
@@ -80,10 +81,12 @@ final class ForwardedChanges {
 
   /** Returns the leader's decision on a change that this node has forwarded. Empty for all other messages. */
   static Optional<ProposalDecision> decisionIn(Message message, NodeId leader) {
-    if (message instanceof ProposeAccepted accepted && accepted.firstProposalId() < 0) {
+    if (message instanceof ProposeAccepted accepted
+        && ProposalIds.isMembershipChange(accepted.firstProposalId())) {
       return Optional.of(
           new ProposalDecision.Accepted(accepted.firstProposalId(), 1, accepted.first()));
-    } else if (message instanceof ProposeRejected rejected && rejected.firstProposalId() < 0) {
+    } else if (message instanceof ProposeRejected rejected
+        && ProposalIds.isMembershipChange(rejected.firstProposalId())) {
       return Optional.of(
           new ProposalDecision.Rejected(
               rejected.firstProposalId(), 1, rejected.reason(), Optional.of(leader)));

@@ -25,6 +25,7 @@ import io.balsa.raft.protocol.ProposalDecision;
 import io.balsa.raft.protocol.RaftCore;
 import io.balsa.raft.protocol.Ready;
 import io.balsa.raft.protocol.Send;
+import io.balsa.raft.protocol.proposal.ProposalIds;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.NodeLog;
 import io.balsa.raft.spi.Snapshot;
@@ -193,7 +194,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
       return;
     }
     long id = context.proposals().register(listener, now);
-    if (id < 0) {
+    if (id == ProposalTable.NOT_REGISTERED) {
       return;
     }
     // The core accepts, forwards or rejects a batch of proposals as a whole.
@@ -213,7 +214,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
   private void proposeUrgent(Bytes command, ProposalListener<R> listener, long now) {
     feedProposals(now);
     long id = context.proposals().register(listener, now);
-    if (id >= 0) {
+    if (id != ProposalTable.NOT_REGISTERED) {
       feed(new Input.Propose(id, List.of(command)), isLogBacklogFull(), now);
     }
   }
@@ -233,7 +234,8 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
 
   /** Returns whether the message belongs to a forwarded membership change. */
   private boolean receiveForwardedChange(NodeId from, Message message, long now) {
-    if (message instanceof ProposeRequest request && request.firstProposalId() < 0) {
+    if (message instanceof ProposeRequest request
+        && ProposalIds.isMembershipChange(request.firstProposalId())) {
       onForwardedChange(from, request, now);
       return true;
     }
@@ -616,7 +618,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
   }
 
   private void decide(ProposalDecision decision) {
-    if (PendingMembershipChanges.isMembershipChange(decision)) {
+    if (ProposalIds.isMembershipChange(decision.firstProposalId())) {
       Optional<ForwardedChanges.Response> response = forwardedChanges.responseTo(decision);
       if (response.isPresent()) {
         send(response.get().to(), response.get().message());

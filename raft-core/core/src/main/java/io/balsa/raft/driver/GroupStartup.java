@@ -159,7 +159,7 @@ final class GroupStartup<R> {
             host,
             new LogView(group, cache, host.logStore()),
             new ProposalTable<>(firstId, config.proposalTimeoutNanos(), appliedIndex),
-            new PendingMembershipChanges(-firstId, config.proposalTimeoutNanos()),
+            new PendingMembershipChanges(firstId, config.proposalTimeoutNanos()),
             new ReadTable(firstId, config.readTimeoutNanos()),
             snapshots,
             applyQueue,

@@ -1,5 +1,7 @@
 package io.balsa.raft.driver;
 
+import static io.balsa.raft.model.HostIdentity.NO_CLUSTER;
+
 import io.balsa.raft.identity.DirectoryStateCodec;
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.message.Message.Introduction;
@@ -151,7 +153,7 @@ public final class HostAdmission {
   /** See {@link io.balsa.raft.RaftHost#bootstrap}. */
   public void bootstrap(Collection<NodeId> hosts) {
     SortedSet<NodeId> first = new TreeSet<>(hosts);
-    if (cluster == 0 && !first.contains(host.self())) {
+    if (cluster == NO_CLUSTER && !first.contains(host.self())) {
       throw new IllegalArgumentException(
           host.self() + " isn't one of the first hosts " + first + ". Bootstrap on one of them");
     }
@@ -164,7 +166,7 @@ public final class HostAdmission {
 
   /** Returns whether the message is for this host's groups. Handles all others. Called on the transport's threads. */
   boolean admits(NodeId from, GroupMessage message) {
-    if (cluster != 0
+    if (cluster != NO_CLUSTER
         && message.sender().cluster() == cluster
         && !(message.message() instanceof Introduction)) {
       return true;
@@ -181,13 +183,13 @@ public final class HostAdmission {
     if (HostIdentity.areForeign(cluster, message.sender().cluster())) {
       warn(from, "it uses " + message.sender());
     } else if (state.isDecided()) {
-      if (message.sender().cluster() == 0) {
+      if (message.sender().cluster() == NO_CLUSTER) {
         // Tells the undecided peer which cluster was bootstrapped.
         introduceTo(from);
       }
     } else if (message.message() instanceof Introduction introduction) {
       onIntroduction(from, introduction);
-    } else if (message.sender().cluster() != 0) {
+    } else if (message.sender().cluster() != NO_CLUSTER) {
       // The peer belongs to a cluster, and responds with that cluster's identity.
       introduceTo(from);
     }

@@ -8,6 +8,7 @@ import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.protocol.ProposalDecision;
+import io.balsa.raft.protocol.proposal.ProposalIds;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -49,7 +50,7 @@ final class PendingMembershipChanges {
 
   private final long timeoutNanos;
 
-  /** The pending changes by id, newest first. Ids are negative, to distinguish them from proposal ids. */
+  /** The pending changes by id. The ids decrease, so the newest change comes first. */
   private final TreeMap<Long, Pending> pendingChanges = new TreeMap<>();
 
   /**
@@ -59,22 +60,18 @@ final class PendingMembershipChanges {
   private final Deque<Entry> recent = new ArrayDeque<>(1);
 
   private long appliedIndex;
-  private long nextId;
+  private long nextNumber;
   private @Nullable NodeStoppedException stopped;
 
-  /** Creates a table. No previous run of the node may have used {@code firstId}, which is negative, or a lower id. */
-  PendingMembershipChanges(long firstId, long timeoutNanos) {
-    this.nextId = firstId;
+  /** @param firstNumber the start of this run's counter, from {@link ProposalIds#first} */
+  PendingMembershipChanges(long firstNumber, long timeoutNanos) {
+    this.nextNumber = firstNumber;
     this.timeoutNanos = timeoutNanos;
   }
 
-  static boolean isMembershipChange(ProposalDecision decision) {
-    return decision.firstProposalId() < 0;
-  }
-
-  /** Returns the id for a change that another node has requested. Called only on the event loop. */
+  /** Returns the id for the next change, which another node may have requested. Called only on the event loop. */
   synchronized long newId() {
-    return nextId--;
+    return ProposalIds.ofMembershipChange(nextNumber++);
   }
 
   /** Registers a change and returns its id, or empty if the group has stopped. Called only on the event loop. */
@@ -83,8 +80,9 @@ final class PendingMembershipChanges {
     synchronized (this) {
       reason = stopped;
       if (reason == null) {
-        pendingChanges.put(nextId, new Pending(nowNanos + timeoutNanos, listener));
-        return Optional.of(nextId--);
+        long id = newId();
+        pendingChanges.put(id, new Pending(nowNanos + timeoutNanos, listener));
+        return Optional.of(id);
       }
     }
     listener.onStopped(reason);

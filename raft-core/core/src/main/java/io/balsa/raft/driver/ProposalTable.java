@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * and the apply thread adds the results. Listeners are called outside the lock.
  */
 final class ProposalTable<R> {
+  /** The result of {@link #register} after the group has stopped. */
+  static final long NOT_REGISTERED = -1;
+
   /*
    *   register ──► undecided ──Accepted(id)──► waiting at id.index ──applied same id───► committed
    *                    │                              │                                  or refused
@@ -71,7 +74,7 @@ final class ProposalTable<R> {
     this.appliedIndex = appliedIndex;
   }
 
-  /** Registers a proposal on the event loop. Returns its id (ids are consecutive), or -1 if the group has stopped. */
+  /** Registers a proposal on the event loop. Returns its id (ids are consecutive), or {@link #NOT_REGISTERED} if the group has stopped. */
   long register(ProposalListener<R> listener, long nowNanos) {
     NodeStoppedException reason;
     synchronized (this) {
@@ -85,7 +88,7 @@ final class ProposalTable<R> {
       }
     }
     listener.onStopped(reason);
-    return -1;
+    return NOT_REGISTERED;
   }
 
   /** Keeps a new proposal's command for the {@link EchoFilter} until its outcome, unless the kept commands have reached the limit. */

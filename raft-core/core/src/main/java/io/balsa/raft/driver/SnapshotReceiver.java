@@ -345,7 +345,12 @@ final class SnapshotReceiver {
 
   private void reject(NodeId sender, InstallSnapshotRequest request) {
     var response =
-        new InstallSnapshotResponse(request.term(), request.transferId(), -1, Bytes.EMPTY, 0);
+        new InstallSnapshotResponse(
+            request.term(),
+            request.transferId(),
+            InstallSnapshotResponse.ABANDONED,
+            Bytes.EMPTY,
+            0);
     host.peerSender().send(sender, group, response);
   }
 

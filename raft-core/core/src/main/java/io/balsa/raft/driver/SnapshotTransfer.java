@@ -184,7 +184,7 @@ final class SnapshotTransfer {
     if (response.term() != term || response.transferId() != id) {
       return;
     }
-    if (response.nextOffset() < 0) {
+    if (response.isAbandoned()) {
       abort();
       return;
     }

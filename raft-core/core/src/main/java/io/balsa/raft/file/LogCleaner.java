@@ -90,7 +90,9 @@ final class LogCleaner {
     long liveBytes = groups.stream().mapToLong(GroupIndex::liveBytes).sum();
     long room = Math.max(spare.segmentBytes() - appender.overheadBytes(), spare.segmentBytes() / 8);
     long full = segments.size() - 2L;
-    return full * spare.segmentBytes() > 2 * liveBytes && full * room > liveBytes * 3 / 2;
+    boolean exceedsTwiceTheLiveBytes = full * spare.segmentBytes() > 2 * liveBytes;
+    boolean isOneThirdUnused = full * room > liveBytes * 3 / 2;
+    return exceedsTwiceTheLiveBytes && isOneThirdUnused;
   }
 
   /** Copies the group's entries from the segment until the budget is spent, and returns their size. */

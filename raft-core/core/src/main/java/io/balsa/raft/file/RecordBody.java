@@ -16,6 +16,10 @@ import java.util.function.Consumer;
 
 /** The format of record bodies: a type, a group, and fields that depend on the type. */
 final class RecordBody {
+  // The flags of a batch, which tell which of its optional fields follow.
+  private static final int HAS_HARD_STATE = 1;
+  private static final int HAS_RESET = 2;
+
   enum Type {
     /** Written when a group is opened. Contains the group's new incarnation. */
     OPENED,
@@ -101,7 +105,9 @@ final class RecordBody {
   /** Writes all fields of a batch except the entries. The flags tell which optional fields are present. */
   static void writeBatchHead(ByteBuffer out, PersistBatch batch) {
     begin(out, Type.BATCH, batch.group());
-    int flags = (batch.hardState().isPresent() ? 1 : 0) | (batch.resetTo().isPresent() ? 2 : 0);
+    int flags =
+        (batch.hardState().isPresent() ? HAS_HARD_STATE : 0)
+            | (batch.resetTo().isPresent() ? HAS_RESET : 0);
     out.put((byte) flags);
     batch.hardState().ifPresent(hardState -> write(out, hardState));
     batch.resetTo().ifPresent(meta -> write(out, meta));
@@ -136,10 +142,10 @@ final class RecordBody {
   static void readBatchHead(
       ByteBuffer in, Consumer<HardState> onHardState, Consumer<SnapshotMeta> onReset) {
     int flags = in.get();
-    if ((flags & 1) != 0) {
+    if ((flags & HAS_HARD_STATE) != 0) {
       onHardState.accept(readHardState(in));
     }
-    if ((flags & 2) != 0) {
+    if ((flags & HAS_RESET) != 0) {
       onReset.accept(readMeta(in));
     }
   }

@@ -30,7 +30,10 @@ final class TailMark implements AutoCloseable {
   private static TailMark open(Disk disk, Path directory, Disk.Access access, long storeId) {
     return new TailMark(
         TwoSlotFile.open(
-            disk, directory.resolve(NAME), access, new TwoSlotFile.Layout(storeId, 2, 32)));
+            disk,
+            directory.resolve(NAME),
+            access,
+            new TwoSlotFile.Layout(storeId, /* numbers= */ 2, /* slotBytes= */ 32)));
   }
 
   /** Like {@link #read}, but doesn't create a missing file. */

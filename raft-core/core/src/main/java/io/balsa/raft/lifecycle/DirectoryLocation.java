@@ -123,8 +123,10 @@ public final class DirectoryLocation {
       return before;
     } else if (!declared.formerEndpoints().contains(before.endpoint())) {
       throw new InvalidConfigException(
-          ("%1$s last ran at %2$s, but is now started at %3$s. If the host has moved, and its original never runs again, set moved-from to %2$s."
-                  + " If this is a copy for a separate cluster, set forked-from to %2$s. In both cases, configure the present endpoints of all hosts."
+          ("%1$s last ran at %2$s, but is now started at %3$s. If the host has moved, and its original never runs again, call movedFrom(\"%2$s\") on its builder."
+                  + " If this is a copy for a separate cluster, call forkedFrom(\"%2$s\", name)."
+                  + " In Spring Boot, set balsa.raft.moved-from, or balsa.raft.forked-from and balsa.raft.fork-name."
+                  + " In both cases, configure the present endpoints of all hosts."
                   + " No host was contacted")
               .formatted(directory, before.endpoint(), endpoint));
     } else if (before.state() == State.FORKING) {

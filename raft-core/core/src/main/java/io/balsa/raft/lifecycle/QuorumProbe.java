@@ -51,7 +51,7 @@ public final class QuorumProbe implements Transport.Inbound {
     this.transport = transport;
     this.identity = new HostIdentity(cluster, runtime.secureRandom().nextLong(1, Long.MAX_VALUE));
     this.unconfirmed = new ConcurrentSkipListSet<>(groups);
-    this.readId = -identity.directory();
+    this.readId = Message.ReadIndexRequest.idOfBlankNode(identity.directory());
   }
 
   /** Returns a future that completes on the transport's thread when all groups have confirmed. It has no timeout. */

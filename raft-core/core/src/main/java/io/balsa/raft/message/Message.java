@@ -45,13 +45,16 @@ public sealed interface Message {
   record PreVoteResponse(
       long term, long proposedTerm, boolean granted, Optional<EntryId> excludedBy, Bytes lineage)
       implements Message {
+    /** The {@code proposedTerm} of a message that answers no request. No candidate proposes this term. */
+    private static final long UNREQUESTED = 0;
+
     public PreVoteResponse(long term, long proposedTerm, boolean granted) {
       this(term, proposedTerm, granted, Optional.empty(), Bytes.EMPTY);
     }
 
     /** Tells a node that isn't a member, without a request, that the committed membership {@code by} excludes it. */
     public static PreVoteResponse excluded(long term, EntryId by, Bytes lineage) {
-      return new PreVoteResponse(term, 0, false, Optional.of(by), lineage);
+      return new PreVoteResponse(term, UNREQUESTED, false, Optional.of(by), lineage);
     }
   }
 
@@ -227,6 +230,11 @@ public sealed interface Message {
    * negative id means that the sender has a blank disk and asks to be admitted as a learner.
    */
   record ReadIndexRequest(long term, long readId) implements Message {
+    /** Makes the read id of a blank node from a random number. */
+    public static long idOfBlankNode(long random) {
+      return random | Long.MIN_VALUE;
+    }
+
     public boolean isFromBlankNode() {
       return readId < 0;
     }
@@ -263,7 +271,7 @@ public sealed interface Message {
   }
 
   /**
-   * Reports the number of bytes received so far, or -1 if the receiver has abandoned the transfer.
+   * Reports the number of bytes received so far, or {@link #ABANDONED} if the receiver has abandoned the transfer.
    *
    * @param fingerprints the CRC-32C and the CRC-32 of each chunk that the receiver already has. Empty
    *     except in the acknowledgement of the first chunk
@@ -271,7 +279,14 @@ public sealed interface Message {
    */
   record InstallSnapshotResponse(
       long term, long transferId, long nextOffset, Bytes fingerprints, long windowBytes)
-      implements Message {}
+      implements Message {
+    /** The {@code nextOffset} of a receiver that has abandoned the transfer. */
+    public static final long ABANDONED = -1;
+
+    public boolean isAbandoned() {
+      return nextOffset == ABANDONED;
+    }
+  }
 
   /**
    * Confirms that a host is alive. This message replaces the heartbeats of all quiescent groups that two hosts share.

@@ -7,11 +7,17 @@ package io.balsa.raft.model;
  * @param directory the id that the directory received at its first use. A host that loses its disk gets a new one
  */
 public record HostIdentity(long cluster, long directory) {
-  public static final HostIdentity NONE = new HostIdentity(0, 0);
+  /** The cluster id of a host that belongs to no cluster yet. */
+  public static final long NO_CLUSTER = 0;
+
+  /** Stands for the id of a directory that isn't known or recorded. */
+  public static final long NO_DIRECTORY = 0;
+
+  public static final HostIdentity NONE = new HostIdentity(NO_CLUSTER, NO_DIRECTORY);
 
   /** Returns whether two cluster ids are known, and differ. */
   public static boolean areForeign(long cluster, long other) {
-    return cluster != 0 && other != 0 && cluster != other;
+    return cluster != NO_CLUSTER && other != NO_CLUSTER && cluster != other;
   }
 
   /** Formats an id as logs and errors show it: as 16 hexadecimal digits. */
@@ -23,6 +29,6 @@ public record HostIdentity(long cluster, long directory) {
   public String toString() {
     return "directory "
         + format(directory)
-        + (cluster == 0 ? " of no cluster" : " of cluster " + format(cluster));
+        + (cluster == NO_CLUSTER ? " of no cluster" : " of cluster " + format(cluster));
   }
 }

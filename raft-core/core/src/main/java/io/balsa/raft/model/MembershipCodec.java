@@ -17,6 +17,9 @@ import java.util.TreeSet;
 
 /** The format of memberships in the log, in snapshots and on the wire. */
 final class MembershipCodec {
+  /** The stored form of an empty {@link Versions#initialMax}. */
+  private static final int NO_INITIAL_MAX = -1;
+
   /**
    * The version of the encoding. When you increase it, also increase the format numbers of the stores. Otherwise, they report a
    * membership in the older encoding as corruption.
@@ -51,7 +54,7 @@ final class MembershipCodec {
       writeBytes(out, membership.data().group());
       out.writeInt(membership.versions().finalized());
       writeNumbers(out, membership.versions().members());
-      out.writeInt(membership.versions().initialMax().orElse(-1));
+      out.writeInt(membership.versions().initialMax().orElse(NO_INITIAL_MAX));
       out.writeInt(membership.directories().size());
       for (Map.Entry<NodeId, Long> directory : membership.directories().entrySet()) {
         out.writeUTF(directory.getKey().value());
@@ -97,7 +100,9 @@ final class MembershipCodec {
     SortedMap<NodeId, Integer> members = readMap(in, DataInput::readInt);
     int initialMax = in.readInt();
     return new Versions(
-        finalized, members, initialMax < 0 ? OptionalInt.empty() : OptionalInt.of(initialMax));
+        finalized,
+        members,
+        initialMax == NO_INITIAL_MAX ? OptionalInt.empty() : OptionalInt.of(initialMax));
   }
 
   private static void writeNodes(DataOutputStream out, SortedSet<NodeId> nodes) throws IOException {

@@ -1,5 +1,7 @@
 package io.balsa.raft.protocol;
 
+import static io.balsa.raft.model.HostIdentity.NO_DIRECTORY;
+
 import io.balsa.raft.message.Message;
 import io.balsa.raft.message.Message.HeartbeatRequest;
 import io.balsa.raft.message.Message.HeartbeatResponse;
@@ -64,7 +66,7 @@ final class BlankDiskGuard {
 
   BlankDiskGuard(CoreState state, long seed) {
     this.state = state;
-    this.readId = new SplittableRandom(seed).nextLong() | Long.MIN_VALUE;
+    this.readId = ReadIndexRequest.idOfBlankNode(new SplittableRandom(seed).nextLong());
     this.requestedAt = state.now - state.config.heartbeatIntervalNanos();
     this.isPending = state.isBlank();
   }
@@ -104,10 +106,10 @@ final class BlankDiskGuard {
 
   private void onHeartbeat(NodeId leader, HeartbeatRequest heartbeat) {
     boolean hadOtherDirectory =
-        heartbeat.directory() != 0 && heartbeat.directory() != state.host.directory();
+        heartbeat.directory() != NO_DIRECTORY && heartbeat.directory() != state.host.directory();
     if (hadOtherDirectory && !state.config.refillEmptyDirectory()) {
       state.reportProblem(
-          "this voter has run with directory %s, but its present directory is empty. If its volume isn't mounted, mount it. If the data is lost, restart with the setting refill-empty-directory to copy it from the other members"
+          "this voter has run with directory %s, but its present directory is empty. If its volume isn't mounted, mount it. If the data is lost, restart with the setting refill-empty-directory (in Java, refillEmptyDirectory on the builder) to copy it from the other members"
               .formatted(HostIdentity.format(heartbeat.directory())));
       return;
     }

@@ -61,8 +61,8 @@ final class ContradictionGuard {
   private final CoreState state;
   private final RoleTransitions roles;
 
-  /** The latest term whose leader this node refuses; negative if there is none. */
-  private long refusedTerm = -1;
+  /** The latest term whose leader this node refuses, if any. */
+  private long refusedTerm = CoreState.NO_TERM;
 
   /** The term and the time of the first recent {@link Outvoted} message that hasn't stopped this node. */
   private long outvotedInTerm = Long.MAX_VALUE;

@@ -1,5 +1,7 @@
 package io.balsa.raft.protocol;
 
+import static io.balsa.raft.model.HostIdentity.NO_DIRECTORY;
+
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
@@ -42,6 +44,9 @@ import java.util.TreeSet;
  * the driver writes them to disk.
  */
 final class CoreState {
+  /** The value of a field that holds a term, while it refers to none. No real term equals it. */
+  static final long NO_TERM = -1;
+
   private final NodeId self;
 
   /** Whether this node stores no commands. The membership in its log may not show this yet. */
@@ -99,9 +104,9 @@ final class CoreState {
   private final SplittableRandom nonces;
 
   /** The text for {@link RaftCore#problem}. The problem counts as solved when the commit index passes {@link #problemIndex}. */
-  private String problem = "";
+  private Optional<String> problem = Optional.empty();
 
-  private long problemIndex = -1;
+  private long problemIndex;
 
   /** Whether the leader has forbidden log compaction, because a member is recovering from a snapshot. */
   boolean mustRetainLog;
@@ -109,8 +114,8 @@ final class CoreState {
   /** See {@link RaftCore#setDistances}. */
   Distances distances = Distances.NONE;
 
-  /** The term for which the application has chosen this node as the leader; -1 if there is none. */
-  private long pinnedTerm = -1;
+  /** The term for which the application has chosen this node as the leader, or {@link #NO_TERM}. */
+  private long pinnedTerm = NO_TERM;
 
   /** See {@link RaftCore#setLogBacklogFull}. */
   boolean isLogBacklogFull;
@@ -190,12 +195,12 @@ final class CoreState {
   }
 
   void reportProblem(String description) {
-    problem = description;
+    problem = Optional.of(description);
     problemIndex = positions.commitIndex();
   }
 
   Optional<String> problem() {
-    return problemIndex == positions.commitIndex() ? Optional.of(problem) : Optional.empty();
+    return problemIndex == positions.commitIndex() ? problem : Optional.empty();
   }
 
   InflightWindow inflightWindow() {
@@ -237,7 +242,7 @@ final class CoreState {
   /** Returns false if a voter runs with another directory than its recorded one, which may lack its votes and entries. */
   boolean isVotersDirectory(NodeId node, long directory) {
     long recorded = directoryOf(node);
-    return recorded == 0 || recorded == directory;
+    return recorded == NO_DIRECTORY || recorded == directory;
   }
 
   Map<NodeId, Long> directories() {
@@ -452,7 +457,7 @@ final class CoreState {
       Membership before = membership();
       memberships.append(new MembershipEntry(entry.id(), Membership.decode(entry.payload())));
       if (!votersPreferredBy(before).equals(votersPreferredBy(membership()))) {
-        pinnedTerm = -1;
+        pinnedTerm = NO_TERM;
       }
       quorum = new JointQuorum(membership());
     }

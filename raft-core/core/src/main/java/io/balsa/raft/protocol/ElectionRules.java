@@ -23,7 +23,7 @@ final class ElectionRules {
   private final RoleTransitions roles;
 
   /** The latest term in which this node has let an election timeout pass because of a stall. */
-  private long yieldedInTerm = -1;
+  private long yieldedInTerm = CoreState.NO_TERM;
 
   ElectionRules(CoreState state, RoleTransitions roles) {
     this.state = state;

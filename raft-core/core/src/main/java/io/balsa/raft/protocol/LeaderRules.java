@@ -1,5 +1,7 @@
 package io.balsa.raft.protocol;
 
+import static io.balsa.raft.model.HostIdentity.NO_DIRECTORY;
+
 import io.balsa.raft.message.Message.AppendAccepted;
 import io.balsa.raft.message.Message.AppendRejected;
 import io.balsa.raft.message.Message.HeartbeatRequest;
@@ -211,7 +213,7 @@ final class LeaderRules {
     if (progress == null) {
       return;
     }
-    if (progress.directory() != 0
+    if (progress.directory() != NO_DIRECTORY
         && progress.directory() != directory
         && !state.membership().isVoter(from)) {
       // The member now runs with another directory, and so has another log. Probes it again, which

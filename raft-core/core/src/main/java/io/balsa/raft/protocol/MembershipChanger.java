@@ -1,5 +1,7 @@
 package io.balsa.raft.protocol;
 
+import static io.balsa.raft.model.HostIdentity.NO_DIRECTORY;
+
 import io.balsa.raft.message.Message.PreVoteResponse;
 import io.balsa.raft.message.Message.TimeoutNow;
 import io.balsa.raft.model.Entry;
@@ -273,12 +275,12 @@ final class MembershipChanger {
     leader.progress.forEach(
         (node, progress) -> {
           long recorded = state.directoryOf(node);
-          long directory = recorded == 0 ? progress.directory() : recorded;
+          long directory = recorded == NO_DIRECTORY ? progress.directory() : recorded;
           if (state.membership().isVoter(node)) {
             directories.put(node, directory);
           }
         });
-    directories.values().removeIf(unknown -> unknown == 0);
+    directories.values().removeIf(id -> id == NO_DIRECTORY);
     return directories;
   }
 
@@ -287,7 +289,7 @@ final class MembershipChanger {
       Progress progress = leader.progress.get(voter);
       long peer = progress == null ? 0 : progress.directory();
       long known = voter.equals(state.self()) ? state.host.directory() : peer;
-      if (known != 0 && state.directoryOf(voter) == 0) {
+      if (known != NO_DIRECTORY && state.directoryOf(voter) == NO_DIRECTORY) {
         return true;
       }
     }

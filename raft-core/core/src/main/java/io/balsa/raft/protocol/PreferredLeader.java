@@ -37,8 +37,8 @@ final class PreferredLeader {
   /** Since when {@link #reason} has held without interruption. */
   private long reasonSince;
 
-  /** The term in which {@link #farSince} was set; -1 while no voter is clearly nearer to a quorum than this leader. */
-  private long farInTerm = -1;
+  /** The term in which {@link #farSince} was set; {@code NO_TERM} while no voter is clearly nearer to a quorum than this leader. */
+  private long farInTerm = CoreState.NO_TERM;
 
   private long farSince;
 
@@ -124,7 +124,7 @@ final class PreferredLeader {
    */
   private boolean hasStayedFar(Successors successors) {
     if (!successors.hasNearerVoter()) {
-      farInTerm = -1;
+      farInTerm = CoreState.NO_TERM;
       return false;
     }
     if (farInTerm != state.term()) {

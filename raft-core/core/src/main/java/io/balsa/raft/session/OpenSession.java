@@ -4,6 +4,12 @@ import java.util.Optional;
 
 /** What a client knows about its session. The monitor of its {@link OrderedProposer} guards the fields. */
 final class OpenSession {
+  // The times since the last renewal at which the client acts, in sixteenths of the TTL.
+  private static final int KEEP_ALIVE_AGE = 3;
+  private static final int UNUSED_AGE = 5;
+  private static final int SUSPENSION_AGE = 10;
+  private static final int WHOLE_TTL = 16;
+
   /*
    *    renewal sent   keep-alive        first report    suspended      earliest expiry
    *        ├──────────────┼──────────────────┼──────────────┼────────────────┼──►
@@ -60,20 +66,20 @@ final class OpenSession {
    * success, only one is sent at a time, because more would only add load.
    */
   boolean needsKeepAlive(long now) {
-    return isOlderThan(3, now) && (keepAlivesInFlight == 0 || !mayHaveExpired(now));
+    return isOlderThan(KEEP_ALIVE_AGE, now) && (keepAlivesInFlight == 0 || !mayHaveExpired(now));
   }
 
   boolean isUnused(long now) {
-    return !isKept && isOlderThan(5, now);
+    return !isKept && isOlderThan(UNUSED_AGE, now);
   }
 
   boolean mayHaveExpired(long now) {
-    return isOlderThan(16, now);
+    return isOlderThan(WHOLE_TTL, now);
   }
 
   /** Returns the event if the session was suspended or resumed since the last call. */
   Optional<SessionEvent> takeEvent(long now) {
-    if (isSuspended == (hasLostResult || (isKept && isOlderThan(10, now)))) {
+    if (isSuspended == (hasLostResult || (isKept && isOlderThan(SUSPENSION_AGE, now)))) {
       return Optional.empty();
     }
     isSuspended = !isSuspended;
@@ -81,6 +87,6 @@ final class OpenSession {
   }
 
   private boolean isOlderThan(int sixteenthsOfTtl, long now) {
-    return now - renewedAt >= limits.ttlNanos() / 16 * sixteenthsOfTtl;
+    return now - renewedAt >= limits.ttlNanos() / WHOLE_TTL * sixteenthsOfTtl;
   }
 }

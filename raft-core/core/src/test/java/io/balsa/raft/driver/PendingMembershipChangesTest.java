@@ -11,6 +11,7 @@ import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.protocol.ProposalDecision;
+import io.balsa.raft.protocol.proposal.ProposalIds;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -30,7 +31,7 @@ final class PendingMembershipChangesTest {
   private static final EntryId BEGIN = new EntryId(3, 10);
   private static final EntryId END = new EntryId(4, 12);
 
-  private final PendingMembershipChanges changes = new PendingMembershipChanges(-1, TIMEOUT);
+  private final PendingMembershipChanges changes = new PendingMembershipChanges(1, TIMEOUT);
   private final List<String> outcomes = new ArrayList<>();
 
   @Test
@@ -133,7 +134,7 @@ final class PendingMembershipChangesTest {
   private void accepted() {
     long id = changes.register(new Recorder(), 0).orElseThrow();
     ProposalDecision decision = new ProposalDecision.Accepted(id, 1, BEGIN);
-    assertThat(PendingMembershipChanges.isMembershipChange(decision)).isTrue();
+    assertThat(ProposalIds.isMembershipChange(decision.firstProposalId())).isTrue();
     changes.onDecision(decision);
   }
 

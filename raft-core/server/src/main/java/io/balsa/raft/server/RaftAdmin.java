@@ -1,5 +1,8 @@
 package io.balsa.raft.server;
 
+import static io.balsa.raft.model.HostIdentity.NO_CLUSTER;
+import static io.balsa.raft.server.rpc.Obstacles.NO_OBSTACLE;
+
 import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.server.admin.AdminCalls;
@@ -61,11 +64,12 @@ public final class RaftAdmin {
    */
   public void bootstrap() {
     calls.repeat(
-        client.timeout(), () -> calls.observe(false).reports().isEmpty() ? bootstrapOnce() : "");
+        client.timeout(),
+        () -> calls.observe(false).reports().isEmpty() ? bootstrapOnce() : NO_OBSTACLE);
   }
 
   private String bootstrapOnce() {
-    return client.hosts().cluster() == 0
+    return client.hosts().cluster() == NO_CLUSTER
         ? calls.sendToAny(client.hosts().known(), AdminRequest.newBuilder().setBootstrap(true))
         : "no host of this client's cluster "
             + HostIdentity.format(client.hosts().cluster())
@@ -169,7 +173,7 @@ public final class RaftAdmin {
                   group.hasSnapshot() ? request.getFailure() : "the group was replaced"));
     }
     return request.getHostsCount() == 0
-        ? ""
+        ? NO_OBSTACLE
         : request.getHostsList() + " haven't finished their snapshots";
   }
 
@@ -199,7 +203,7 @@ public final class RaftAdmin {
         client.timeout(),
         () ->
             importerKnows.test(metadata.version())
-                ? ""
+                ? NO_OBSTACLE
                 : importer + " hasn't caught up with the metadata");
     return metadata.requireLive(name);
   }
@@ -210,7 +214,11 @@ public final class RaftAdmin {
   }
 
   /**
-   * Creates a group from its archive. If the group exists, delete it first. The group has one copy until the cluster is ready.
+   * Creates a group from its archive. The group has one copy until the cluster is ready.
+   *
+   * <p>It never overwrites a group. To replace one, call this method <b>before</b> {@link #deleteGroup}, and again after it. While the
+   * group exists, the call only checks that the archive contains the moment, and that the group's hosts answer. It then throws an
+   * {@link IllegalStateException}, whose message says whether to go on with the deletion.
    *
    * @param moment the last moment whose commands are restored; {@link Instant#MAX} for all
    */
@@ -384,6 +392,6 @@ public final class RaftAdmin {
       }
       return obstacle.isEmpty() ? name + " has no leader yet" : obstacle;
     }
-    return step instanceof Recovery.Wait wait ? wait.reason() : "";
+    return step instanceof Recovery.Wait wait ? wait.reason() : NO_OBSTACLE;
   }
 }

@@ -1,5 +1,7 @@
 package io.balsa.raft.transport.netty;
 
+import static io.balsa.raft.model.HostIdentity.NO_CLUSTER;
+
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.spi.NodeLog;
 import io.balsa.raft.transport.netty.Handshake.Caller;
@@ -119,7 +121,7 @@ final class Acceptor {
    * because any caller can act as any member.
    */
   private boolean isHostOfThisCluster(Hello hello) {
-    return hello.getCluster() != 0
+    return hello.getCluster() != NO_CLUSTER
         && hello.getCluster() == settings.deliveries().cluster()
         && (settings.security().identity().isEmpty()
             || HostProof.isValid(hello, settings.deliveries().clusterSecret()));

@@ -7,6 +7,9 @@ import java.util.concurrent.TimeUnit;
  * of the compressor never caps a fast link. Thread-safe.
  */
 final class CompressionBudget {
+  /** Compression counts as useless if at least this fraction of the size remains. */
+  private static final double USELESS_RATIO = 0.95;
+
   /** Each nanosecond of compression costs this many tokens, so compression may take a third of the time. */
   private static final int PRICE = 3;
 
@@ -33,7 +36,7 @@ final class CompressionBudget {
   /** @param ratio the size of the result, divided by that of the input */
   synchronized void charge(long startedAt, long now, double ratio) {
     long nanos = now - startedAt;
-    long cost = nanos * (ratio < 0.95 ? PRICE : PRICE_IF_USELESS);
+    long cost = nanos * (ratio < USELESS_RATIO ? PRICE : PRICE_IF_USELESS);
     long balance = Math.min(startedAt - emptyAt, CAPACITY_NANOS) + nanos - cost;
     emptyAt = now - Math.max(balance, -CAPACITY_NANOS);
   }

@@ -5,7 +5,9 @@ import io.balsa.raft.model.Membership.Versions;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.protocol.replication.Progress;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.TreeMap;
 
 /**
@@ -20,18 +22,21 @@ public final class MemberVersions {
       Membership current, NodeId leader, int leaderVersion, Map<NodeId, Progress> followers) {
     Versions next = with(current, current.versions(), leader, leaderVersion);
     for (Map.Entry<NodeId, Progress> peer : followers.entrySet()) {
-      next = with(current, next, peer.getKey(), peer.getValue().version());
+      OptionalInt reported = peer.getValue().version();
+      if (reported.isPresent()) {
+        next = with(current, next, peer.getKey(), reported.getAsInt());
+      }
     }
     next = withInitialVersion(current, next);
     return next == current.versions() ? Optional.empty() : Optional.of(current.withVersions(next));
   }
 
   private static Versions with(Membership current, Versions versions, NodeId member, int reported) {
-    int recorded = versions.members().getOrDefault(member, versions.members().isEmpty() ? 0 : -1);
-    if (reported == recorded
-        || reported < 0
-        || !current.contains(member)
-        || current.isWitness(member)) {
+    boolean isRecorded =
+        versions.members().isEmpty()
+            ? reported == 0
+            : Objects.equals(versions.members().get(member), reported);
+    if (isRecorded || !current.contains(member) || current.isWitness(member)) {
       return versions;
     }
     Map<NodeId, Integer> members = new TreeMap<>(versions.members());
@@ -49,14 +54,18 @@ public final class MemberVersions {
       // Stops at version 0, which needs no reports. None are recorded if all members have version
       // 0.
       if (lowest > 0 && !current.isWitness(member)) {
-        lowest = Math.min(lowest, versions.members().getOrDefault(member, -1));
+        Integer reported = versions.members().get(member);
+        if (reported == null) {
+          return versions;
+        }
+        lowest = Math.min(lowest, reported);
       }
     }
-    return lowest < 0 ? versions : versions.withFinalized(lowest);
+    return versions.withFinalized(lowest);
   }
 
   /** Returns false for a learner that is about to stop because of its version, and so must not become a voter. */
   public static boolean isRecentEnough(Membership current, NodeId learner, Progress progress) {
-    return current.isWitness(learner) || Math.max(0, progress.version()) >= current.version();
+    return current.isWitness(learner) || progress.version().orElse(0) >= current.version();
   }
 }

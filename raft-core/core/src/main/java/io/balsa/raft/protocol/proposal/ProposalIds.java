@@ -12,9 +12,24 @@ public final class ProposalIds {
 
   private ProposalIds() {}
 
-  /** Returns the first id of a run. All ids are positive. */
+  /** Returns the id of the first command of a run. The ids of commands are positive and consecutive. */
   public static long first(RandomGenerator random) {
     return (random.nextLong(Long.MAX_VALUE >>> COUNTER_BITS) << COUNTER_BITS) + 1;
+  }
+
+  /**
+   * Returns the id of a membership change. Changes travel in the same messages as commands, but have a counter of their own.
+   * Their ids are negative, so that the two counters never produce the same id.
+   *
+   * @param number the value of a counter that began at {@link #first}
+   */
+  public static long ofMembershipChange(long number) {
+    return -number;
+  }
+
+  /** Returns whether an id belongs to a membership change, and not to a command. */
+  public static boolean isMembershipChange(long id) {
+    return id < 0;
   }
 
   /** Returns the upper half of the id, which identifies the run. A counter overflow also starts a new run. */

@@ -1,7 +1,10 @@
 package io.balsa.raft.protocol.replication;
 
+import static io.balsa.raft.message.Message.HeartbeatResponse.NO_VERSION;
+
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.EntryId;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 
 /**
@@ -85,8 +88,8 @@ public final class Progress {
   /** The first contact after the follower was last unreachable. */
   private OptionalLong returnedAt = OptionalLong.empty();
 
-  /** The version of the follower's state machine; negative until it has reported one. */
-  private int version = -1;
+  /** The version of the follower's state machine, once it has reported one. */
+  private OptionalInt version = OptionalInt.empty();
 
   /** The id of the follower's data directory when it sent its last trusted acknowledgement; 0 if there is none. */
   private long directory;
@@ -207,12 +210,14 @@ public final class Progress {
     writeNanos = nanos;
   }
 
-  public int version() {
+  public OptionalInt version() {
     return version;
   }
 
   public void onVersionReported(int reported) {
-    version = reported < 0 ? version : reported;
+    if (reported > NO_VERSION) {
+      version = OptionalInt.of(reported);
+    }
   }
 
   public long lastContactAt() {

@@ -1,5 +1,8 @@
 package io.balsa.raft.server.admin;
 
+import static io.balsa.raft.model.HostIdentity.NO_CLUSTER;
+import static io.balsa.raft.server.rpc.Obstacles.NO_OBSTACLE;
+
 import io.balsa.raft.Outcome;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.server.client.Calls;
@@ -56,7 +59,7 @@ public final class AdminCalls {
     repeatOnCurrent(
         view -> {
           metadata.set(view.metadata());
-          return "";
+          return NO_OBSTACLE;
         });
     return Objects.requireNonNull(metadata.get());
   }
@@ -109,7 +112,7 @@ public final class AdminCalls {
     try {
       if (await(answer) instanceof Outcome.Committed<Bytes> committed) {
         HostReport report = Protobuf.decode(HostReport.parser(), committed.result());
-        if (report.getCluster() == 0) {
+        if (report.getCluster() == NO_CLUSTER) {
           view.problems()
               .put(
                   endpoint,
@@ -144,14 +147,14 @@ public final class AdminCalls {
     for (String endpoint : endpoints) {
       String obstacle = send(endpoint, request);
       if (obstacle.isEmpty()) {
-        return "";
+        return NO_OBSTACLE;
       }
       obstacles.add(obstacle);
     }
     return String.join("; ", obstacles);
   }
 
-  /** Returns "" if the host has executed the request, and otherwise the reason to repeat it. */
+  /** Returns {@code NO_OBSTACLE} if the host has executed the request, and otherwise the reason to repeat it. */
   public String send(String endpoint, AdminRequest.Builder request) {
     Outcome<Bytes> outcome;
     try {
@@ -167,7 +170,7 @@ public final class AdminCalls {
       }
       throw new IllegalStateException(refused.reason());
     } else if (outcome instanceof Outcome.Committed<Bytes> answer) {
-      return answer.result().isEmpty() ? "" : endpoint + ": " + answer.result().toUtf8();
+      return answer.result().isEmpty() ? NO_OBSTACLE : endpoint + ": " + answer.result().toUtf8();
     }
     return endpoint + ": it knows no leader of the metadata group";
   }
@@ -194,7 +197,7 @@ public final class AdminCalls {
         .thenApply(Response::outcome);
   }
 
-  /** Repeats an attempt until it succeeds. The attempt returns "" for success, and otherwise the reason why it must be repeated. */
+  /** Repeats an attempt until it succeeds. The attempt returns {@code NO_OBSTACLE} for success, and otherwise the reason why it must be repeated. */
   public void repeat(Duration timeout, Supplier<String> attempt) {
     long start = runtime.nanoTime();
     long loggedAt = start;

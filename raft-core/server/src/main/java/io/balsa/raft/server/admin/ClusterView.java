@@ -1,5 +1,7 @@
 package io.balsa.raft.server.admin;
 
+import static io.balsa.raft.server.metadata.SettingNames.REFILL_SETTING;
+
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
@@ -191,7 +193,7 @@ public record ClusterView(
   public List<String> pending() {
     Metadata metadata = metadata();
     List<String> pending = new ArrayList<>();
-    if (metadata.version() == 0) {
+    if (metadata.isBlank()) {
       addStart(pending);
     }
     Collection<List<String>> sides =
@@ -348,7 +350,8 @@ public record ClusterView(
     } else if (waitsForItsVolume(report)) {
       pending.add(
           host.getName()
-              + " has voted with another directory. Mount its volume, or restart it with refill-empty-directory if the data is lost");
+              + " has voted with another directory. Mount its volume. If the data is lost, restart it with "
+              + REFILL_SETTING);
     } else if (leftBehind().stream().anyMatch(copy -> copy.source().equals(report))) {
       pending.add(host.getName() + " has missed a recovery; call recover again");
     } else if (current().isEmpty()) {
@@ -541,7 +544,7 @@ public record ClusterView(
 
   private boolean awaitsImport(GroupRecord group) {
     return !group.getImporter().isEmpty()
-        && group.getSettled() == 0
+        && !Metadata.hasEverSettled(group)
         && copies(group.getId()).stream().noneMatch(Copy::hasData);
   }
 

@@ -1,5 +1,7 @@
 package io.balsa.raft.server.admin;
 
+import static io.balsa.raft.server.rpc.Obstacles.NO_OBSTACLE;
+
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.server.client.ClusterClient;
 import io.balsa.raft.server.metadata.Metadata;
@@ -27,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  * every replica first rehearses the finalization, which may fail on just one host for lack of memory. Not thread-safe.
  */
 public final class Finalization {
+  /** Stands for a version that the metadata lacks. Every real version is higher. */
+  private static final int UNRECORDED = -1;
+
   private final ClusterClient client;
   private final AdminCalls calls;
   private final long start;
@@ -45,7 +50,7 @@ public final class Finalization {
     this.start = client.runtime().nanoTime();
   }
 
-  /** Takes the next step. Returns "" if nothing remains, and otherwise the reason for another one. */
+  /** Takes the next step. Returns {@code NO_OBSTACLE} if nothing remains, and otherwise the reason for another one. */
   public String advance(ClusterView view) {
     if (formerFailures == null) {
       formerFailures =
@@ -134,14 +139,15 @@ public final class Finalization {
     if (factories.size() > 1) {
       obstacles.add(older(factories.values().iterator().next(), "the factory"));
     } else if (!factories.isEmpty()
-        && factories.firstKey() > metadata.factoryVersion().orElse(-1)) {
+        && factories.firstKey() > metadata.factoryVersion().orElse(UNRECORDED)) {
       raised.setFactoryVersion(factories.firstKey());
     }
     declared.forEach(
         (name, hosts) -> {
           if (hosts.size() > 1 && !live.contains(name)) {
             obstacles.add(older(hosts.values().iterator().next(), name));
-          } else if (hosts.firstKey() > metadata.declaredVersions().getOrDefault(name, -1)) {
+          } else if (hosts.firstKey()
+              > metadata.declaredVersions().getOrDefault(name, UNRECORDED)) {
             raised.putDeclaredVersions(name, hosts.firstKey());
           }
         });
@@ -180,7 +186,7 @@ public final class Finalization {
     }
     AdminRequest.Builder request = AdminRequest.newBuilder().setRehearseFinalization(turns);
     return turns.getHostsByGroupCount() == 0
-        ? ""
+        ? NO_OBSTACLE
         : calls.sendToAny(view.current(), request.setVersion(metadata.version()));
   }
 
@@ -215,7 +221,7 @@ public final class Finalization {
 
   /** Takes a step for each group, until one returns an obstacle, or the time is over. */
   private String forEach(List<Upgrade> upgrades, Function<Upgrade, String> step) {
-    String obstacle = "";
+    String obstacle = NO_OBSTACLE;
     for (int i = 0; i < upgrades.size() && obstacle.isEmpty(); i++) {
       obstacle =
           client.runtime().nanoTime() - start >= client.timeout().toNanos()

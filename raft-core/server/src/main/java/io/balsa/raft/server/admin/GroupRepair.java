@@ -1,5 +1,7 @@
 package io.balsa.raft.server.admin;
 
+import static io.balsa.raft.server.rpc.Obstacles.NO_OBSTACLE;
+
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.server.admin.ClusterView.Copy;
@@ -33,10 +35,10 @@ public final class GroupRepair {
     this.kept = kept;
   }
 
-  /** Takes the next step. Returns "" when no replica that answers differs, and otherwise what the repair waits for. */
+  /** Takes the next step. Returns {@code NO_OBSTACLE} when no replica that answers differs, and otherwise what the repair waits for. */
   public String advance() {
     ClusterView view = calls.observe(true);
-    if (view.metadata().version() == 0) {
+    if (view.metadata().isBlank()) {
       return "no host with the metadata answers: " + view.problems();
     }
     long group =
@@ -98,7 +100,7 @@ public final class GroupRepair {
     if (!unfinished.isEmpty()) {
       return "the replicas on " + unfinished + " are being filled or compared";
     } else if (diverged.isEmpty()) {
-      return "";
+      return NO_OBSTACLE;
     } else if (!leader.report().getCanRefill()) {
       return "the leader " + leader.host() + " has no snapshot of the group's history yet";
     }

@@ -339,7 +339,9 @@ final class EventStream {
   private void probe(String lacking, List<Subscriber> behind) {
     Poll probe = new Poll(history, behind);
     behind.forEach(subscriber -> probing.put(subscriber, probe));
-    Bytes request = probe.encode(~id, 0, true);
+    // A host keeps one poll for each stream id, so the same id would end the regular poll.
+    long otherStreamId = ~id;
+    Bytes request = probe.encode(otherStreamId, 0, true);
     var answers =
         client.hosts().known().stream()
             .filter(host -> !host.equals(lacking))

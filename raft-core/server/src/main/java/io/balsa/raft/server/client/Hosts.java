@@ -1,5 +1,7 @@
 package io.balsa.raft.server.client;
 
+import static io.balsa.raft.model.HostIdentity.NO_CLUSTER;
+
 import io.balsa.raft.Outcome;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.HostIdentity;
@@ -110,19 +112,19 @@ public final class Hosts {
   /** Returns whether this process has a server that belongs to a cluster, and the endpoint is another host's. */
   public boolean isPeerOfLocalServer(String host) {
     return local
-        .filter(service -> service.cluster() != 0 && !service.endpoint().equals(host))
+        .filter(service -> service.cluster() != NO_CLUSTER && !service.endpoint().equals(host))
         .isPresent();
   }
 
   /** The future fails like that of {@link Dialer#request}. A host of another cluster counts as unreachable. */
   public CompletableFuture<Response> send(String host, Request request, Duration timeout) {
-    local.map(LocalServer::cluster).filter(own -> own != 0).ifPresent(cluster::set);
+    local.map(LocalServer::cluster).filter(own -> own != NO_CLUSTER).ifPresent(cluster::set);
     long expected = cluster.get();
     CompletableFuture<Response> response =
         local.isPresent() && local.get().endpoint().equals(host)
             ? local.get().execute(request, true)
             : dial(host, request, expected, timeout).thenApply(Response::decode);
-    return response.thenApply(received -> checkCluster(host, received, expected != 0));
+    return response.thenApply(received -> checkCluster(host, received, expected != NO_CLUSTER));
   }
 
   private CompletableFuture<Bytes> dial(
@@ -166,7 +168,8 @@ public final class Hosts {
   }
 
   private Response learn(String host, Response response) {
-    if (response.cluster() != 0 && response.outcome() instanceof Outcome.Committed<Bytes> peers) {
+    if (response.cluster() != NO_CLUSTER
+        && response.outcome() instanceof Outcome.Committed<Bytes> peers) {
       learn(Stream.concat(Stream.of(host), peers.result().toUtf8().lines()).toList());
       if (response.rank() == Rank.LEADER) {
         namedByLeader = peers.result().toUtf8().lines().toList();

@@ -1,5 +1,7 @@
 package io.balsa.raft.server.client;
 
+import static io.balsa.raft.model.HostIdentity.NO_CLUSTER;
+
 import io.balsa.raft.Outcome;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.RejectReason;
@@ -182,7 +184,7 @@ final class Route {
   }
 
   private static String describe(Response response) {
-    if (response.cluster() == 0) {
+    if (response.cluster() == NO_CLUSTER) {
       return "belongs to no cluster; see RaftAdmin.bootstrap and addHost";
     }
     return response.rank() == Rank.ABSENT ? NO_REPLICA : "knows no leader";

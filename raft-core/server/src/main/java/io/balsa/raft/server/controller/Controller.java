@@ -1,5 +1,7 @@
 package io.balsa.raft.server.controller;
 
+import static io.balsa.raft.model.HostIdentity.NO_DIRECTORY;
+
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.server.metadata.Balancer;
@@ -98,7 +100,7 @@ public final class Controller {
       idleState = metadata;
       idleUntil = runtime.nanoTime() + settings.config().electionTimeoutNanos() / 4;
     }
-    if (metadata.version() == 0
+    if (metadata.isBlank()
         || liveness.isCurrent()
         || change.getGroupsList().stream().noneMatch(group -> choosesHosts(metadata, group))) {
       return change;
@@ -155,7 +157,7 @@ public final class Controller {
           // Takes the endpoint from the configured list only for a new, leaving or unregistered
           // host. A registered host records its own endpoint, which may be newer.
           if (host.getLeaving()
-              || (host.getDirectory() == 0 && !host.getEndpoint().equals(endpoint))) {
+              || (host.getDirectory() == NO_DIRECTORY && !host.getEndpoint().equals(endpoint))) {
             change.addHosts(host.toBuilder().setLeaving(false).setEndpoint(endpoint));
           }
         });
@@ -187,7 +189,9 @@ public final class Controller {
     // that can't run it would make all hosts unready, and so stop the update.
     List<HostRecord> hosts =
         metadata.hosts().values().stream()
-            .filter(host -> host.getDirectory() != 0 && !host.getLeaving() && !host.getWitness())
+            .filter(
+                host ->
+                    host.getDirectory() != NO_DIRECTORY && !host.getLeaving() && !host.getWitness())
             .toList();
     Map<String, List<String>> undeclared = new TreeMap<>();
     for (String name :

@@ -30,6 +30,11 @@ import java.util.stream.Stream;
  * @param metadata this host's copy. The generation in the membership keeps a stale copy from undoing a move
  */
 public record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader) {
+  // Election priorities. The voter with the highest one leads.
+  private static final int DRAINED_PRIORITY = 0;
+  private static final int USUAL_PRIORITY = 1;
+  private static final int PREFERRED_PRIORITY = 2;
+
   /** Returns the next change of the membership, if one is due. */
   public Optional<MembershipChange> nextChange() {
     Membership now = leader.membership();
@@ -99,9 +104,9 @@ public record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader)
 
   private int priorityOf(NodeId member) {
     if (metadata.host(member.value()).getDrained()) {
-      return 0;
+      return DRAINED_PRIORITY;
     }
-    return member.value().equals(group.getPlaces(0)) ? 2 : 1;
+    return member.value().equals(group.getPlaces(0)) ? PREFERRED_PRIORITY : USUAL_PRIORITY;
   }
 
   /**

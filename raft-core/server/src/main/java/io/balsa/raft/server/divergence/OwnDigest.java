@@ -33,8 +33,8 @@ final class OwnDigest {
   private final AtomicLong costNanos = new AtomicLong();
   private volatile Optional<ReplicaDigest> value = Optional.empty();
 
-  /** The time from the capture until the first report of any replica; negative before it. */
-  private volatile long firstReportNanos = -1;
+  /** The time from the capture until the first report of any replica; empty before it. */
+  private volatile OptionalLong firstReportNanos = OptionalLong.empty();
 
   OwnDigest(Comparison begun, Begin begin, StateMachine<?> machine, RaftRuntime runtime) {
     this.round = begun.round();
@@ -77,14 +77,14 @@ final class OwnDigest {
   }
 
   void onReportSeen() {
-    if (firstReportNanos < 0) {
-      firstReportNanos = runtime.nanoTime() - capturedAt;
+    if (firstReportNanos.isEmpty()) {
+      firstReportNanos = OptionalLong.of(runtime.nanoTime() - capturedAt);
     }
   }
 
   /** Returns how long a digest should take: as long as this one, or, while that is unfinished, as the fastest replica's. */
   long expectedNanos() {
-    return value.isPresent() ? costNanos() : Math.max(0, firstReportNanos);
+    return value.isPresent() ? costNanos() : firstReportNanos.orElse(0);
   }
 
   private Optional<ReplicaDigest> digest(OptionalLong state, Kind kind) {

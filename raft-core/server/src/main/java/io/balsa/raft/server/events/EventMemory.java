@@ -80,7 +80,8 @@ public final class EventMemory {
     Queue<Victim> victims =
         new PriorityQueue<>(Comparator.comparingDouble(Victim::weight).reversed());
     buffers.forEach(buffer -> victims.add(weigh(buffer)));
-    while (bytes > bytesMax - bytesMax / 64) {
+    long headroom = bytesMax / 64; // so that the next events need no eviction
+    while (bytes > bytesMax - headroom) {
       EventBuffer buffer = victims.remove().buffer();
       account(buffer, buffer::evictOldest);
       if (buffer.bytes() > 0) {

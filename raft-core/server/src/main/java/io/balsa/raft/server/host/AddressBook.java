@@ -114,7 +114,7 @@ final class AddressBook {
           .hosts()
           .values()
           .forEach(host -> update(NodeId.of(host.getName()), host.getEndpoint()));
-    } else if (metadata.version() == 0
+    } else if (metadata.isBlank()
         || !metadata.hosts().values().stream()
             .allMatch(host -> host.getEndpoint().equals(seedOf(host)))) {
       snapshot = null;

@@ -1,5 +1,9 @@
 package io.balsa.raft.server.host;
 
+import static io.balsa.raft.model.HostIdentity.NO_CLUSTER;
+import static io.balsa.raft.model.HostIdentity.NO_DIRECTORY;
+import static io.balsa.raft.server.rpc.Obstacles.NO_OBSTACLE;
+
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftNode;
@@ -147,7 +151,7 @@ final class AdminService {
     CompletableFuture<Boolean> tooLate = new CompletableFuture<>();
     timers.schedule(server.electionTimeouts(1), () -> tooLate.complete(false));
     var reports =
-        replicas.open.values().stream()
+        replicas.all().stream()
             .filter(replica -> isComplete || replica.id().value() == Metadata.GROUP)
             .map(replica -> replica.report(tooLate))
             .toList();
@@ -191,7 +195,7 @@ final class AdminService {
     ServerSettings settings = server.settings();
     Set<NodeId> first =
         (settings.wantedHosts().isEmpty() ? settings.seeds() : settings.wantedHosts()).keySet();
-    if (server.host().identity().cluster() != 0) {
+    if (server.host().identity().cluster() != NO_CLUSTER) {
       return CompletableFuture.completedFuture(Bytes.EMPTY);
     } else if (!first.contains(settings.self())) {
       return CompletableFuture.completedFuture(
@@ -210,9 +214,7 @@ final class AdminService {
 
   private CompletableFuture<Bytes> finalizeUpgrade(AdminRequest.Finalize request) {
     RaftNode<?> node =
-        Optional.ofNullable(replicas.open.get(request.getGroup()))
-            .flatMap(Replica::node)
-            .orElse(null);
+        Optional.ofNullable(replicas.get(request.getGroup())).flatMap(Replica::node).orElse(null);
     if (node == null) {
       return CompletableFuture.completedFuture(Bytes.utf8("it has no replica with data"));
     }
@@ -240,7 +242,7 @@ final class AdminService {
         change.addGroups(group.toBuilder().setRehearsal(rehearsal));
       }
     }
-    return "";
+    return NO_OBSTACLE;
   }
 
   private static String raise(
@@ -255,7 +257,7 @@ final class AdminService {
             (name, version) ->
                 change.putDeclaredVersions(
                     name, Math.max(version, metadata.declaredVersions().getOrDefault(name, 0))));
-    return "";
+    return NO_OBSTACLE;
   }
 
   /** Adds records to a change, or returns the reason to try again later. */
@@ -274,9 +276,9 @@ final class AdminService {
         .thenComposeAsync(
             index -> {
               Metadata metadata = server.metadata().state();
-              if (metadata.version() == 0 || metadata.administered() > request.getVersion()) {
+              if (metadata.isBlank() || metadata.administered() > request.getVersion()) {
                 return CompletableFuture.completedFuture(
-                    metadata.version() == 0
+                    metadata.isBlank()
                         ? "the cluster is starting"
                         : "another request has come first");
               }
@@ -293,12 +295,12 @@ final class AdminService {
         .thenApply(Bytes::utf8);
   }
 
-  /** Proposes a change of the metadata. The future has "" on success, or the reason to repeat the request. */
+  /** Proposes a change of the metadata. The future has {@code NO_OBSTACLE} on success, or the reason to repeat the request. */
   private CompletableFuture<String> commit(RaftNode<Boolean> node, MetadataChange.Builder change) {
     int groups = change.getGroupsCount();
     Metadata.truncate(change, server.settings().config().commandBytesMax());
     int remaining = groups - change.getGroupsCount();
-    String rest = remaining == 0 ? "" : remaining + " groups remain";
+    String rest = remaining == 0 ? NO_OBSTACLE : remaining + " groups remain";
     return node.propose(Protobuf.encode(change))
         .thenApply(
             outcome ->
@@ -313,7 +315,7 @@ final class AdminService {
         request,
         (metadata, change) -> {
           decision.accept(new PlacementRequests(server, metadata, change));
-          return "";
+          return NO_OBSTACLE;
         });
   }
 
@@ -327,7 +329,8 @@ final class AdminService {
         metadata.firstVersion(name, server.settings().machines().containsKey(name));
     boolean exists = metadata.named(name).anyMatch(group -> group.getState() == State.LIVE);
     if (metadata.groups().containsKey(request.getId()) || (exists && !request.hasRestoreMillis())) {
-      return "";
+      return NO_OBSTACLE;
+
     } else if (exists) {
       throw new IllegalStateException(
           "the group " + name + " exists. Delete it before you restore it");
@@ -336,7 +339,7 @@ final class AdminService {
     } else if (version.isEmpty()) {
       return "no host has registered its state machine yet";
     } else if (!request.getImporter().isEmpty()
-        && metadata.host(request.getImporter()).getDirectory() == 0) {
+        && metadata.host(request.getImporter()).getDirectory() == NO_DIRECTORY) {
       return request.getImporter() + " hasn't joined the cluster";
     } else if (!request.hasRestoreMillis()) {
       archives.requireEmpty(name);
@@ -395,7 +398,7 @@ final class AdminService {
               .setState(State.DELETED)
               .setDeletedMillis(server.runtime().currentTimeMillis()));
     }
-    return "";
+    return NO_OBSTACLE;
   }
 
   private String undeleteGroup(Metadata metadata, MetadataChange.Builder change, long id) {
@@ -403,7 +406,7 @@ final class AdminService {
     if (group == null || group.getState() == State.PURGED) {
       throw new IllegalStateException("the data of the group is gone. Restore it from an archive");
     } else if (group.getState() == State.LIVE) {
-      return "";
+      return NO_OBSTACLE;
     } else if (group.getName().equals(GroupNames.LOCKS)
         && metadata.named(group.getName()).count() > 1) {
       throw new IllegalStateException(
@@ -427,7 +430,7 @@ final class AdminService {
                       .addAllHolders(metadata.hosts().keySet())
                       .build();
               change.addGroups(Placement.withPlaces(live, group.getPlacesList()));
-              return "";
+              return NO_OBSTACLE;
             });
   }
 
@@ -439,7 +442,7 @@ final class AdminService {
         .named(name)
         .filter(group -> group.getState() != State.LIVE && group.getUnconfirmedCount() > 0)
         .forEach(group -> change.addGroups(group.toBuilder().clearUnconfirmed()));
-    return "";
+    return NO_OBSTACLE;
   }
 
   /**
@@ -454,7 +457,7 @@ final class AdminService {
             name ->
                 change.addHosts(metadata.host(name).toBuilder().clearDirectory().clearReplaced()));
     change.addAllGroups(HolderRelease.LOST.apply(metadata.groups().values(), names::contains));
-    return "";
+    return NO_OBSTACLE;
   }
 
   private CompletableFuture<Bytes> onReplica(
@@ -481,7 +484,7 @@ final class AdminService {
               long age = server.runtime().nanoTime() - request.getReportedNanos();
               return age < 0 || age > REPORT_AGE_NANOS_MAX
                   ? CompletableFuture.completedFuture("the request has come too late")
-                  : action.apply(request).thenApply(done -> "");
+                  : action.apply(request).thenApply(done -> NO_OBSTACLE);
             },
             lane)
         .exceptionallyCompose(

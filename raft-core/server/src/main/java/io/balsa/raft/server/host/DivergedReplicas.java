@@ -40,7 +40,7 @@ record DivergedReplicas(ServerContext server, Replicas replicas) {
   void replace(AdminRequest.Replica request) {
     long group = request.getGroup();
     String finding = server.checks().of(group).map(DivergenceCheck::finding).orElse("");
-    Replica replica = replicas.open.get(group);
+    Replica replica = replicas.get(group);
     if (finding.isEmpty() || replica == null || replicas.tasks.isBusy(group)) {
       throw new IllegalStateException("it runs no diverged replica of g" + group);
     }

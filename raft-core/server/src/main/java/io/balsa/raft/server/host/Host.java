@@ -1,5 +1,7 @@
 package io.balsa.raft.server.host;
 
+import static io.balsa.raft.model.HostIdentity.NO_CLUSTER;
+
 import io.balsa.raft.RaftHost;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.archive.Archiver;
@@ -127,7 +129,7 @@ public final class Host implements AutoCloseable {
     context.metadata().onChange(agent::wake);
     replicas.openStored();
     CompletableFuture<Void> opened = context.host().cluster().thenAcceptAsync(this::onJoined, lane);
-    if (identity().cluster() != 0) {
+    if (identity().cluster() != NO_CLUSTER) {
       try {
         context.runtime().join(opened);
       } catch (CompletionException e) {

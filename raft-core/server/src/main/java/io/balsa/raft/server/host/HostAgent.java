@@ -1,5 +1,7 @@
 package io.balsa.raft.server.host;
 
+import static io.balsa.raft.model.HostIdentity.NO_DIRECTORY;
+
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftNode;
@@ -177,8 +179,8 @@ final class HostAgent {
   }
 
   private void followMetadata() {
-    replicas.open.values().forEach(replica -> replica.catchUp(() -> wakeFor(replica.id().value())));
-    Replica metadata = replicas.open.get(Metadata.GROUP);
+    replicas.all().forEach(replica -> replica.catchUp(() -> wakeFor(replica.id().value())));
+    Replica metadata = replicas.get(Metadata.GROUP);
     if (server.transport().abstentions().isSplitOff()) {
       closeOnlyVoters();
     } else if (metadata != null && metadata.isRunning() && metadata.hasCaughtUp()) {
@@ -191,7 +193,7 @@ final class HostAgent {
    * their data, and open again once the metadata group has a leader.
    */
   private void closeOnlyVoters() {
-    for (Replica replica : List.copyOf(replicas.open.values())) {
+    for (Replica replica : List.copyOf(replicas.all())) {
       NodeStatus status = replica.status();
       if (replica.id().value() != Metadata.GROUP
           && replica.isRunning()
@@ -239,12 +241,12 @@ final class HostAgent {
     List<GroupRecord> stopped =
         metadata.groups().values().stream()
             .filter(group -> group.getState() != State.LIVE)
-            .filter(group -> !replicas.open.containsKey(group.getId()))
+            .filter(group -> replicas.get(group.getId()) == null)
             .filter(group -> !replicas.tasks.isBusy(group.getId()))
             .toList();
     change.addAllGroups(release.apply(stopped, server.name()::equals));
     NodeStatus status = node.status();
-    if (metadata.version() == 0 || !recordForgotten(metadata, change)) {
+    if (metadata.isBlank() || !recordForgotten(metadata, change)) {
       if (Metadata.isEmpty(change) && status.isLeader()) {
         change = controller.nextChange(metadata, status);
       }
@@ -280,7 +282,7 @@ final class HostAgent {
   private void follow(GroupRecord group) {
     long id = group.getId();
     boolean isStored = replicas.files.isStored(id);
-    Replica replica = replicas.open.get(id);
+    Replica replica = replicas.get(id);
     if (group.getState() == State.PURGED && isStored && replica == null) {
       replicas.delete(id);
     } else if (group.getState() != State.LIVE && isStored) {
@@ -308,7 +310,7 @@ final class HostAgent {
    * report.
    */
   private GroupRecord lead(Metadata metadata, GroupRecord group) {
-    Replica replica = replicas.open.get(group.getId());
+    Replica replica = replicas.get(group.getId());
     if (replica == null || !replica.isRunning() || replicas.tasks.isBusy(group.getId())) {
       return group;
     }
@@ -380,11 +382,11 @@ final class HostAgent {
   private boolean isReplaced(Metadata metadata) {
     HostRecord own = metadata.host(server.name());
     long directory = server.host().identity().directory();
-    boolean hasChanged = own.getDirectory() != 0 && own.getDirectory() != directory;
+    boolean hasChanged = own.getDirectory() != NO_DIRECTORY && own.getDirectory() != directory;
     return (hasChanged || own.getReplaced())
         && metadata.groups().values().stream()
             .filter(group -> group.getHoldersList().contains(own.getName()))
-            .map(group -> replicas.open.get(group.getId()))
+            .map(group -> replicas.get(group.getId()))
             .anyMatch(replica -> replica == null || !replica.votesWith(directory));
   }
 
@@ -400,7 +402,7 @@ final class HostAgent {
         .filter(mark -> !metadata.groups().containsKey(mark.getKey()))
         .forEach(mark -> stored.put(mark.getKey(), mark.getValue()));
     for (Map.Entry<Long, String> group : stored.entrySet()) {
-      Replica replica = replicas.open.get(group.getKey());
+      Replica replica = replicas.get(group.getKey());
       Membership members =
           replica == null
               ? Membership.ofVoters(List.of(server.settings().self()))

@@ -1,5 +1,7 @@
 package io.balsa.raft.server.host;
 
+import static io.balsa.raft.server.metadata.SettingNames.REFILL_SETTING;
+
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.lifecycle.DirectoryLocation;
 import io.balsa.raft.lifecycle.DirectoryRepair;
@@ -161,7 +163,7 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
         throw settings.config().refillEmptyDirectory()
             ? new DataCorruptionException(problem)
             : new StorageException(
-                problem + ". Mount its volume, or set refill-empty-directory if the log is lost");
+                problem + ". Mount its volume. If the log is lost, restart with " + REFILL_SETTING);
       }
     } catch (IOException e) {
       throw unusable(e);
@@ -202,7 +204,9 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
             : "";
     return new DataCorruptionException(
         ("%s is damaged (%s), and can't be repaired: %s. Start this host again when the others run.%s To give up its data,"
-                + " start it with an empty directory and refill-empty-directory; RaftAdmin.status then tells whether a group needs a recovery")
+                + " start it with an empty directory and "
+                + REFILL_SETTING
+                + "; RaftAdmin.status then tells whether a group needs a recovery")
             .formatted(root, damage, reason.getMessage(), withdrawal),
         reason);
   }

@@ -76,7 +76,7 @@ public final class Imports {
         metadata.named(name).filter(group -> group.getState() == GroupRecord.State.LIVE).findAny();
     OptionalInt finalized =
         metadata.firstVersion(name, server.settings().machines().containsKey(name));
-    if (reserved.filter(group -> group.getSettled() > 0).isEmpty()
+    if (reserved.filter(group -> Metadata.hasEverSettled(group)).isEmpty()
         && finalized.isPresent()
         && finalized.getAsInt() < ownVersion(name).orElse(0)) {
       throw new IllegalStateException(
@@ -90,7 +90,7 @@ public final class Imports {
    * behaviour, and no replica could open a newer one.
    */
   private void requireOwnVersion(String name, int version) {
-    if (ownVersion(name).orElse(-1) != version) {
+    if (!ownVersion(name).equals(OptionalInt.of(version))) {
       throw new IllegalArgumentException(
           "the imported state machine has version %d, unlike this host's state machine for %s. Give both the same, and repeat the call"
               .formatted(version, name));
@@ -168,7 +168,7 @@ public final class Imports {
     if (group.getId() != reserved.getId()) {
       throw new IllegalStateException(
           group.getName() + " was deleted meanwhile. Nothing was imported");
-    } else if (group.getSettled() > 0 || group.getEpoch() > 0) {
+    } else if (Metadata.hasEverSettled(group) || group.getEpoch() > 0) {
       return false;
     } else if (replicas.initialMembership(group).voters().isEmpty()) {
       throw new IllegalStateException(
@@ -179,7 +179,7 @@ public final class Imports {
   }
 
   private Replica requireRunning(GroupRecord group) {
-    Replica replica = replicas.open.get(group.getId());
+    Replica replica = replicas.get(group.getId());
     if (replica == null || !replica.isRunning()) {
       throw new IllegalStateException(
           "this host can't run "

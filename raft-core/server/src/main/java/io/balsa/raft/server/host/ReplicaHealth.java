@@ -51,7 +51,7 @@ final class ReplicaHealth {
   Optional<String> whyNotReady() {
     Metadata metadata = server.metadata().state();
     HostRecord own = metadata.host(server.name());
-    if (replicas.failures.containsKey(Metadata.GROUP)) {
+    if (replicas.failures.contains(Metadata.GROUP)) {
       return Optional.of("its replica of " + Metadata.NAME + " is damaged");
     } else if (server.transport().abstentions().isSplitOff()) {
       return Optional.of("other hosts have another history; see RaftAdmin.status");
@@ -79,7 +79,7 @@ final class ReplicaHealth {
    * that group.
    */
   private Optional<String> whyCutOff() {
-    Replica metadata = replicas.open.get(Metadata.GROUP);
+    Replica metadata = replicas.get(Metadata.GROUP);
     return metadata != null && metadata.hasCaughtUp() && metadata.status().leader().isPresent()
         ? Optional.empty()
         : Optional.of("it hears no leader of " + Metadata.NAME + ", or hasn't caught up");
@@ -121,13 +121,13 @@ final class ReplicaHealth {
    */
   private boolean mayHaveDivergedAtStart(GroupRecord group) {
     return restarted.contains(group.getId())
-        && group.getSettled() > 0
+        && Metadata.hasEverSettled(group)
         && server.checks().of(group.getId()).filter(DivergenceCheck::mayBeBrokenByStart).isPresent()
         && !new Stops(group).hasFailed();
   }
 
   private boolean isNeededBy(GroupRecord group) {
-    Replica replica = replicas.open.get(group.getId());
+    Replica replica = replicas.get(group.getId());
     return group.getPlacesList().contains(server.name())
         || (replica != null
             && group.getHoldersList().contains(server.name())
@@ -147,7 +147,7 @@ final class ReplicaHealth {
   private boolean holdsHostBack(GroupRecord group) {
     if (group.getId() == Metadata.GROUP || replicas.isDamaged(group.getId())) {
       return true;
-    } else if (group.getSettled() == 0) {
+    } else if (!Metadata.hasEverSettled(group)) {
       return false; // It is still being created, restored or imported.
     }
     Stops stops = new Stops(group);
@@ -157,7 +157,7 @@ final class ReplicaHealth {
           && !own.get().getOnArrival()
           && !stops.hasFailedAtSeveralStarts();
     }
-    Replica replica = replicas.open.get(group.getId());
+    Replica replica = replicas.get(group.getId());
     boolean isArriving = !Metadata.isSettled(group) && !restarted.contains(group.getId());
     boolean lacksOnlyLeader =
         replica != null
@@ -206,7 +206,7 @@ final class ReplicaHealth {
    */
   private GroupRecord withOwnStop(GroupRecord group) {
     long id = group.getId();
-    Replica replica = replicas.open.get(id);
+    Replica replica = replicas.get(id);
     boolean hasCaughtUp = replica != null && replica.hasCaughtUp();
     Stops stops = new Stops(group);
     if (id == Metadata.GROUP
@@ -220,7 +220,7 @@ final class ReplicaHealth {
     GroupRecord.Stop own =
         stops
             .on(server.name())
-            .orElseGet(() -> newStop(group, hasCaughtUp || replicas.hadCaughtUp.contains(id)));
+            .orElseGet(() -> newStop(group, hasCaughtUp || replicas.hadCaughtUp(id)));
     // Doesn't blame this host's start if replicas that weren't just started have failed too.
     boolean isShared =
         stops.hasFailedInService()
@@ -239,7 +239,7 @@ final class ReplicaHealth {
     return GroupRecord.Stop.newBuilder()
         .setHost(server.name())
         .setAtStart(!hasCaughtUp || isOnProbation)
-        .setOnArrival(!hasCaughtUp && !isRestarted && group.getSettled() > 0)
+        .setOnArrival(!hasCaughtUp && !isRestarted && Metadata.hasEverSettled(group))
         .build();
   }
 }

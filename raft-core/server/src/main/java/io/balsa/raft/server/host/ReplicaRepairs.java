@@ -33,9 +33,9 @@ final class ReplicaRepairs {
   /** Takes the next step for each damaged replica. */
   void advance() {
     Abstentions abstentions = server.transport().abstentions();
-    abstentions.update(replicas.open.values());
+    abstentions.update(replicas.all());
     abstentions.updateSplit(
-        replicas.open.get(Metadata.GROUP),
+        replicas.get(Metadata.GROUP),
         server.runtime().nanoTime(),
         server.settings().config().electionTimeoutNanos());
     Map<Long, QuorumProbe> probes = server.transport().probes();
@@ -43,7 +43,7 @@ final class ReplicaRepairs {
     probes.keySet().retainAll(damaged);
     refusals.keySet().retainAll(damaged);
     for (long group : damaged) {
-      Optional.ofNullable(replicas.open.get(group))
+      Optional.ofNullable(replicas.get(group))
           .flatMap(Replica::damage)
           .ifPresent(
               damage -> replicas.files.markDamaged(group, String.valueOf(damage.getMessage())));
@@ -61,7 +61,7 @@ final class ReplicaRepairs {
                 server.host().identity().cluster(),
                 List.of(GroupId.of(group))));
       } else if (probe != null && probe.confirmed().isDone()) {
-        replicas.files.markDamaged(group, replicas.failures.getOrDefault(group, ""));
+        replicas.files.markDamaged(group, replicas.failures.reasonOf(group).orElse(""));
         probes.remove(group);
         replicas.files.superseded.keepOnlyLatest(GroupId.of(group));
         replicas.setAside(group);

@@ -1,5 +1,7 @@
 package io.balsa.raft.server.host;
 
+import static io.balsa.raft.model.HostIdentity.NO_DIRECTORY;
+
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.OfflineLog;
 import io.balsa.raft.RaftHost;
@@ -33,6 +35,8 @@ import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.SnapshotStore;
 import io.balsa.raft.spi.StateMachine;
 import java.time.Duration;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -53,6 +57,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -63,8 +68,6 @@ final class Replicas {
   /** A replica that has heard no leader for this many election timeouts can be recovered. */
   private static final int LEADERLESS_ELECTIONS = 3;
 
-  private static final int MEMORY_PAUSE_SECONDS_MIN = 10;
-  private static final int MEMORY_PAUSE_SECONDS_MAX = 600;
   private static final Duration RESTORE_RETRY_PAUSE = Duration.ofSeconds(10);
 
   /**
@@ -77,34 +80,24 @@ final class Replicas {
   final Machines machines;
   final Rehearsals rehearsals;
   final ReplicaTasks tasks;
+  final ReplicaFailures failures;
 
-  /** The open replicas and, in {@link #failures}, the reasons why other replicas can't be opened. Any thread may read both. */
-  final Map<Long, Replica> open = new ConcurrentSkipListMap<>();
+  private final Map<Long, Replica> open = new ConcurrentSkipListMap<>();
 
-  final Map<Long, String> failures = new ConcurrentSkipListMap<>();
-
-  /** The stored replicas that had caught up before they were closed. Any thread may read them. */
-  final Set<Long> hadCaughtUp = ConcurrentHashMap.newKeySet();
+  private final Set<Long> hadCaughtUp = ConcurrentHashMap.newKeySet();
 
   private final ServerContext server;
   private final RaftHost host;
   private final Archives archives;
-  private final RaftRuntime.Lane timers;
   private final Listener listener;
 
   private final EventMemory eventMemory;
-
-  /** The last pause, in seconds, of each group that has run out of memory. */
-  private final Map<Long, Integer> memoryPauses = new ConcurrentHashMap<>();
 
   /** The groups that this process has last begun to open, by their names. */
   private final Map<String, Long> lastOpened = new ConcurrentHashMap<>();
 
   /** The actions that close the replicas which a background task has loaded, and which the lane has yet to start. */
   private final Map<Long, Runnable> unstarted = new ConcurrentSkipListMap<>();
-
-  /** The {@link #failures} that damage has caused. */
-  private final Set<Long> unreadable = ConcurrentHashMap.newKeySet();
 
   private volatile Optional<RaftNode<Boolean>> metadataNode = Optional.empty();
   private boolean hasJoined;
@@ -135,7 +128,7 @@ final class Replicas {
     this.archives = archives;
     this.machines = new Machines(server, lane, () -> listener.onStatusChange(Metadata.GROUP));
     this.rehearsals = new Rehearsals(server.name(), open, timers);
-    this.timers = timers;
+    this.failures = new ReplicaFailures(timers);
     this.listener = listener;
     this.eventMemory = new EventMemory(server.settings().eventBytesMax());
     this.tasks = new ReplicaTasks(server.runtime(), listener::onStatusChange);
@@ -145,6 +138,21 @@ final class Replicas {
   /** Returns this host's replica of the metadata group; empty until the host belongs to a cluster. Thread-safe. */
   Optional<RaftNode<Boolean>> metadataNode() {
     return metadataNode;
+  }
+
+  /** Returns the group's replica, or null unless it is open. Thread-safe. */
+  @Nullable Replica get(long group) {
+    return open.get(group);
+  }
+
+  /** Returns a live view of the open replicas, in the order of their groups' ids. Thread-safe. */
+  Collection<Replica> all() {
+    return Collections.unmodifiableCollection(open.values());
+  }
+
+  /** Returns whether a stored replica had caught up before this process closed it. Thread-safe. */
+  boolean hadCaughtUp(long group) {
+    return hadCaughtUp.contains(group);
   }
 
   /** Opens the metadata group. Its first voters are the founders of the cluster. */
@@ -191,14 +199,15 @@ final class Replicas {
     Replica replica = open.get(group.getId());
     if (replica != null && replica.hasRunOutOfMemory()) {
       closeThen(
-          group.getId(), () -> pauseForMemory(group.getId(), replica.failure().orElseThrow()));
+          group.getId(),
+          () -> failures.addOutOfMemory(group.getId(), replica.failure().orElseThrow()));
       return;
     }
     boolean isImported = !group.getImporter().isEmpty();
     // An open replica that has never been used may still need its initial membership. A crash
     // between its marker file and its first write leaves such a replica.
     boolean isUnused = replica == null || (replica.isUnused() && !isImported);
-    if (!isUnused || failures.containsKey(group.getId()) || isNameInUse(group)) {
+    if (!isUnused || failures.contains(group.getId()) || isNameInUse(group)) {
       return;
     }
     Membership initial = initialMembership(group);
@@ -360,37 +369,22 @@ final class Replicas {
     log.error("{}: can't {} its replica of {} (g{})", server.name(), action, name, group, e);
     if (!StorageException.isShortage(e)) {
       String failure = "can't " + action + " it: " + e.getMessage();
-      failures.put(group, failure);
       if (e.getCause() instanceof ArchiveReads.UnavailableException) {
-        timers.schedule(RESTORE_RETRY_PAUSE, () -> failures.remove(group, failure));
+        failures.addTemporary(group, failure, RESTORE_RETRY_PAUSE);
       } else if (Replica.isOutOfMemory(e)) {
-        pauseForMemory(group, failure);
+        failures.addOutOfMemory(group, failure);
       } else if (DataCorruptionException.findIn(e).isPresent()
           && !files.deleted.containsKey(group)) {
-        unreadable.add(group);
+        failures.addDamage(group, failure);
+      } else {
+        failures.addLasting(group, failure);
       }
     }
   }
 
-  /**
-   * Schedules another attempt to open a replica that has run out of memory, because another group may have filled the heap. The
-   * pause doubles each time, in case this group was the cause.
-   */
-  private void pauseForMemory(long group, String reason) {
-    int seconds =
-        memoryPauses.merge(
-            group,
-            MEMORY_PAUSE_SECONDS_MIN,
-            (last, first) -> Math.min(2 * last, MEMORY_PAUSE_SECONDS_MAX));
-    String failure =
-        reason + ". The host was out of memory, and tries again after " + seconds + " s";
-    failures.put(group, failure);
-    timers.schedule(Duration.ofSeconds(seconds), () -> failures.remove(group, failure));
-  }
-
   /** Returns the groups whose replicas don't run because of damage, unless they have a task. */
   SortedSet<Long> damaged() {
-    SortedSet<Long> groups = new TreeSet<>(unreadable);
+    SortedSet<Long> groups = new TreeSet<>(failures.damaged());
     open.values().stream()
         .filter(replica -> replica.damage().isPresent())
         .forEach(replica -> groups.add(replica.id().value()));
@@ -502,12 +496,12 @@ final class Replicas {
   Optional<String> failureOf(long group) {
     return Optional.ofNullable(open.get(group))
         .flatMap(Replica::failure)
-        .or(() -> Optional.ofNullable(failures.get(group)));
+        .or(() -> failures.reasonOf(group));
   }
 
   /** Returns whether damaged data has stopped the group's replica, or keeps it from opening. Thread-safe. */
   boolean isDamaged(long group) {
-    return unreadable.contains(group)
+    return failures.isDamaged(group)
         || Optional.ofNullable(open.get(group)).flatMap(Replica::damage).isPresent();
   }
 
@@ -525,7 +519,7 @@ final class Replicas {
   private boolean isOwnVoter(Membership members) {
     NodeId self = server.settings().self();
     return members.isVoter(self)
-        && members.directories().getOrDefault(self, 0L) == host.identity().directory();
+        && members.directories().getOrDefault(self, NO_DIRECTORY) == host.identity().directory();
   }
 
   /** Returns whether a group is purged, or has finished moving to its assigned hosts, as far as this host can see. */
@@ -571,8 +565,7 @@ final class Replicas {
 
   private void forgetClosed(long group) {
     unregister(group);
-    failures.remove(group);
-    unreadable.remove(group);
+    failures.clear(group);
   }
 
   private void unregister(long group) {
@@ -633,8 +626,7 @@ final class Replicas {
               + e.getMessage()
               + ". Make room for its log and snapshot; the host tries again every minute";
       log.error("{}: its replica of {} has stopped: {}", server.name(), id, failure);
-      failures.put(id.value(), failure);
-      timers.schedule(COPY_RETRY_PAUSE, () -> failures.remove(id.value(), failure));
+      failures.addTemporary(id.value(), failure, COPY_RETRY_PAUSE);
       return false;
     }
   }
@@ -755,7 +747,7 @@ final class Replicas {
   void reopenMetadata() {
     if (hasJoined
         && !tasks.isBusy(Metadata.GROUP)
-        && !failures.containsKey(Metadata.GROUP)
+        && !failures.contains(Metadata.GROUP)
         && !open.containsKey(Metadata.GROUP)) {
       openMetadata(server.runtime().join(host.cluster()));
     }

@@ -66,7 +66,7 @@ final class RequestedSnapshots {
   }
 
   private CompletableFuture<String> take(long group) {
-    return Optional.ofNullable(replicas.open.get(group))
+    return Optional.ofNullable(replicas.get(group))
         .flatMap(Replica::node)
         .map(
             node ->

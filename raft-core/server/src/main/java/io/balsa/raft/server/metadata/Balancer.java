@@ -84,7 +84,7 @@ public final class Balancer {
   }
 
   private boolean isMovable(GroupRecord group) {
-    return group.getSettled() > 0
+    return Metadata.hasEverSettled(group)
         && group.getStopsCount() == 0
         && group.getPlacesList().stream().noneMatch(placement::isSilent);
   }

@@ -97,6 +97,17 @@ public record Metadata(
     return MetadataChange.newBuilder().setVersion(version);
   }
 
+  /** Returns whether no change has been applied yet, so that there are neither hosts nor groups. */
+  public boolean isBlank() {
+    return version == 0;
+  }
+
+  /** Returns whether a leader of the group has ever reported that its replicas have reached their places. */
+  public static boolean hasEverSettled(GroupRecord group) {
+    return group.getSettled() > 0;
+  }
+
+  /** Returns whether a change has no content. */
   public static boolean isEmpty(MetadataChange.Builder change) {
     return !change.hasFactoryVersion()
         && change.getReplicas()

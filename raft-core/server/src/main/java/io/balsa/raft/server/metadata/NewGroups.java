@@ -1,5 +1,7 @@
 package io.balsa.raft.server.metadata;
 
+import static io.balsa.raft.model.HostIdentity.NO_DIRECTORY;
+
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.Membership.Versions;
 import io.balsa.raft.model.NodeId;
@@ -57,7 +59,7 @@ public final class NewGroups {
     // After a recovery of the metadata, waits until all hosts have reported their groups. The
     // recovery may have lost a group of this name that a host still runs.
     return metadata.hosts().values().stream()
-        .filter(host -> host.getDirectory() != 0 && host.getEpoch() < epoch)
+        .filter(host -> host.getDirectory() != NO_DIRECTORY && host.getEpoch() < epoch)
         .findAny()
         .map(host -> host.getName() + " hasn't reported its groups since the last recovery");
   }

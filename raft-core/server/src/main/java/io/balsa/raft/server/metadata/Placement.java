@@ -1,5 +1,7 @@
 package io.balsa.raft.server.metadata;
 
+import static io.balsa.raft.model.HostIdentity.NO_DIRECTORY;
+
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import java.util.ArrayList;
@@ -210,7 +212,7 @@ public final class Placement {
 
   Stream<String> candidates() {
     return metadata.hosts().values().stream()
-        .filter(host -> host.getDirectory() != 0 && !host.getLeaving())
+        .filter(host -> host.getDirectory() != NO_DIRECTORY && !host.getLeaving())
         .map(HostRecord::getName);
   }
 

@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
  */
 final class Advice {
   private static final Pattern HOST = Pattern.compile("n\\d");
-  private static final Pattern ELSEWHERE = Pattern.compile("set moved-from to (\\w+)");
+  private static final Pattern ELSEWHERE = Pattern.compile("call movedFrom\\(\"(\\w+)");
   private static final Pattern WITHOUT_DATA =
       Pattern.compile("(\\[[^]]*] show no data|n\\d doesn't answer)");
   private static final Pattern GONE =

@@ -1,5 +1,7 @@
 package io.balsa.raft.testkit.careless;
 
+import static io.balsa.raft.model.HostIdentity.NO_CLUSTER;
+
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.file.FileLogStore;
 import io.balsa.raft.file.disk.Disk;
@@ -65,7 +67,8 @@ final class Machine {
   /** Returns the server, unless it runs with the directory of another cluster. */
   Optional<RaftServer> member() {
     return server()
-        .filter(running -> site.cluster != 0 && running.identity().cluster() == site.cluster);
+        .filter(
+            running -> site.cluster != NO_CLUSTER && running.identity().cluster() == site.cluster);
   }
 
   Optional<Journal> replica(String group) {

@@ -1,5 +1,7 @@
 package io.balsa.raft.testkit.careless;
 
+import static io.balsa.raft.model.HostIdentity.NO_CLUSTER;
+
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.balsa.raft.server.ClusterStatus;
 import io.balsa.raft.server.RaftAdmin;
@@ -124,7 +126,7 @@ final class Operator {
       var unused = lab.world.await(() -> unready().isEmpty(), (step == 0 ? 2 : 1) * Lab.ELECTION);
       lab.world.sleep(Math.min(step + 1, 5) * Lab.ELECTION / 5);
       ClusterStatus status = admin.status();
-      site.cluster = site.cluster == 0 ? status.cluster() : site.cluster;
+      site.cluster = site.cluster == NO_CLUSTER ? status.cluster() : site.cluster;
       List<String> problems = status.problems().isEmpty() ? useAllHosts(status) : status.problems();
       if (problems.isEmpty()) {
         lab.note(process, "all hosts serve");

@@ -1,5 +1,7 @@
 package io.balsa.raft.testkit.cluster;
 
+import static io.balsa.raft.model.HostIdentity.NO_CLUSTER;
+
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.balsa.raft.server.ClusterStatus;
 import io.balsa.raft.server.RaftAdmin;
@@ -84,7 +86,7 @@ final class Client {
     long askedAt = center.world.now();
     ClusterStatus status = raft.admin().status();
     center.check(
-        status.cluster() == 0 || status.cluster() == site.cluster,
+        status.cluster() == NO_CLUSTER || status.cluster() == site.cluster,
         "OwnCluster",
         () -> process + " shows another cluster:\n" + status);
     site.damage.onStatus(status, askedAt);

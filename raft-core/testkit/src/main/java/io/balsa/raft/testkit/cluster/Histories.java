@@ -1,5 +1,7 @@
 package io.balsa.raft.testkit.cluster;
 
+import static io.balsa.raft.model.HostIdentity.NO_CLUSTER;
+
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.HostIdentity;
@@ -269,7 +271,7 @@ final class Histories {
     long cluster = replica.host.cluster();
     boolean isOwn =
         chain.length == 0
-            || ((cluster == 0 || chain.last.cluster() == cluster)
+            || ((cluster == NO_CLUSTER || chain.last.cluster() == cluster)
                 && chain.last.group().equals(replica.name));
     center.check(
         isOwn,

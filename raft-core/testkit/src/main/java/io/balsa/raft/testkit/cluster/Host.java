@@ -1,5 +1,7 @@
 package io.balsa.raft.testkit.cluster;
 
+import static io.balsa.raft.model.HostIdentity.NO_CLUSTER;
+
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.balsa.raft.archive.ArchiverConfig;
 import io.balsa.raft.file.FileLogStore;
@@ -25,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A machine, whose supervisor keeps a real server running. */
 final class Host extends Machine {
-  private static final Pattern ELSEWHERE = Pattern.compile("set moved-from to (\\w+)");
+  private static final Pattern ELSEWHERE = Pattern.compile("call movedFrom\\(\"(\\w+)");
 
   final Site site;
   final String name;
@@ -191,7 +193,7 @@ final class Host extends Machine {
 
   private void recordIdentity() {
     HostIdentity identity = server == null ? null : server.identity();
-    if (identity == null || identity.cluster() == 0) {
+    if (identity == null || identity.cluster() == NO_CLUSTER) {
       return;
     }
     directory.cluster = identity.cluster();

@@ -1,5 +1,7 @@
 package io.balsa.raft.testkit.cluster;
 
+import static io.balsa.raft.model.HostIdentity.NO_CLUSTER;
+
 import io.balsa.raft.server.ClusterStatus;
 import io.balsa.raft.testkit.world.World;
 import java.time.Instant;
@@ -159,7 +161,9 @@ final class Repair {
       if (site.damage.mayHaveLostMajority) {
         recover();
       } else { // The first step of the documented procedure: start all hosts with their data.
-        site.hosts.stream().filter(host -> host.cluster() == 0).forEach(this::moveDirectoryBack);
+        site.hosts.stream()
+            .filter(host -> host.cluster() == NO_CLUSTER)
+            .forEach(this::moveDirectoryBack);
       }
     }
   }

@@ -1,5 +1,7 @@
 package io.balsa.raft.testkit.cluster;
 
+import static io.balsa.raft.model.HostIdentity.NO_CLUSTER;
+
 import io.balsa.raft.archive.Archive;
 import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.testkit.world.World;
@@ -102,7 +104,7 @@ final class Site {
 
   /** Checks a cluster that a host of this site has joined, and that no host had before. */
   void onNewCluster(Host host, long id) {
-    if (cluster == 0) {
+    if (cluster == NO_CLUSTER) {
       cluster = id;
     }
     // A second cluster is legitimate only if bootstrap was repeated after all initial hosts had

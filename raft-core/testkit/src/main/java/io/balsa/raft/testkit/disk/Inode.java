@@ -118,21 +118,22 @@ final class Inode {
    * not at all. The file has one of the sizes that it has had since the last flush.
    */
   synchronized Inode losePower(SplittableRandom random) {
-    int outcome =
-        random.nextInt(5); // 0: all pending writes are lost; 1: all are durable; otherwise random
+    int draw = random.nextInt(5);
+    boolean losesAll = draw == 0;
+    boolean keepsAll = draw == 1;
     byte[] surviving = durable.clone();
     for (Write write : pending) {
-      if (outcome == 0) {
+      if (losesAll) {
         continue;
       }
       if (write.bytes().length == 0) {
         surviving = random.nextBoolean() ? new byte[0] : surviving;
         continue;
       }
-      if (write.size() > surviving.length && (outcome == 1 || random.nextInt(4) > 0)) {
+      if (write.size() > surviving.length && (keepsAll || random.nextInt(4) > 0)) {
         surviving = Arrays.copyOf(surviving, write.size());
       }
-      apply(write, surviving, outcome == 1, random);
+      apply(write, surviving, keepsAll, random);
     }
     return new Inode(surviving);
   }

@@ -25,10 +25,15 @@ public final class RegisterMap implements StateMachine<Long> {
 
   private final SortedMap<Byte, Long> registers = new TreeMap<>();
 
-  /** Returns the register that the command writes. A command with a negative first byte can be refused. */
+  /** Returns whether the command can be refused. Such a command has its first byte, the register, inverted. */
+  private static boolean isRefusable(Bytes command) {
+    return command.byteAt(0) < 0;
+  }
+
+  /** Returns the register that the command writes. */
   static byte register(Bytes command) {
     byte first = command.byteAt(0);
-    return first < 0 ? (byte) ~first : first;
+    return isRefusable(command) ? (byte) ~first : first;
   }
 
   /** Returns the value that the command writes. */
@@ -43,7 +48,7 @@ public final class RegisterMap implements StateMachine<Long> {
 
   @Override
   public Long apply(EntryId id, Bytes command) {
-    if (command.byteAt(0) < 0 && registers.getOrDefault(register(command), 0L) % 2 == 0) {
+    if (isRefusable(command) && registers.getOrDefault(register(command), 0L) % 2 == 0) {
       throw new CommandRefusedException("the register contains an even number");
     }
     Long before = registers.put(register(command), value(command));

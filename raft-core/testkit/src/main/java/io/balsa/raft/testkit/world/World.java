@@ -44,7 +44,7 @@ public final class World implements AutoCloseable {
   private final EventTrace trace = new EventTrace(queue);
   private final FaultSwitches switches;
   private final Map<String, SplittableRandom> streams = new HashMap<>();
-  private final Map<String, long[]> counters = new HashMap<>();
+  private final Map<String, Long> counters = new HashMap<>();
   private int runningChecks;
 
   public World(long seed) {
@@ -197,14 +197,12 @@ public final class World implements AutoCloseable {
 
   /** Counts a situation, so that tests can tell whether the runs reach it. */
   public void reached(String situation) {
-    counters.computeIfAbsent(situation, name -> new long[1])[0]++;
+    counters.merge(situation, 1L, Long::sum);
   }
 
   /** Returns how often each situation was reached. */
   public SortedMap<String, Long> reached() {
-    SortedMap<String, Long> counts = new TreeMap<>();
-    counters.forEach((name, count) -> counts.put(name, count[0]));
-    return counts;
+    return new TreeMap<>(counters);
   }
 
   /**

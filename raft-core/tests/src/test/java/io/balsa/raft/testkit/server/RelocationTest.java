@@ -87,7 +87,11 @@ final class RelocationTest {
     servers.settings = (host, builder) -> builder.movedFrom("an-earlier-move");
 
     assertThatThrownBy(() -> servers.start("n1", "n1x"))
-        .hasMessageContainingAll("last ran at n1,", "moved-from", "forked-from");
+        .hasMessageContainingAll(
+            "last ran at n1,",
+            "movedFrom(\"n1\")",
+            "forkedFrom(\"n1\", name)",
+            "balsa.raft.moved-from");
   }
 
   @ParameterizedTest

@@ -13,6 +13,9 @@ import java.util.Set;
 
 /** The keys and signatures that certificates may have, which are those of Go's TLS. */
 final class Algorithms {
+  /** The position of digitalSignature among a certificate's key usages (RFC 5280, 4.2.1.3). */
+  private static final int DIGITAL_SIGNATURE = 0;
+
   static final String UNSUPPORTED_KEY =
       "has an unsupported key; issue it for RSA with 1024 to 8192 bits (exponent 65537, not restricted to PSS),"
           + " ECDSA with P-256, P-384 or P-521, or Ed25519";
@@ -78,6 +81,6 @@ final class Algorithms {
   /** Whether BoringSSL refuses a host with this certificate: for its key, or a key usage without digitalSignature. */
   static boolean needsJdk(X509Certificate certificate) {
     boolean[] usages = certificate.getKeyUsage();
-    return needsJdk(certificate.getPublicKey()) || (usages != null && !usages[0]);
+    return needsJdk(certificate.getPublicKey()) || (usages != null && !usages[DIGITAL_SIGNATURE]);
   }
 }

@@ -363,7 +363,9 @@ final class MessageDecoder {
   }
 
   private static long nextOffset(long offset) throws WireFormatException {
-    return offset == -1 ? offset : atLeast0(offset, "next offset");
+    return offset == Message.InstallSnapshotResponse.ABANDONED
+        ? offset
+        : atLeast0(offset, "next offset");
   }
 
   private static int count(int count) throws WireFormatException {

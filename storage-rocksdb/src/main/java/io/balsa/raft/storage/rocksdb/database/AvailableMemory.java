@@ -20,13 +20,14 @@ final class AvailableMemory {
     Path groups = root.resolve("sys/fs/cgroup");
     for (String line : lines(root.resolve("proc/self/cgroup"))) {
       String[] fields = line.split(":", 3);
-      if (fields[1].isEmpty()) {
-        bytes = Math.min(bytes, left(groups, fields[2], "memory.max", "memory.current"));
-        bytes = Math.min(bytes, left(groups, fields[2], "memory.high", "memory.current"));
-      } else if (fields[1].contains("memory")) {
+      String controllers = fields[1]; // empty in cgroup v2
+      String group = fields[2];
+      if (controllers.isEmpty()) {
+        bytes = Math.min(bytes, left(groups, group, "memory.max", "memory.current"));
+        bytes = Math.min(bytes, left(groups, group, "memory.high", "memory.current"));
+      } else if (controllers.contains("memory")) {
         Path v1 = groups.resolve("memory");
-        bytes =
-            Math.min(bytes, left(v1, fields[2], "memory.limit_in_bytes", "memory.usage_in_bytes"));
+        bytes = Math.min(bytes, left(v1, group, "memory.limit_in_bytes", "memory.usage_in_bytes"));
       }
     }
     return Math.max(0, bytes);

@@ -15,7 +15,7 @@ public record RowRange(byte[] fromKey, byte[] toKey) {
     }
     int last = keyBytesMax - 1;
     // Skips trailing 0xff bytes. The loop ends, because no table has the prefix 0xff.
-    while (toKey[last] == -1) {
+    while (toKey[last] == (byte) 0xff) {
       last--;
     }
     byte[] to = Arrays.copyOf(toKey, last + 1);

@@ -73,7 +73,12 @@ final class KeyLayout {
     return key(group.value() + 1, Kind.FORMAT, 0);
   }
 
-  /** Returns the group in a key; negative for the row of the whole store. */
+  /** Returns whether a key belongs to a group. The row of the whole store has a negative number in the group's place. */
+  static boolean hasGroup(byte[] key) {
+    return groupOf(key) >= 0;
+  }
+
+  /** Returns the group in a key that {@link #hasGroup}. */
   static long groupOf(byte[] key) {
     return ByteBuffer.wrap(key).getLong();
   }

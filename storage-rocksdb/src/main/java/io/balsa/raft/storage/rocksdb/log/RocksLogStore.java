@@ -135,7 +135,7 @@ public final class RocksLogStore implements LogStore {
     SortedMap<GroupId, HardState> states = new TreeMap<>();
     try (RocksIterator rocks = db.newIterator(database.reading())) {
       rocks.seekToFirst();
-      while (rocks.isValid() && KeyLayout.groupOf(rocks.key()) >= 0) {
+      while (rocks.isValid() && KeyLayout.hasGroup(rocks.key())) {
         GroupId group = new GroupId(KeyLayout.groupOf(rocks.key()));
         byte[] key = KeyLayout.key(group, Kind.HARD_STATE);
         byte[] value = db.get(database.reading(), key);

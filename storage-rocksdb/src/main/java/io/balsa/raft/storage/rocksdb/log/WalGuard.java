@@ -11,6 +11,9 @@ import java.util.Optional;
  * Not thread-safe.
  */
 final class WalGuard {
+  /** The size of a deleted file. It is less than that of any file that exists. */
+  private static final long MISSING = -1;
+
   private static final Comparator<Path> BY_NUMBER =
       Comparator.comparingInt((Path path) -> path.toString().length())
           .thenComparing(Path::toString);
@@ -52,6 +55,6 @@ final class WalGuard {
   private long currentSize() {
     return FileCalls.call("look up", file, () -> disk.stat(file))
         .map(Disk.Stat::sizeBytes)
-        .orElse(-1L);
+        .orElse(MISSING);
   }
 }

@@ -20,7 +20,7 @@ final class WriteMark implements AutoCloseable {
 
   /** Each slot contains the magic "BALSAWRT" and the sequence number. */
   private static final TwoSlotFile.Layout LAYOUT =
-      new TwoSlotFile.Layout(0x42414c5341575254L, 1, 20);
+      new TwoSlotFile.Layout(0x42414c5341575254L, /* numbers= */ 1, /* slotBytes= */ 20);
 
   private final Path path;
   private final TwoSlotFile file;
