@@ -331,11 +331,10 @@ final class AdminService {
     if (metadata.groups().containsKey(request.getId()) || (exists && !request.hasRestoreMillis())) {
       return NO_OBSTACLE;
 
-    } else if (exists) {
-      throw new IllegalStateException(
-          "the group " + name + " exists. Delete it before you restore it");
     } else if (!server.settings().hasMachine(name)) {
       return "it has no state machine for " + name + "; see RaftServer.Builder.group";
+    } else if (exists) {
+      throw new IllegalStateException(adviceBeforeRestore(metadata, request, responsive));
     } else if (version.isEmpty()) {
       return "no host has registered its state machine yet";
     } else if (!request.getImporter().isEmpty()
@@ -364,6 +363,28 @@ final class AdminService {
               groups.create(draft.build(), version.getAsInt()).ifPresent(change::addGroups);
               return "too few hosts have joined";
             });
+  }
+
+  /**
+   * Checks a restore of a group that still exists, and returns the next step. The deletion is advised only if the restore can
+   * follow it: until all holders have confirmed a deletion, the group can be neither restored nor undeleted.
+   */
+  private String adviceBeforeRestore(
+      Metadata metadata, AdminRequest.Create request, List<String> responsive) {
+    String name = request.getName();
+    Instant restorable = archives.requireRestorable(request);
+    List<String> silent =
+        metadata
+            .named(name)
+            .flatMap(group -> group.getHoldersList().stream())
+            .filter(host -> !responsive.contains(host))
+            .distinct()
+            .toList();
+    return silent.isEmpty()
+        ? "the group %s exists, and its archive has the state of %s. Delete it before you restore it"
+            .formatted(name, restorable)
+        : "the group %s exists. Don't delete it yet, because %s couldn't confirm that. Start these hosts, and repeat the call"
+            .formatted(name, silent);
   }
 
   /**

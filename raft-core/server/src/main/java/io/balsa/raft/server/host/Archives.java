@@ -40,6 +40,9 @@ final class Archives {
   private static final Logger log = LoggerFactory.getLogger(Archives.class);
   private static final long RECHECK_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+  /** The time in a request that restores the whole archive. */
+  private static final long ALL_COMMANDS = LogPoint.LATEST.timeMillis();
+
   final ArchiveReads reads;
 
   private final ServerContext server;
@@ -124,10 +127,36 @@ final class Archives {
         restore.getRestoreTimeline().isEmpty()
             ? read(name, () -> archive.readAt(restore.getRestoreMillis()))
             : archive.read(restore.getRestoreTimeline());
-    if (restore.getRestoreMillis() != Long.MAX_VALUE) {
+    if (restore.getRestoreMillis() != ALL_COMMANDS) {
       requireMoment(name, reader, restore.getRestoreMillis());
     }
     return read(name, reader::head).timeline().id();
+  }
+
+  /**
+   * Checks that no snapshot or log segment that a restore needs is missing. Reads too few objects to notice damage.
+   *
+   * @return the requested moment, or that of the archive's last entry if it is earlier
+   */
+  Instant requireRestorable(AdminRequest.Create restore) {
+    String name = restore.getName();
+    long millis = restore.getRestoreMillis();
+    TimelineReader reader = require(name).read(timeline(restore));
+    long index =
+        read(
+            name,
+            () ->
+                millis == ALL_COMMANDS
+                    ? reader.head().end().index()
+                    : reader.lastIndex(LogPoint.ofTime(millis)));
+    for (TimelineReader.Interval interval : read(name, reader::intervals)) {
+      if (interval.first().index() <= index && index <= interval.last().index()) {
+        return Instant.ofEpochMilli(Math.min(millis, interval.last().timeMillis()));
+      }
+    }
+    throw new IllegalStateException(
+        "the archive of %s is incomplete at this moment. Choose another moment, or check the group's archivers. Nothing was changed"
+            .formatted(name));
   }
 
   private static void requireMoment(String name, TimelineReader reader, long millis) {
@@ -175,7 +204,7 @@ final class Archives {
     }
     TimelineReader reader = archive.read(group.getRestoreTimeline());
     Timeline parent = read(group.getName(), reader::head).timeline();
-    LogPoint moment = millis == Long.MAX_VALUE ? LogPoint.LATEST : LogPoint.ofTime(millis);
+    LogPoint moment = millis == ALL_COMMANDS ? LogPoint.LATEST : LogPoint.ofTime(millis);
     GroupTag tag =
         GroupTag.newBuilder().setTimeline(parent.id()).setHistory(parent.history()).build();
     boolean isOwn = read(group.getName(), () -> isWrittenOnlyBy(cluster, archive.ownership()));

@@ -17,6 +17,7 @@ import io.balsa.raft.testkit.world.World;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +34,7 @@ final class MishapTest {
   private final World world = new World(1);
   private final Servers servers = new Servers(world);
   private final Map<String, Archive> archives = new HashMap<>();
+  private final List<String> lostFolders = new ArrayList<>();
   private boolean listsHang;
   private boolean getsHang;
   private int hangingGets;
@@ -67,7 +69,8 @@ final class MishapTest {
       if (listsHang) {
         world.join(new CompletableFuture<Void>());
       }
-      return store.list(prefix, after, token);
+      boolean isLost = lostFolders.stream().anyMatch(prefix::startsWith);
+      return (isLost ? new MapStore() : store).list(prefix, after, token);
     }
 
     @Override
@@ -187,6 +190,47 @@ final class MishapTest {
     assertThatThrownBy(() -> servers.admin().restoreGroup("a", Instant.EPOCH))
         .hasMessageContaining("doesn't reach back");
     servers.awaitReady();
+  }
+
+  @Test
+  void deletionIsAdvisedOnlyIfTheRestoreCanFollow() {
+    useArchives();
+    servers.install();
+    world.sleep(5 * World.SECOND);
+    Instant before = Instant.ofEpochMilli(servers.client().runtime().currentTimeMillis());
+    world.sleep(World.SECOND);
+    servers.add("a", 7);
+    world.sleep(5 * World.SECOND);
+
+    assertThat(refusalOfRestore(Instant.EPOCH)).contains("doesn't reach back");
+    for (Instant moment : List.of(before, Instant.MAX)) {
+      assertThat(refusalOfRestore(moment)).contains("Delete it");
+      lostFolders.add("snapshots/");
+      assertThat(refusalOfRestore(moment)).contains("the archive of a").doesNotContain("Delete it");
+      lostFolders.clear();
+    }
+    lostFolders.add("log/");
+    assertThat(refusalOfRestore(Instant.MAX)).contains("is incomplete");
+    lostFolders.clear();
+    servers.crash("n3");
+    assertThat(refusalOfRestore(before)).contains("[n3]").doesNotContain("Delete it");
+    assertThat(servers.add("a", 0)).isEqualTo(1007);
+  }
+
+  private String refusalOfRestore(Instant moment) {
+    return catchThrowable(() -> servers.admin().restoreGroup("a", moment)).getMessage();
+  }
+
+  @Test
+  void formerGroupReturnsAfterAFailedRestore() {
+    Instant before = archiveAndDelete();
+    getsFail = true;
+    servers.admin().restoreGroup("a", Instant.MAX);
+    world.sleep(5 * World.SECOND);
+
+    servers.admin().deleteGroup("a");
+    servers.admin().undeleteGroup("a", before);
+    assertThat(servers.add("a", 0)).isEqualTo(1007);
   }
 
   @Test
