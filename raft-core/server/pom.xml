@@ -37,6 +37,15 @@
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
     </dependency>
+    <!-- The next two are for AdminCommand, which runs from the application's jars. -->
+    <dependency>
+      <groupId>info.picocli</groupId>
+      <artifactId>picocli</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-core</artifactId>
+    </dependency>
     <!-- Only for applications that use RaftMeters, which choose the version themselves. -->
     <dependency>
       <groupId>io.micrometer</groupId>

@@ -8,12 +8,18 @@
 module io.balsa.raft.server {
   requires transitive io.balsa.raft;
   requires transitive io.balsa.raft.archive;
+  requires com.fasterxml.jackson.core;
   requires com.google.protobuf;
+  requires info.picocli;
   requires org.slf4j;
   requires static micrometer.core;
   requires static org.jspecify;
 
   exports io.balsa.raft.server;
+
+  // Picocli sets options and calls commands by reflection.
+  opens io.balsa.raft.server to
+      info.picocli;
 
   // Protobuf prints messages by reflection.
   opens io.balsa.raft.server.wire to

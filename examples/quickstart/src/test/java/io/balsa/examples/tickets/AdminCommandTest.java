@@ -58,16 +58,29 @@ class AdminCommandTest {
       assertThat(run(0, "SEEDS status")).doesNotContain("drained", "pinned");
       assertThat(run(1, "SEEDS release-name own")).contains("no deleted group");
       assertThat(run(1, "SEEDS remove-host n9")).contains("Nothing was changed");
+      run(0, "SEEDS set-replicas --group=own 1");
+      run(0, "SEEDS repair-group own");
+      assertThat(run(0, "SEEDS recover")).contains("recovered: []");
+      assertThat(run(1, "SEEDS restore-group own")).contains("has no archive");
+      assertThat(run(1, "SEEDS delete-group status")).contains("there is no group status");
+      run(0, "SEEDS delete-group own");
+      assertThat(run(1, "SEEDS undelete-group own 2999-01-01T00:00:00Z")).contains("since then");
+      run(0, "SEEDS undelete-group own");
     }
   }
 
   @ParameterizedTest
   @CsvSource({
     "0, --help, Usage",
-    "2, status, name the endpoints",
-    "2, SEEDS add-host n4, no command add-host with 1 arguments",
-    "2, SEEDS status --jsno, unknown option --jsno",
-    "2, --timeout=0 SEEDS bootstrap --json, only status",
+    "0, --help, reverted",
+    "0, restore-group --help, ENDPOINTS restore-group [OPTIONS] GROUP [TIME] [TIMELINE]",
+    "2, status, ENDPOINTS",
+    "2, SEEDS, Missing required subcommand",
+    "2, SEEDS status --timeout=-1, negative",
+    "2, --timeout=-1 SEEDS status, negative",
+    "2, SEEDS add-host n4, HOST:PORT",
+    "2, SEEDS status --jsno, Unknown option: '--jsno'",
+    "2, --timeout=0 SEEDS bootstrap --json, Unknown option: '--json'",
     "2, SEEDS set-replicas 10, must be 1 to 9",
     "2, SEEDS restore-group a yesterday, yesterday",
     "2, no-port status, host:port",

@@ -95,17 +95,6 @@ public final class ClusterStatus {
       return List.of(name, endpoint, state, zone.orElse("-"));
     }
 
-    private JsonObject toJson() {
-      return new JsonObject()
-          .put("name", name)
-          .put("endpoint", endpoint)
-          .put("zone", zone)
-          .put("answers", answers)
-          .put("isWitness", isWitness)
-          .put("isLeaving", isLeaving)
-          .put("isDrained", isDrained);
-    }
-
     @Override
     public String toString() {
       return String.join(" ", toRow());
@@ -209,23 +198,6 @@ public final class ClusterStatus {
           isDeleted() ? "-" : health.name().toLowerCase(Locale.ROOT));
     }
 
-    private JsonObject toJson() {
-      JsonObject members = new JsonObject();
-      versions.members().forEach((member, version) -> members.put(member.value(), version));
-      return new JsonObject()
-          .put("name", name)
-          .put("places", places)
-          .put("ready", ready)
-          .put("leader", leader)
-          .put("deletedAt", deletedAt)
-          .put(
-              "versions",
-              new JsonObject().put("finalized", versions.finalized()).put("members", members))
-          .put("pinnedLeader", pinnedLeader)
-          .put("health", health)
-          .put("problems", problems);
-    }
-
     @Override
     public String toString() {
       return String.join(" ", toRow());
@@ -308,18 +280,6 @@ public final class ClusterStatus {
         Stream.concat(Stream.of(summary), problems().stream()).collect(Collectors.joining("\n- ")),
         table(hostRows),
         table(groupRows));
-  }
-
-  /** Returns one line of JSON, whose names are those of the accessors. The id of the cluster is a string. */
-  String toJson() {
-    return new JsonObject()
-        .put("cluster", HostIdentity.format(cluster))
-        .put("replicas", replicas)
-        .put("isReady", isReady())
-        .put("pending", pending)
-        .put("hosts", hosts.stream().map(Host::toJson).toList())
-        .put("groups", groups.stream().map(Group::toJson).toList())
-        .toString();
   }
 
   private static String table(List<List<String>> rows) {
