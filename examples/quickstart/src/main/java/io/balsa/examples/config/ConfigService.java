@@ -2,7 +2,6 @@ package io.balsa.examples.config;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.balsa.examples.config.Config.Setting;
-import io.balsa.examples.service.ServiceMain;
 import io.balsa.raft.objects.ReplicatedObject;
 import io.balsa.raft.server.Event;
 import io.balsa.raft.server.RaftServer;
@@ -41,23 +40,5 @@ public final class ConfigService {
         .events(Config.CHANGES)
         .prefix(prefix)
         .follow(config -> config.list(prefix), onState, onChange);
-  }
-
-  public static void main(String[] line) {
-    new ServiceMain("config", ConfigService::host)
-        .call(
-            "set KEY VALUE", (client, args) -> config(client).sync().set(args.get(0), args.get(1)))
-        .call(
-            "compare-and-set KEY REVISION VALUE",
-            (client, args) ->
-                config(client)
-                    .sync()
-                    .compareAndSet(args.get(0), Long.parseLong(args.get(1)), args.get(2)))
-        .call("list PREFIX", (client, args) -> config(client).sync().list(args.get(0)))
-        .stay("register KEY VALUE", (client, args) -> register(client, args.get(0), args.get(1)))
-        .stay(
-            "watch PREFIX",
-            (client, args) -> watch(client, args.get(0), System.out::println, System.out::println))
-        .run(line);
   }
 }

@@ -2,7 +2,6 @@ package io.balsa.examples.jobs;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.balsa.examples.jobs.JobQueue.Job;
-import io.balsa.examples.service.ServiceMain;
 import io.balsa.raft.objects.LeaderTask;
 import io.balsa.raft.objects.ReplicatedObject;
 import io.balsa.raft.server.RaftServer;
@@ -51,13 +50,5 @@ public final class JobService {
         };
     server.onOpen("jobs", node -> LeaderTask.whileLeader(node, addReports));
     // example:end
-  }
-
-  public static void main(String[] line) {
-    new ServiceMain("jobs", JobService::host)
-        .call("add TASK", (client, args) -> queue(client).sync().add(args.get(0)))
-        .call("list", (client, args) -> queue(client).sync().unfinished())
-        .stay("work", (client, args) -> work(client, System.out::println))
-        .run(line);
   }
 }

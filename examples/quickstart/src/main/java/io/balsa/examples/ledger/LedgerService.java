@@ -1,6 +1,5 @@
 package io.balsa.examples.ledger;
 
-import io.balsa.examples.service.ServiceMain;
 import io.balsa.raft.ReadMode;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.server.RaftGroup;
@@ -33,16 +32,4 @@ public final class LedgerService {
 
   // example:end
 
-  public static void main(String[] line) {
-    new ServiceMain("ledger", LedgerService::host)
-        .call("add-tenant TENANT", (client, args) -> addTenant(client, args.get(0)).name())
-        .call(
-            "transfer TENANT FROM|bank TO AMOUNT MEMO",
-            (client, args) ->
-                transfer(client.group(args.get(0)), String.join(" ", args.subList(1, 5))).join())
-        .call(
-            "list TENANT balance|journal",
-            (client, args) -> list(client.group(args.get(0)), args.get(1)).join())
-        .run(line);
-  }
 }
