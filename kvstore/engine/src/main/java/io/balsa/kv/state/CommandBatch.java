@@ -24,7 +24,6 @@ import io.balsa.kv.proto.admin.SetLimitResponse;
 import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.FollowedChanges;
-import io.balsa.kv.proto.command.FollowedRevision;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.proto.command.LeaseDeadlines;
 import io.balsa.kv.proto.command.LeaseExpire;
@@ -34,7 +33,6 @@ import io.balsa.kv.proto.command.StandbyPosition;
 import io.balsa.kv.proto.command.TimelineRow;
 import io.balsa.kv.proto.command.TimelineStart;
 import io.balsa.kv.proto.command.TokenIssue;
-import io.balsa.kv.proto.etcd.Lease;
 import io.balsa.kv.state.auth.AuthCommands;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.auth.AuthTable;
@@ -62,7 +60,6 @@ import io.balsa.kv.state.txn.TxnWriter;
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
-import io.balsa.raft.model.HostIdentity;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -300,119 +297,42 @@ final class CommandBatch {
     };
   }
 
-  /** Applies changes of the cluster that this standby cluster follows. */
   private Message follow(FollowedChanges changes) {
-    StandbyPosition before = AlarmTable.standby(rows).orElseThrow(KvError.NOT_STANDBY::exception);
-    StandbyPosition after = changes.getPosition();
-    if (!continues(before, changes)) {
-      throw KvError.OTHER_SOURCE.exception();
-    }
-    if (after.getTimeline().isEmpty() || after.getIndex() >= before.getIndex()) {
-      // Never lower the safe increase of the revision. The sending process may not know that
-      // another timeline has been seen since its start.
-      long safeBump = Math.max(before.getSafeBump(), after.getSafeBump());
-      applyFollowed(changes, after.toBuilder().setSafeBump(safeBump).build());
-    }
+    StandbyPosition before = new StandbyApplier(rows, this).apply(changes);
     return CommandDone.newBuilder().setHeader(header()).setStandby(before).build();
   }
 
-  /**
-   * Returns whether the changes come from the timeline or cluster that this standby follows. The indexes and revisions of another
-   * source would be meaningless here.
-   */
-  private static boolean continues(StandbyPosition before, FollowedChanges changes) {
-    StandbyPosition after = changes.getPosition();
-    return after.getTimeline().isEmpty()
-        ? !HostIdentity.areForeign(before.getClusterId(), after.getClusterId())
-        : after.getTimeline().equals(before.getTimeline())
-            && changes.getAfterIndex() <= before.getIndex();
+  long revision() {
+    return revision;
   }
 
-  private void applyFollowed(FollowedChanges changes, StandbyPosition position) {
-    checkFollowed(changes);
-    rows.effects()
-        .add(
-            Effect.FOLLOWED, position.getIndex(), changes.getPromoteAt(), changes.getPromoteBump());
-    if (changes.hasPosition() || changes.getRevisionsCount() + changes.getStagedCount() > 0) {
-      rows.put(Tables.STANDBY, position.toByteArray());
-      TimelineTable.branchAt(rows, position.getIndex());
-      mayChangeTimeline = true;
-    }
-    if (changes.hasAuth() && changes.getAuth().getSettings().getRevision() >= auth.revision()) {
-      store(AuthState.of(changes.getAuth()));
-    }
-    if (changes.hasLimits()) {
-      newLimits = Optional.of(LimitTable.store(rows, changes.getLimits()));
-    }
-    for (Lease lease : changes.getGrantedLeasesList()) {
-      startLease(lease.getID(), lease.getTTL());
-    }
-    for (FollowedRevision next : changes.getRevisionsList()) {
-      if (next.getRevision() == revision + 1) {
-        MvccWriter writer = writer();
-        StagedEvents.complete(rows, next, writer);
-        adoptChanges(writer);
-      }
-    }
-    for (FollowedRevision piece : changes.getStagedList()) {
-      if (piece.getRevision() > revision) {
-        StagedEvents.add(rows, piece);
-      }
-    }
-    for (long id : changes.getRevokedLeasesList()) {
-      if (LeaseTable.exists(rows, id) && !LeaseTable.hasKeys(rows, id)) {
-        removeLease(id);
-      }
-    }
-    if (changes.getPromoteAt() != 0 || changes.getPromoteBump() != 0) {
-      StagedEvents.discard(rows);
-      promote();
-    }
-    // To readers and watchers, the skipped revisions look like compacted ones.
-    revision += changes.getPromoteBump();
-    long oldest = changes.getPromoteBump() != 0 ? revision : changes.getCompacted();
-    if (oldest > Math.max(0, compacted)) {
-      compacted = oldest;
-      notifications.add(listener -> listener.onCompacted(oldest));
-    }
+  void skipRevisions(long count) {
+    revision += count;
   }
 
-  private boolean followsGap(FollowedRevision piece, long appliedRevision) {
-    return piece.getRevision() > appliedRevision && !StagedEvents.reach(rows, piece);
+  long compacted() {
+    return compacted;
   }
 
-  /** Rejects the whole command if a revision or a part of one is missing. */
-  private void checkFollowed(FollowedChanges changes) {
-    long last = revision;
-    for (FollowedRevision next : changes.getRevisionsList()) {
-      boolean isEmpty = next.getOffset() == 0 && next.getEventsCount() == 0;
-      if (next.getRevision() > last + 1 || isEmpty || followsGap(next, last)) {
-        throw KvError.FUTURE_REVISION.exception();
-      }
-      last = Math.max(last, next.getRevision());
-    }
-    for (FollowedRevision piece : changes.getStagedList()) {
-      if (followsGap(piece, last)) {
-        throw KvError.FUTURE_REVISION.exception();
-      }
-    }
-    if (changes.getCompacted() > last
-        || changes.getPromoteBump() < 0
-        || changes.getPromoteBump() > Math.max(0, StateFiles.REVISION_MAX - last)
-        || (changes.getPromoteAt() != 0 && changes.getPromoteAt() != last)) {
-      throw KvError.FUTURE_REVISION.exception();
-    }
+  void compactTo(long oldest) {
+    compacted = oldest;
+    notifications.add(listener -> listener.onCompacted(oldest));
   }
 
-  /** Ends the standby mode. All leases start again with their full TTL, because their renewals weren't followed. */
-  private void promote() {
-    rows.delete(Tables.STANDBY);
-    alarms = alarms.withStandby(false);
-    for (LeaseRecord lease : LeaseTable.all(rows)) {
-      LeaseTable.store(
-          rows, new LeaseRecord(lease.id(), lease.grantedTtlSeconds(), 0, entry.index()));
-    }
+  void onTimelineWritten() {
+    mayChangeTimeline = true;
+  }
+
+  void onLeasesRestarted() {
     hasRestartedLeases = true;
+  }
+
+  void setAlarms(Alarms changed) {
+    alarms = changed;
+  }
+
+  void storeLimits(LimitsRow limits) {
+    newLimits = Optional.of(LimitTable.store(rows, limits));
   }
 
   private Message applyKeyCommand(KvCommand command) {
@@ -438,7 +358,7 @@ final class CommandBatch {
     return response;
   }
 
-  private MvccWriter writer() {
+  MvccWriter writer() {
     return new MvccWriter(rows, revision, compacted, eventBytesMax - eventBytes, stamp);
   }
 
@@ -452,7 +372,7 @@ final class CommandBatch {
   }
 
   /** Turns the changes of a command into the next revision. */
-  private void adoptChanges(MvccWriter writer) {
+  void adoptChanges(MvccWriter writer) {
     if (!writer.hasChanged()) {
       return;
     }
@@ -474,8 +394,7 @@ final class CommandBatch {
     if (target > revision) {
       throw KvError.FUTURE_REVISION.exception();
     }
-    compacted = target;
-    notifications.add(listener -> listener.onCompacted(target));
+    compactTo(target);
     return CompactionResponse.newBuilder().setHeader(header()).build();
   }
 
@@ -499,7 +418,7 @@ final class CommandBatch {
   }
 
   /** Begins a new incarnation of a lease. */
-  private void startLease(long id, long ttlSeconds) {
+  void startLease(long id, long ttlSeconds) {
     LeaseRecord lease = new LeaseRecord(id, ttlSeconds, 0, isFromEtcd ? 0 : entry.index());
     boolean replaces = LeaseTable.exists(rows, id);
     rows.effects().add(Effect.LEASE, id, ttlSeconds);
@@ -529,7 +448,7 @@ final class CommandBatch {
   }
 
   /** Removes a lease and deletes its keys in key order, as one revision. */
-  private void removeLease(long id) {
+  void removeLease(long id) {
     MvccWriter writer = writer();
     writer.deleteAttached(id);
     LeaseTable.remove(rows, id);
@@ -559,7 +478,7 @@ final class CommandBatch {
   private Message startTimeline(TimelineStart start) {
     if (!alarms.isStandby()) {
       TimelineTable.start(rows, start, entry.index());
-      mayChangeTimeline = true;
+      onTimelineWritten();
     }
     return emptyResponse();
   }
@@ -567,7 +486,7 @@ final class CommandBatch {
   private Message setLimit(SetLimitRequest change) {
     LimitTable before = LimitTable.load(rows);
     LimitsRow after = before.after(change);
-    newLimits = Optional.of(LimitTable.store(rows, after));
+    storeLimits(after);
     return SetLimitResponse.newBuilder()
         .setHeader(header())
         .setChanged(!after.equals(before.row()))
@@ -609,7 +528,7 @@ final class CommandBatch {
   private Message applyAuthChange(KvCommand command) {
     AuthState newState = AuthCommands.of(command, auth);
     if (newState != auth) {
-      store(newState);
+      storeAuth(newState);
     }
     return emptyResponse();
   }
@@ -618,7 +537,7 @@ final class CommandBatch {
    * Stores the users and roles. The state hash covers only the auth revision and whether authentication is enabled, because each
    * member of etcd 3.4 has chosen its own salt for a password.
    */
-  private void store(AuthState newState) {
+  void storeAuth(AuthState newState) {
     rows.effects().add(Effect.AUTH, newState.revision(), newState.enabled() ? 1 : 0);
     AuthTable.store(rows, auth, newState);
     auth = newState;
