@@ -3,10 +3,9 @@ package io.balsa.kv.etcd;
 import io.balsa.kv.etcd.bbolt.BboltException;
 import io.balsa.kv.etcd.bbolt.BboltFile;
 import io.balsa.kv.proto.AlarmType;
-import io.balsa.kv.snapshot.SavedState;
-import io.balsa.kv.snapshot.SnapshotArchive;
-import io.balsa.kv.snapshot.SnapshotEncoder;
 import io.balsa.kv.snapshot.SnapshotException;
+import io.balsa.kv.snapshot.SnapshotHash;
+import io.balsa.kv.snapshot.StateSource;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.StateImporter;
 import io.balsa.kv.state.rows.Alarm;
@@ -18,18 +17,16 @@ import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
- * A database file of etcd 3.4 or later: a saved snapshot, which ends with its SHA-256 hash, or the file
+ * A file in the database format of etcd 3.4 or later: a snapshot of Balsa or etcd, which ends with its SHA-256 hash, or the file
  * {@code member/snap/db} of a stopped member, which has no hash. Reads the file in bounded memory.
  */
-public final class EtcdSnapshot implements SavedState {
-  private static final int HASH_BYTES = 32;
+public final class EtcdSnapshot implements StateSource, AutoCloseable {
 
   /** The length of a database is a multiple of this number. */
   private static final int SECTOR_BYTES = 512;
@@ -61,7 +58,7 @@ public final class EtcdSnapshot implements SavedState {
     this.file = file;
     this.skipsHashCheck = skipsHashCheck;
     this.database = new EtcdDatabase(file);
-    this.hasHash = file.bytes() % SECTOR_BYTES == HASH_BYTES;
+    this.hasHash = file.bytes() % SECTOR_BYTES == SnapshotHash.BYTES;
     if (!hasHash && file.bytes() % SECTOR_BYTES != 0) {
       throw new SnapshotException(
           path,
@@ -69,21 +66,20 @@ public final class EtcdSnapshot implements SavedState {
               .formatted(file.bytes() - file.pageBytesInUse(), file.pageBytesInUse()));
     }
     if (hasHash) {
-      ByteBuffer end = ByteBuffer.allocate(HASH_BYTES);
-      file.read(file.bytes() - HASH_BYTES, end);
+      ByteBuffer end = ByteBuffer.allocate(SnapshotHash.BYTES);
+      file.read(file.bytes() - SnapshotHash.BYTES, end);
       this.hash = end.array();
     } else {
       this.hash = sha256(file.bytes());
     }
   }
 
-  /** Returns whether a file looks like a database of etcd. */
-  public static boolean isEtcd(Path path) throws IOException {
-    return BboltFile.isBbolt(path);
-  }
-
   /** @throws SnapshotException if the file is truncated or damaged. Most of the content isn't verified yet */
   public static EtcdSnapshot open(Path path, boolean skipsHashCheck) throws IOException {
+    if (!BboltFile.isBbolt(path)) {
+      throw new SnapshotException(
+          path, "is neither one of Balsa nor of etcd, or its start is damaged; use another copy");
+    }
     try {
       BboltFile file = BboltFile.open(path);
       try {
@@ -97,6 +93,11 @@ public final class EtcdSnapshot implements SavedState {
     }
   }
 
+  /** Opens a file whose hash must match. */
+  public static EtcdSnapshot open(Path path) throws IOException {
+    return open(path, false);
+  }
+
   private static SnapshotException damaged(Path path, BboltException e) {
     return new SnapshotException(
         path, "can't be used: " + e.getMessage() + "; save a new snapshot or use another copy");
@@ -107,25 +108,24 @@ public final class EtcdSnapshot implements SavedState {
     return HexFormat.of().formatHex(hash);
   }
 
-  @Override
+  /** Returns the size of the file. */
   public long bytes() throws IOException {
     return file.bytes();
   }
 
-  @Override
+  /** Names the program that has written the file. */
   public String version() throws IOException {
-    return reading(() -> "etcd " + database.readVersion().orElse("before 3.5"));
+    return reading(
+        () ->
+            database.isWrittenByEtcd()
+                ? "etcd " + database.readVersion().orElse("before 3.5")
+                : "Balsa");
   }
 
+  /** Keeps the revisions of a file that etcd has written, so that its clients can continue with them. */
   @Override
-  public Optional<SnapshotEncoder.Origin> savedBy() {
-    return Optional.empty();
-  }
-
-  /** Returns false for a backup of Balsa that was saved in this format, for example with {@code etcdctl}. */
-  @Override
-  public boolean isFromEtcd() throws IOException {
-    return reading(database::isWrittenByEtcd);
+  public long defaultBump() throws IOException {
+    return reading(database::isWrittenByEtcd) ? 0 : USUAL_BUMP;
   }
 
   /** Returns the CORRUPT alarms. Alarms of type NOSPACE are about the disks of the old members. */
@@ -216,14 +216,14 @@ public final class EtcdSnapshot implements SavedState {
     try {
       return !hasHash
           || skipsHashCheck
-          || MessageDigest.isEqual(hash, sha256(file.bytes() - HASH_BYTES));
+          || MessageDigest.isEqual(hash, sha256(file.bytes() - SnapshotHash.BYTES));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
   private byte[] sha256(long bytes) throws IOException {
-    MessageDigest digest = SnapshotArchive.newSha256();
+    MessageDigest digest = SnapshotHash.newDigest();
     ByteBuffer buffer = ByteBuffer.allocate(READ_BYTES);
     for (long at = 0; at < bytes && !isCancelled; at += READ_BYTES) {
       buffer.clear().limit((int) Math.min(READ_BYTES, bytes - at));

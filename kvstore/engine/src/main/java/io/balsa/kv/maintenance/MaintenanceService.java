@@ -150,7 +150,7 @@ final class MaintenanceService implements AutoCloseable {
     throw new CallException(
         Code.FAILED_PRECONDITION,
         "balsa: no downgrade was started. Until 'balsactl upgrade finalize', just restart each member with the former release of Balsa."
-            + " To return to etcd, use 'balsactl snapshot save --format=etcd'");
+            + " To return to etcd, use 'balsactl snapshot save'");
   }
 
   private CompletableFuture<HashResponse> hash(HashRequest request, Call call) {
@@ -163,7 +163,7 @@ final class MaintenanceService implements AutoCloseable {
   }
 
   private void snapshot(SnapshotRequest request, StreamCall<SnapshotResponse> call) {
-    snapshots.send(request.getFormat(), header().build(), call);
+    snapshots.send(call);
   }
 
   private CompletableFuture<HashKVResponse> hashKV(HashKVRequest request, Call call) {

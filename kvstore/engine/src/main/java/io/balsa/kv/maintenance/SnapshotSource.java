@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.balsa.kv.call.StreamPump;
 import io.balsa.kv.proto.SnapshotResponse;
-import io.balsa.kv.snapshot.SnapshotArchive;
+import io.balsa.kv.snapshot.SnapshotHash;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -18,7 +18,7 @@ final class SnapshotSource implements StreamPump.Source<SnapshotResponse> {
   private final InputStream in;
   private final String version;
   private final Runnable onClose;
-  private final MessageDigest hash = SnapshotArchive.newSha256();
+  private final MessageDigest hash = SnapshotHash.newDigest();
   private long bytesLeft;
   private boolean hashSent;
 

@@ -18,7 +18,7 @@ public final class SnapshotDownload implements AutoCloseable {
   private final Path file;
   private final Path part;
   private final FileChannel out;
-  private final MessageDigest digest = SnapshotArchive.newSha256();
+  private final MessageDigest digest = SnapshotHash.newDigest();
 
   /** The most recently received bytes. After the last chunk, these bytes are the hash. */
   private byte[] tail = new byte[0];
@@ -45,7 +45,7 @@ public final class SnapshotDownload implements AutoCloseable {
   public void write(ByteBuffer piece) throws IOException {
     byte[] both = Arrays.copyOf(tail, tail.length + piece.remaining());
     piece.duplicate().get(both, tail.length, piece.remaining());
-    int kept = Math.min(SnapshotArchive.HASH_BYTES, both.length);
+    int kept = Math.min(SnapshotHash.BYTES, both.length);
     digest.update(both, 0, both.length - kept);
     tail = Arrays.copyOfRange(both, both.length - kept, both.length);
     bytes += piece.remaining();
@@ -56,7 +56,7 @@ public final class SnapshotDownload implements AutoCloseable {
 
   /** Verifies the snapshot and saves it durably. If the hash doesn't match, an existing file stays unchanged. */
   public void finish() throws IOException {
-    if (bytes <= SnapshotArchive.HASH_BYTES || !MessageDigest.isEqual(digest.digest(), tail)) {
+    if (bytes <= SnapshotHash.BYTES || !MessageDigest.isEqual(digest.digest(), tail)) {
       throw new SnapshotException(
           file, "wasn't saved: the download is incomplete or damaged (hash mismatch); try again");
     }

@@ -1,8 +1,4 @@
-/**
- * The file format of a saved snapshot: writing, reading, and locating damage.
- *
- * <p>Depends on {@code state.store} for the files of a checkpoint. No class is thread-safe.
- */
+/** Saves snapshot files, and defines the sources of a restore. The package {@code etcd} has the file format. No class is thread-safe. */
 @NullMarked
 package io.balsa.kv.snapshot;
 

@@ -28,7 +28,6 @@ import io.balsa.kv.state.rows.UndoLog;
 import io.balsa.kv.state.rows.VersionCache;
 import io.balsa.kv.state.store.OrderedReader;
 import io.balsa.kv.state.store.OrderedStore;
-import io.balsa.kv.state.store.StoreBackup;
 import io.balsa.kv.state.store.StoreSnapshot;
 import io.balsa.kv.state.store.StoreWrites;
 import io.balsa.raft.failpoint.Failpoints;
@@ -270,17 +269,6 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
         now ->
             new CacheSizes(
                 store.cacheBytes(), now.versionCache().valueBytes(), now.rangeCache().bytes()));
-  }
-
-  /**
-   * Creates a backup that contains all commands applied before the call, and possibly some applied during the call.
-   * When the method returns, {@link #auth} is at least as new as the backup. Blocks on disk I/O. Several backups may be open at the same time.
-   */
-  public StoreBackup backup() {
-    StoreBackup backup = store.backup();
-    synchronized (unpublishedWrite) {
-      return backup;
-    }
   }
 
   /**

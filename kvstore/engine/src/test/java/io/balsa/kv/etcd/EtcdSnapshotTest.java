@@ -56,7 +56,7 @@ final class EtcdSnapshotTest {
     Files.write(file, unpack(version));
     try (EtcdSnapshot snapshot = EtcdSnapshot.open(file, false)) {
       assertThat(snapshot.version()).startsWith("etcd " + version);
-      assertThat(snapshot.isFromEtcd()).isTrue();
+      assertThat(snapshot.defaultBump()).isZero();
       int unused =
           snapshot.createState(
               runtime, dir.resolve("state"), KvFixture.CONFIG, (bytes, total) -> {}, () -> 0);
@@ -161,7 +161,7 @@ final class EtcdSnapshotTest {
       }
     }
     try (EtcdSnapshot snapshot = EtcdSnapshot.open(file, false)) {
-      assertThat(snapshot.isFromEtcd()).isFalse();
+      assertThat(snapshot.defaultBump()).isPositive();
     }
   }
 

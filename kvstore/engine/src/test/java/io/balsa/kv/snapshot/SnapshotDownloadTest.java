@@ -20,7 +20,7 @@ final class SnapshotDownloadTest {
     byte[] content = {1, 2, 3};
     try (SnapshotDownload download = SnapshotDownload.to(file)) {
       download.write(ByteBuffer.wrap(content));
-      download.write(ByteBuffer.wrap(SnapshotArchive.newSha256().digest(content)));
+      download.write(ByteBuffer.wrap(SnapshotHash.newDigest().digest(content)));
       download.finish();
     }
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))

@@ -13,8 +13,6 @@ import io.balsa.kv.state.auth.AuthCommandBuilders;
 import io.balsa.kv.state.history.CompactionConfig;
 import io.balsa.kv.state.history.HashKv;
 import io.balsa.kv.state.store.HeapStore;
-import io.balsa.kv.state.store.RocksStore;
-import io.balsa.kv.state.store.StoreBackup;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.InvalidConfigException;
@@ -33,8 +31,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -194,56 +190,14 @@ class SnapshotTest {
     }
   }
 
-  /** Without this wait, a backup that contains the deletion of a user could still be sent to that user. */
   @Test
-  void backupWaitsUntilItsCommandsArePublished() throws Exception {
-    CompletableFuture<Void> written = new CompletableFuture<>();
-    ApplyHooks hooks =
-        new ApplyHooks(
-            () -> ResultMemory.of(1 << 20),
-            () -> 0,
-            nanos -> written.complete(null),
-            (commands, through, nanos) -> {},
-            ApplyHooks.HeapCheck.NONE);
-    try (KvStateMachine source =
-        KvStateMachine.on(RocksStore.open(dir, CONFIG.storeSettings()), CONFIG, hooks)) {
-      FutureTask<Boolean> seesUser =
-          new FutureTask<>(
-              () -> {
-                source.backup().close();
-                return source.auth().user("ada").isPresent();
-              });
-      Thread backup = new Thread(seesUser);
-      var unused =
-          written.thenRun(
-              () -> {
-                backup.start();
-                while (!seesUser.isDone() && backup.getState() != Thread.State.BLOCKED) {
-                  Thread.yield();
-                }
-              });
-      source.apply(new EntryId(1, 1), CommandCodec.encode(AuthCommandBuilders.userAdd("ada")));
-      assertThat(seesUser.get()).isTrue();
-    }
-  }
-
-  @Test
-  void damagedFilesAreNeitherSentNorBackedUp() throws IOException {
+  void damagedFilesAreNotSent() throws IOException {
     RecordedLog log = new RecordedLog(35, 300);
     try (KvStateMachine source = KvStateMachine.open(dir.resolve("a"), CONFIG)) {
       log.applyAllThrough(source, 10, 300);
       source.flush();
       flipBitInEachTable(dir.resolve("a"));
       assertThatThrownBy(() -> capture(source)).isInstanceOf(DataCorruptionException.class);
-      try (StoreBackup backup = source.backup()) {
-        assertThatThrownBy(
-                () -> {
-                  for (StoreBackup.Part part : backup.parts()) {
-                    part.content().open().close();
-                  }
-                })
-            .isInstanceOf(DataCorruptionException.class);
-      }
     }
   }
 

@@ -10,7 +10,6 @@ import io.balsa.kv.state.history.CompactionConfig;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.store.HeapStore;
 import io.balsa.kv.state.store.OrderedStore;
-import io.balsa.kv.state.store.StoreBackup;
 import io.balsa.kv.state.store.StoreSnapshot;
 import io.balsa.kv.state.store.StoreWrites;
 import io.balsa.raft.model.Bytes;
@@ -168,11 +167,6 @@ final class StoreFailureTest {
     @Override
     public void reclaim(List<RowRange> ranges) {
       rows.reclaim(ranges);
-    }
-
-    @Override
-    public StoreBackup backup() {
-      return rows.backup();
     }
 
     @Override

@@ -5,8 +5,8 @@ import io.balsa.kv.etcd.bbolt.BboltEncoder;
 import io.balsa.kv.members.MemberList;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.server.directory.DataDirectory;
-import io.balsa.kv.snapshot.SnapshotArchive;
 import io.balsa.kv.snapshot.SnapshotDownload;
+import io.balsa.kv.snapshot.SnapshotHash;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.history.PublishedState;
@@ -72,7 +72,7 @@ public final class MemberExporter {
         SnapshotDownload out = SnapshotDownload.to(file);
         InputStream database =
             BboltEncoder.measure(EtcdExport.buckets(last, members.members()), () -> {}).open()) {
-      MessageDigest hash = SnapshotArchive.newSha256();
+      MessageDigest hash = SnapshotHash.newDigest();
       byte[] chunk = new byte[64 << 10];
       for (int count = database.read(chunk); count >= 0; count = database.read(chunk)) {
         hash.update(chunk, 0, count);

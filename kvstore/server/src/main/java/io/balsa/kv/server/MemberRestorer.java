@@ -1,6 +1,6 @@
 package io.balsa.kv.server;
 
-import io.balsa.kv.maintenance.SnapshotFiles;
+import io.balsa.kv.etcd.EtcdSnapshot;
 import io.balsa.kv.members.BootstrapInfo;
 import io.balsa.kv.members.InitialCluster;
 import io.balsa.kv.members.MemberList;
@@ -16,7 +16,6 @@ import io.balsa.kv.server.config.Tuning;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.EtcdFiles;
 import io.balsa.kv.server.directory.MemberIdentity;
-import io.balsa.kv.snapshot.SavedState;
 import io.balsa.kv.snapshot.StateSource;
 import io.balsa.kv.state.StateFiles;
 import io.balsa.kv.state.rows.Alarm;
@@ -132,7 +131,7 @@ public final class MemberRestorer {
   /** Like {@link #restore}, but creates the directory in the environment. The snapshot is a file of this machine. */
   public Result run(Path snapshot, Options options) throws IOException {
     check(options);
-    try (SavedState saved = SnapshotFiles.open(snapshot, options.skipsHashCheck())) {
+    try (EtcdSnapshot saved = EtcdSnapshot.open(snapshot, options.skipsHashCheck())) {
       return run(saved, options);
     }
   }

@@ -3,7 +3,7 @@ package io.balsa.kv.ctl;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.kv.embedded.EmbeddedStore;
-import io.balsa.kv.etcd.EtcdSnapshot;
+import io.balsa.kv.etcd.bbolt.BboltFile;
 import io.balsa.kv.rpc.ServerVersion;
 import io.balsa.kv.server.TestClusters;
 import java.io.IOException;
@@ -69,7 +69,7 @@ final class EtcdToolsTest {
       assertThat(run(etcdctl + " endpoint health").out()).contains(" is healthy: ");
       assertThat(run(etcdctl + " snapshot save DIR/db").out())
           .isEqualTo("Snapshot saved at %s/db\nServer version 3.7.0\n", dir);
-      assertThat(EtcdSnapshot.isEtcd(dir.resolve("db"))).isTrue();
+      assertThat(BboltFile.isBbolt(dir.resolve("db"))).isTrue();
       assertThat(run(etcdctl + " snapshot restore DIR/db --data-dir DIR/new").err())
           .contains("The revision is 2 ");
     }

@@ -65,15 +65,9 @@ final class KeptStoreTest {
     kept.assertObserved(name + "-hash", LogTail.replay(kept.unzip(name, dir)).describe());
   }
 
-  @Test
-  void snapshotInBalsasFormatIsRestored() throws Exception {
-    String file = kept.unzip("snapshots", dir).resolve("balsa").toString();
-    kept.assertObserved("member", restore("snapshot", "restore", file), NOT_RESTORED);
-  }
-
   /** This format has no place for the times and users of changes. */
   @Test
-  void snapshotInEtcdsFormatIsRestored() throws Exception {
+  void snapshotIsRestored() throws Exception {
     String file = kept.unzip("snapshots", dir).resolve("etcd").toString();
     kept.assertObserved(
         "member", restore("snapshot", "restore", file), ObjectArrays.concat(NOT_RESTORED, "stamp"));

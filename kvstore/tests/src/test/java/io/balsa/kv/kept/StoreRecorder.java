@@ -120,15 +120,13 @@ final class StoreRecorder {
 
   private void saveSnapshots(StoreMember member) throws IOException {
     Path snapshots = Files.createDirectory(scratch.resolve("snapshots"));
-    for (String format : List.of("balsa", "etcd")) {
-      Ctl.expectSuccess(
-          "snapshot",
-          "save",
-          "--endpoints=" + member.endpoint,
-          "--user=root:" + StoreMember.PASSWORD,
-          "--format=" + format,
-          snapshots.resolve(format).toString());
-    }
+
+    Ctl.expectSuccess(
+        "snapshot",
+        "save",
+        "--endpoints=" + member.endpoint,
+        "--user=root:" + StoreMember.PASSWORD,
+        snapshots.resolve("etcd").toString());
     kept.zip("snapshots", snapshots);
   }
 

@@ -101,7 +101,7 @@ final class ArchivingTest {
       long saved = member.server().node().status().appliedIndex();
       String snapshot = dir.resolve("snapshot").toString();
       Ctl.expectSuccess(
-          "--endpoints=" + member.endpoint(), "snapshot", "save", "--format=etcd", snapshot);
+          "--endpoints=" + member.endpoint(), "snapshot", "save",  snapshot);
       member.stop();
       member.start();
       assertThat(awaitTimeline(cluster)).isEqualTo(first);

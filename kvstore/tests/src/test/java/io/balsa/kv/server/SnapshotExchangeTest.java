@@ -125,12 +125,8 @@ final class SnapshotExchangeTest {
     Path file = dir.resolve(name);
     Ctl unused =
         Ctl.expectSuccess(
-            "snapshot",
-            "save",
-            file.toString(),
-            "--format=etcd",
-            "--user=root:pw-root",
-            "--endpoints=" + url);
+            "snapshot", "save", file.toString(), "--user=root:pw-root", "--endpoints=" + url);
+
     return file;
   }
 

@@ -55,8 +55,7 @@ final class SnapshotRestoreTest {
     assertThat(status.get("totalKey").getAsLong()).isEqualTo(41);
     assertThat(status.get("totalSize").getAsLong()).isEqualTo(Files.size(file));
     assertThat(status.get("hash").getAsLong()).isEqualTo(Integer.toUnsignedLong(saved.hash()));
-    assertThat(status.get("clusterId").getAsString())
-        .isEqualTo(Long.toHexString(saved.clusterId()));
+    assertThat(status.get("version").getAsString()).isEqualTo("Balsa");
     assertThat(Ctl.expectSuccess("snapshot", "status", file.toString()).out())
         .contains("REVISION", Long.toString(saved.revision()), Integer.toHexString(saved.hash()));
     long revision = saved.revision();
@@ -226,10 +225,10 @@ final class SnapshotRestoreTest {
     Ctl.expectFailure("the snapshot " + file + " is damaged ", restoreCommand(restored, 0, file));
     Ctl.expectFailure(
         "the snapshot " + file + " is damaged ", "snapshot", "status", file.toString());
-    assertThat(dir.resolve("new")).doesNotExist();
+    assertThat(dir.resolve("new/m0")).isEmptyDirectory();
     try (Stream<Path> files = Files.list(dir)) {
       assertThat(files.map(path -> path.getFileName().toString()))
-          .containsExactlyInAnyOrder("old", "backup.db");
+          .containsExactlyInAnyOrder("old", "new", "backup.db");
     }
   }
 

@@ -7,77 +7,36 @@ import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.etcd.bbolt.BboltChecker;
 import io.balsa.kv.proto.CompactionRequest;
-import io.balsa.kv.proto.HashKVRequest;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.SnapshotRequest;
 import io.balsa.kv.proto.SnapshotResponse;
-import io.balsa.kv.state.KvStateConfig;
-import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.grpc.Context;
-import java.io.ByteArrayInputStream;
+import io.grpc.StatusRuntimeException;
 import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Random;
-import java.util.TreeMap;
-import java.util.concurrent.locks.LockSupport;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The Snapshot call: in both formats, the stream must pass the checks of etcd's clients and contain the whole state. */
+/** The Snapshot call: the stream must pass the checks of etcd's clients and contain the whole state. */
 @Timeout(120)
 @Tag("slow")
 final class SnapshotStreamTest {
-  private static final SnapshotRequest ETCD = SnapshotRequest.getDefaultInstance();
-  private static final SnapshotRequest BALSA =
-      SnapshotRequest.newBuilder().setFormat(SnapshotRequest.Format.BALSA).build();
+  private static final SnapshotRequest REQUEST = SnapshotRequest.getDefaultInstance();
 
   @TempDir private Path dir;
 
-  @Test
-  void snapshotStreamContainsCompleteState() throws Exception {
-    try (Cluster cluster = TestClusters.start(dir.resolve("cluster"), 1);
-        MemberClient member = new MemberClient(cluster, 0)) {
-      fill(member, 20);
-      var hash = member.maintenance().hashKV(HashKVRequest.getDefaultInstance());
-      Iterator<SnapshotResponse> stream = member.maintenance().snapshot(BALSA);
-      byte[] data = receive(stream.next(), stream, "3.7.0");
-
-      TreeMap<String, byte[]> files = untar(data);
-      assertThat(new String(files.remove("BALSA-SNAPSHOT"), StandardCharsets.UTF_8))
-          .contains("format=1\n", "cluster-id=", "version=0.1.0\n");
-      assertThat(files.remove("BALSA-CHECKSUMS")).hasSizeGreaterThan(4 * (2_000_000 / 65_536));
-      Path state = dir.resolve("restored");
-      Files.createDirectories(state.resolve("db-1"));
-      Files.writeString(state.resolve("ACTIVE"), "db-1\n");
-      for (String name : files.keySet()) {
-        assertThat(name).startsWith("db/");
-        Files.write(state.resolve("db-1").resolve(name.substring(3)), files.get(name));
-      }
-      try (KvStateMachine restored = KvStateMachine.open(state, KvStateConfig.DEFAULT)) {
-        assertThat(restored.hashKv(0).hash()).isEqualTo(hash.getHash());
-        assertThat(restored.events().currentRevision()).isEqualTo(hash.getHashRevision());
-      }
-      awaitNoCapture();
-    }
-  }
-
   /** A slow client reads two snapshots at the same time, while the member compacts and replaces what they contain. */
   @Test
-  void etcdSnapshotsContainTheStateAtTheirStart() throws Exception {
+  void snapshotsContainTheStateAtTheirStart() throws Exception {
     try (Cluster cluster = TestClusters.start(dir.resolve("cluster"), 1);
         MemberClient member = new MemberClient(cluster, 0)) {
       fill(member, 30);
@@ -85,7 +44,7 @@ final class SnapshotStreamTest {
       List<SnapshotResponse> first = new ArrayList<>();
       for (int i = 0; i < 2; i++) {
         long unused = member.put("snapshot", "of state " + i);
-        open.add(member.maintenance().snapshot(ETCD));
+        open.add(member.maintenance().snapshot(REQUEST));
         first.add(open.get(i).next());
       }
       fill(member, 30);
@@ -137,22 +96,15 @@ final class SnapshotStreamTest {
       Context.CancellableContext both = Context.current().withCancellation();
       both.run(
           () -> {
-            for (SnapshotRequest request : List.of(ETCD, BALSA)) {
-              Iterator<SnapshotResponse> open = member.maintenance().snapshot(request);
+            for (int i = 0; i < 2; i++) {
+              Iterator<SnapshotResponse> open = member.maintenance().snapshot(REQUEST);
               assertThat(open.next().getRemainingBytes()).isPositive();
             }
           });
-      assertFails(KvError.TOO_MANY_REQUESTS, () -> member.maintenance().snapshot(ETCD).next());
-      assertThat(captures()).hasSize(1);
+      assertFails(KvError.TOO_MANY_REQUESTS, () -> member.maintenance().snapshot(REQUEST).next());
+
       both.cancel(null);
-      awaitNoCapture();
-      assertThat(
-              member
-                  .maintenance()
-                  .snapshot(SnapshotRequest.getDefaultInstance())
-                  .next()
-                  .getRemainingBytes())
-          .isPositive();
+      cluster.await(() -> servesSnapshot(member));
     }
   }
 
@@ -176,52 +128,12 @@ final class SnapshotStreamTest {
     }
   }
 
-  private void awaitNoCapture() throws IOException {
-    long deadline = System.nanoTime() + 30_000_000_000L;
-    while (!captures().isEmpty()) {
-      assertThat(System.nanoTime()).as("remaining captures: %s", captures()).isLessThan(deadline);
-      LockSupport.parkNanos(1_000_000);
+  private static boolean servesSnapshot(MemberClient member) {
+    try {
+      return member.maintenance().snapshot(REQUEST).next().getRemainingBytes() > 0;
+    } catch (StatusRuntimeException e) {
+      assertThat(e).hasMessageContaining("too many requests");
+      return false;
     }
-  }
-
-  private List<Path> captures() throws IOException {
-    try (Stream<Path> state = Files.list(dir.resolve("cluster/m0/data/member/balsa/state"))) {
-      return state.filter(path -> path.getFileName().toString().startsWith("capture-")).toList();
-    }
-  }
-
-  /** Extracts a POSIX tar archive and verifies its checksums. */
-  private static TreeMap<String, byte[]> untar(byte[] archive) throws IOException {
-    TreeMap<String, byte[]> files = new TreeMap<>();
-    DataInputStream in = new DataInputStream(new ByteArrayInputStream(archive));
-    byte[] header = new byte[512];
-    in.readFully(header);
-    while (header[0] != 0) {
-      assertThat(text(header, 257, 6)).isEqualTo("ustar");
-      assertThat(Integer.parseInt(text(header, 148, 8).strip(), 8)).isEqualTo(sum(header));
-      byte[] file = new byte[Integer.parseInt(text(header, 124, 12), 8)];
-      in.readFully(file);
-      in.skipNBytes(-file.length & 511);
-      assertThat(files.put(text(header, 0, 100), file)).isNull();
-      in.readFully(header);
-    }
-    assertThat(in.readAllBytes()).as("second end-of-archive block").isEqualTo(new byte[512]);
-    return files;
-  }
-
-  private static String text(byte[] header, int at, int bytes) {
-    String field = new String(header, at, bytes, StandardCharsets.US_ASCII);
-    int end = field.indexOf('\0');
-    return end < 0 ? field : field.substring(0, end);
-  }
-
-  private static int sum(byte[] header) {
-    byte[] blank = header.clone();
-    Arrays.fill(blank, 148, 156, (byte) ' ');
-    int sum = 0;
-    for (byte b : blank) {
-      sum += b & 0xff;
-    }
-    return sum;
   }
 }

@@ -46,7 +46,7 @@ final class StandbyTest {
         Cluster second = TestClusters.stopped(dir.resolve("second"), 1)) {
       source.await(() -> Ctl.run("backup", "verify", from).exitCode() == 0);
       restore(standby, "backup restore " + from);
-      restore(second, "snapshot restore " + snapshot(source));
+      restore(second, "backup restore " + from);
       assertThat(ctl(second, "standby status")).contains("timeline");
       failOver(source, standby, from);
 

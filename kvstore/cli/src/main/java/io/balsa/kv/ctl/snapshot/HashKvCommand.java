@@ -4,9 +4,8 @@ import io.balsa.kv.api.KvException;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.output.FormatOption;
 import io.balsa.kv.ctl.output.TextTable;
-import io.balsa.kv.maintenance.SnapshotFiles;
+import io.balsa.kv.etcd.EtcdSnapshot;
 import io.balsa.kv.server.config.JvmHeap;
-import io.balsa.kv.snapshot.SavedState;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.history.HashKv;
 import java.io.IOException;
@@ -37,7 +36,7 @@ public final class HashKvCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    try (SavedState saved = SnapshotFiles.open(file)) {
+    try (EtcdSnapshot saved = EtcdSnapshot.open(file)) {
       print(workDirectory.read(file, saved, this::hash));
     }
     return 0;

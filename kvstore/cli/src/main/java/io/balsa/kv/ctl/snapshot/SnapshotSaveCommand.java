@@ -8,27 +8,22 @@ import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.output.Output;
 import io.balsa.kv.ctl.output.OutputFormats;
 import io.balsa.kv.ctl.output.Printer;
-import io.balsa.kv.etcd.bbolt.BboltFormat;
 import io.balsa.kv.proto.SnapshotRequest;
 import io.balsa.kv.proto.SnapshotResponse;
 import io.balsa.kv.snapshot.SnapshotDownload;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
@@ -42,10 +37,8 @@ import picocli.CommandLine.Spec;
       An existing file is replaced only when the new one is complete, verified and durable.""",
       "",
       """
-      A file in the format 'balsa' contains the member's database files. It is faster to save and to \
-      restore, but only balsactl can read it. A file in the format 'etcd' is a database of etcd, like \
-      those that 'etcdctl snapshot save' creates. 'etcdutl snapshot restore' creates a cluster of etcd \
-      from it, with all revisions."""
+      The file has the format of etcd's database, and contains all revisions. 'balsactl snapshot restore' \
+      creates a cluster of Balsa from it, and etcd's own 'etcdutl snapshot restore' a cluster of etcd."""
     })
 @OutputFormats({
   Printer.Format.simple,
@@ -54,34 +47,9 @@ import picocli.CommandLine.Spec;
   Printer.Format.table
 })
 final class SnapshotSaveCommand implements Callable<Integer> {
-  private enum Format {
-    balsa,
-    etcd;
-
-    SnapshotRequest.Format requested() {
-      return this == etcd ? SnapshotRequest.Format.ETCD : SnapshotRequest.Format.BALSA;
-    }
-
-    /** Determines the format from the first bytes of a snapshot. */
-    static Format of(ByteBuffer start) {
-      int magicAt = start.position() + BboltFormat.PAGE_HEADER_BYTES;
-      boolean isEtcd =
-          start.limit() >= magicAt + Integer.BYTES
-              && start.duplicate().order(ByteOrder.LITTLE_ENDIAN).getInt(magicAt)
-                  == BboltFormat.MAGIC;
-      return isEtcd ? etcd : balsa;
-    }
-  }
 
   @Parameters(paramLabel = "FILE", description = "File to create.")
   private Path file = Path.of("");
-
-  @Option(
-      names = "--format",
-      paramLabel = "balsa|etcd",
-      description =
-          "Format of the file (default: balsa; etcd in etcdctl, or if the endpoint runs etcd).")
-  private Optional<Format> format = Optional.empty();
 
   @Mixin private Client client = new Client();
 
@@ -107,35 +75,24 @@ final class SnapshotSaveCommand implements Callable<Integer> {
   private record Saved(long bytes, String serverVersion) {}
 
   private Saved save(String member) throws IOException {
-    Format byDefault = Program.of(command).isEtcdTool() ? Format.etcd : Format.balsa;
-    SnapshotRequest request =
-        SnapshotRequest.newBuilder().setFormat(format.orElse(byDefault).requested()).build();
+
     // If the download fails, closing the client ends the call, and the member deletes its snapshot.
     try (StoreClient store = client.storeAt(member);
         SnapshotDownload download = SnapshotDownload.to(file)) {
-      Iterator<SnapshotResponse> chunks = store.maintenance().snapshot(request);
+      Iterator<SnapshotResponse> chunks =
+          store.maintenance().snapshot(SnapshotRequest.getDefaultInstance());
       ByteProgress progress = new ByteProgress(command.commandLine().getErr(), "saved");
       String version = "";
       while (chunks.hasNext()) {
         SnapshotResponse chunk = chunks.next();
         if (download.bytes() == 0) {
           version = chunk.getVersion();
-          checkFormat(member, Format.of(chunk.getBlob().asReadOnlyByteBuffer()));
         }
         download.write(chunk.getBlob().asReadOnlyByteBuffer());
         progress.onProgress(download.bytes(), download.bytes() + chunk.getRemainingBytes());
       }
       download.finish();
       return new Saved(download.bytes(), version);
-    }
-  }
-
-  /** Fails if the snapshot isn't in the requested format. That happens with etcd, which ignores the request. */
-  private void checkFormat(String member, Format received) {
-    if (format.isPresent() && format.get() != received) {
-      throw new CtlException(
-          "%s can't save a snapshot in the format '%s', but only in the format '%s'"
-              .formatted(member, format.get(), received));
     }
   }
 

@@ -5,10 +5,7 @@ import io.balsa.kv.ctl.output.FormatOption;
 import io.balsa.kv.ctl.output.Output;
 import io.balsa.kv.ctl.output.TextTable;
 import io.balsa.kv.etcd.EtcdSnapshot;
-import io.balsa.kv.maintenance.SnapshotFiles;
-import io.balsa.kv.rpc.ServerVersion;
 import io.balsa.kv.server.config.JvmHeap;
-import io.balsa.kv.snapshot.SavedState;
 import io.balsa.kv.state.StateFiles;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -45,7 +42,7 @@ final class SnapshotStatusCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    try (SavedState saved = SnapshotFiles.open(file)) {
+    try (EtcdSnapshot saved = EtcdSnapshot.open(file)) {
       StateFiles.Summary summary =
           workDirectory.read(
               file, saved, state -> StateFiles.summary(state, JvmHeap.stateOfTool()));
@@ -58,11 +55,8 @@ final class SnapshotStatusCommand implements Callable<Integer> {
     return 0;
   }
 
-  private void printLikeEtcdutl(SavedState saved, StateFiles.Summary summary) throws IOException {
-    EtcdSnapshot.Status status =
-        saved instanceof EtcdSnapshot database
-            ? database.status()
-            : new EtcdSnapshot.Status(summary.hash(), saved.bytes(), ServerVersion.STORAGE);
+  private void printLikeEtcdutl(EtcdSnapshot saved, StateFiles.Summary summary) throws IOException {
+    EtcdSnapshot.Status status = saved.status();
     List<String> row =
         List.of(
             Integer.toHexString(status.hash()),
@@ -96,21 +90,13 @@ final class SnapshotStatusCommand implements Callable<Integer> {
     return json;
   }
 
-  private void print(SavedState saved, StateFiles.Summary summary) throws IOException {
+  private void print(EtcdSnapshot saved, StateFiles.Summary summary) throws IOException {
     PrintWriter out = command.commandLine().getOut();
     if (output.isJson()) {
       Map<String, Object> fields = json(summary, summary.hash(), saved.bytes(), saved.version());
       fields.put("compactRevision", summary.compacted());
       fields.put("totalRows", summary.rows());
-      saved
-          .savedBy()
-          .ifPresent(
-              origin -> {
-                fields.put("clusterId", Long.toHexString(origin.clusterId()));
-                fields.put("memberId", Long.toHexString(origin.memberId()));
-                fields.put("raftTerm", summary.applied().term());
-                fields.put("raftIndex", summary.applied().index());
-              });
+
       fields.put("sha256", saved.hash());
       out.println(Output.json(fields));
       return;
@@ -118,16 +104,12 @@ final class SnapshotStatusCommand implements Callable<Integer> {
     Output.columns(
         out,
         List.of(
-            List.of("HASH", "REVISION", "TOTAL KEYS", "TOTAL SIZE", "VERSION", "CLUSTER"),
+            List.of("HASH", "REVISION", "TOTAL KEYS", "TOTAL SIZE", "VERSION"),
             List.of(
                 Integer.toHexString(summary.hash()),
                 Long.toString(summary.revision()),
                 Long.toString(summary.keys()),
                 Output.bytes(saved.bytes()),
-                saved.version(),
-                saved
-                    .savedBy()
-                    .map(origin -> Long.toHexString(origin.clusterId()))
-                    .orElse("unknown"))));
+                saved.version())));
   }
 }

@@ -1,8 +1,8 @@
 package io.balsa.kv.ctl.snapshot;
 
 import io.balsa.kv.ctl.client.Invocation;
+import io.balsa.kv.etcd.EtcdSnapshot;
 import io.balsa.kv.server.config.JvmHeap;
-import io.balsa.kv.snapshot.SavedState;
 import io.balsa.raft.runtime.ThreadRuntime;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -36,7 +36,7 @@ final class WorkDirectory {
   }
 
   /** Verifies and unpacks the snapshot from a file, and applies the function to the state directory. */
-  <T> T read(Path file, SavedState saved, Function<Path, T> reader) throws IOException {
+  <T> T read(Path file, EtcdSnapshot saved, Function<Path, T> reader) throws IOException {
     Path unpacked = create(file);
     try (ThreadRuntime runtime = new ThreadRuntime()) {
       return saved.createState(

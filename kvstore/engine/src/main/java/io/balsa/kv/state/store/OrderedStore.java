@@ -39,9 +39,6 @@ public interface OrderedStore extends AutoCloseable {
   /** Captures the current rows for transfer to another member. Must be called by one thread at a time. */
   Snapshot capture();
 
-  /** Creates a backup of the current rows. May include writes made during the call. Any thread may call this method. */
-  StoreBackup backup();
-
   /**
    * Durably replaces all rows with those of a captured snapshot, or leaves them unchanged on failure. Retained
    * snapshots continue to show the old rows.

@@ -1,6 +1,5 @@
 package io.balsa.kv.state.store;
 
-import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.storage.rocksdb.database.ActiveDatabase;
@@ -44,11 +43,6 @@ public final class RocksStore implements OrderedStore {
     @Override
     public boolean exists(Path dir) {
       return ActiveDatabase.exists(dir);
-    }
-
-    @Override
-    public void create(Path dir, FilesWriter writer) throws IOException {
-      ActiveDatabase.create(dir, files -> writer.writeFiles(Disk.ofSystem(), files));
     }
   }
 
@@ -99,11 +93,6 @@ public final class RocksStore implements OrderedStore {
   @Override
   public Snapshot capture() {
     return database.capture();
-  }
-
-  @Override
-  public StoreBackup backup() {
-    return new RocksBackup(database.checkpoint());
   }
 
   @Override

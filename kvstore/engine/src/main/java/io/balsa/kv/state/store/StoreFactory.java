@@ -1,7 +1,5 @@
 package io.balsa.kv.state.store;
 
-import io.balsa.raft.file.disk.Disk;
-import java.io.IOException;
 import java.nio.file.Path;
 
 /**
@@ -14,18 +12,4 @@ public interface StoreFactory {
 
   /** Returns whether the directory contains a store, which may be incomplete. */
   boolean exists(Path dir);
-
-  /**
-   * Creates a store from the files of a {@link StoreBackup}.
-   *
-   * @throws IOException if the directory already contains a store or the files can't be written; the caller must then
-   *     delete the directory
-   */
-  void create(Path dir, FilesWriter writer) throws IOException;
-
-  /** Writes the files of a backup into an empty directory, and makes them durable. */
-  @FunctionalInterface
-  interface FilesWriter {
-    void writeFiles(Disk disk, Path database) throws IOException;
-  }
 }

@@ -8,7 +8,6 @@ import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.storage.rocksdb.database.RefCount;
 import io.balsa.raft.storage.rocksdb.database.RowRange;
 import io.balsa.raft.testkit.disk.MemoryFileSet;
-import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -63,12 +62,6 @@ public final class HeapStore implements OrderedStore {
     @Override
     public boolean exists(Path dir) {
       return disk.isDirectory(dir);
-    }
-
-    @Override
-    public void create(Path dir, FilesWriter writer) throws IOException {
-      disk.createDirectories(dir);
-      writer.writeFiles(disk, dir);
     }
   }
 
@@ -174,20 +167,6 @@ public final class HeapStore implements OrderedStore {
   @Override
   public Snapshot capture() {
     return new MemoryFileSet(checkpoint());
-  }
-
-  @Override
-  public StoreBackup backup() {
-    byte[] file = checkpoint();
-    return new StoreBackup() {
-      @Override
-      public List<Part> parts() {
-        return List.of(new Part(FILE, file.length, () -> new ByteArrayInputStream(file)));
-      }
-
-      @Override
-      public void close() {}
-    };
   }
 
   @Override

@@ -14,8 +14,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -85,26 +83,13 @@ class OrderedStoreTest {
 
   @ParameterizedTest
   @EnumSource
-  void backupAndClosedStoreContainUnflushedWrites(Kind kind) throws IOException {
+  void closedStoreContainsUnflushedWrites(Kind kind) throws IOException {
     TreeMap<Bytes, Bytes> rows = new TreeMap<>();
-    assertThat(kind.stores().exists(dir.resolve("copy"))).isFalse();
+    assertThat(kind.stores().exists(dir.resolve("store"))).isFalse();
     try (OrderedStore store = open(kind)) {
-      store.write(someWrites(rows));
-      try (StoreBackup backup = store.backup()) {
-        kind.stores().create(dir.resolve("copy"), (disk, database) -> copy(backup, database));
-      }
-      assertStored(kind, "copy", rows);
       store.write(someWrites(rows));
     }
     assertStored(kind, "store", rows);
-  }
-
-  private static void copy(StoreBackup backup, Path database) throws IOException {
-    for (StoreBackup.Part part : backup.parts()) {
-      try (InputStream content = part.content().open()) {
-        Files.copy(content, database.resolve(part.name()));
-      }
-    }
   }
 
   @ParameterizedTest

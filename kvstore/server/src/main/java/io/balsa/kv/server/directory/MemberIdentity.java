@@ -129,7 +129,7 @@ public record MemberIdentity(long clusterId, MemberId member, String name, Boots
               + ", but this build of Balsa supports only format "
               + FORMAT
               + ". Nothing was changed. To keep the data, start the cluster with the build that wrote it, run"
-              + " 'balsactl snapshot save --format=etcd FILE', and restore FILE into new directories with"
+              + " 'balsactl snapshot save FILE', and restore FILE into new directories with"
               + " 'balsactl snapshot restore' of this build");
     }
   }

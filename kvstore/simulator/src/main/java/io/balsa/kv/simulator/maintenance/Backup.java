@@ -2,7 +2,6 @@ package io.balsa.kv.simulator.maintenance;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.proto.Role;
-import io.balsa.kv.proto.SnapshotRequest;
 import io.balsa.kv.proto.User;
 import io.balsa.kv.proto.admin.LimitsRow;
 import io.balsa.kv.state.KvStateMachine;
@@ -18,8 +17,7 @@ import java.util.TreeMap;
  * @param revisionMin the revision of the member when it received the request
  * @param accounts the member's users, roles, leases and limits; empty if it applied commands before it responded
  */
-record Backup(
-    SnapshotRequest.Format format, ByteString file, long revisionMin, Optional<Accounts> accounts) {
+record Backup(ByteString file, long revisionMin, Optional<Accounts> accounts) {
   /** The part of a state that the history of keys doesn't contain. */
   record Accounts(
       boolean isAuthEnabled,

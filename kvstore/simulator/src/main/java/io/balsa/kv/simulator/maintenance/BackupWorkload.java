@@ -101,17 +101,11 @@ public final class BackupWorkload implements Workload {
     if (run.isStopping()) {
       return;
     }
-    // A restore into RocksDB needs etcd's format, the only one that is independent of the storage
-    // engine.
-    Download download =
-        new Download(
-            usesRocksDb || random.nextInt(3) > 0
-                ? SnapshotRequest.Format.ETCD
-                : SnapshotRequest.Format.BALSA);
+    Download download = new Download();
     client.moveOn();
     SimCall call = client.open(Rpc.SNAPSHOT, download);
     downloads.put(call, download);
-    call.send(SnapshotRequest.newBuilder().setFormat(download.format).build());
+    call.send(SnapshotRequest.getDefaultInstance());
     call.halfClose();
     run.after(random.nextLong(random.nextInt(5) == 0 ? 5 * MILLI : 5 * SECOND), call::cancel);
   }
@@ -191,10 +185,9 @@ public final class BackupWorkload implements Workload {
     run.check(
         outcome instanceof SnapshotException && machine.identity().isEmpty(),
         RestoredState.PROPERTY,
-        "damage at offset %d of %d in format %s leads to %s",
+        "damage at offset %d of %d leads to %s",
         offset,
         damaged.length,
-        backup.format(),
         outcome);
   }
 
@@ -212,15 +205,11 @@ public final class BackupWorkload implements Workload {
   }
 
   private final class Download implements Receiver<SnapshotResponse> {
-    private final SnapshotRequest.Format format;
+
     private ByteString file = ByteString.EMPTY;
     private long revisionMin;
     private EntryId applied = EntryId.ZERO;
     private Optional<Backup.Accounts> accounts = Optional.empty();
-
-    Download(SnapshotRequest.Format format) {
-      this.format = format;
-    }
 
     void onRequest(SimCall call) {
       call.member()
@@ -250,7 +239,7 @@ public final class BackupWorkload implements Workload {
     @Override
     public void onClose(CallStatus status) {
       if (status.isOk() && (chosen == null || random.nextBoolean())) {
-        chosen = new Backup(format, file, revisionMin, accounts);
+        chosen = new Backup(file, revisionMin, accounts);
       }
     }
   }

@@ -93,8 +93,7 @@ final class RestoredState {
     run.check(
         restored.equals(expected),
         PROPERTY,
-        "format %s restores %s as %s instead of %s",
-        backup.format(),
+        "a snapshot restores %s as %s instead of %s",
         what,
         restored,
         expected);

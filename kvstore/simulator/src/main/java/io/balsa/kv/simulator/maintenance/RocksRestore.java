@@ -1,7 +1,6 @@
 package io.balsa.kv.simulator.maintenance;
 
-import io.balsa.kv.maintenance.SnapshotFiles;
-import io.balsa.kv.snapshot.SavedState;
+import io.balsa.kv.etcd.EtcdSnapshot;
 import io.balsa.kv.snapshot.SnapshotDownload;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
@@ -60,7 +59,7 @@ final class RocksRestore {
       }
       download.finish();
     }
-    try (SavedState saved = SnapshotFiles.open(file)) {
+    try (EtcdSnapshot saved = EtcdSnapshot.open(file)) {
       return saved.createState(
           tool, dir, CONFIG, (bytes, total) -> {}, () -> StateFiles.summary(dir, CONFIG));
     }

@@ -197,7 +197,7 @@ public final class SimMember {
   /**
    * Runs {@code balsactl snapshot restore} on the empty disk, without increasing the revision.
    *
-   * @param snapshot a saved snapshot in either format
+   * @param snapshot a saved snapshot
    * @param cluster the members of the new cluster, including this one
    * @return completes when the member can be started. Fails with the tool's exception, or if the tool is killed
    */

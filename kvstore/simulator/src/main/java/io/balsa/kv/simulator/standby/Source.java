@@ -2,6 +2,8 @@ package io.balsa.kv.simulator.standby;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KeySpan;
+import io.balsa.kv.etcd.EtcdExport;
+import io.balsa.kv.etcd.bbolt.BboltEncoder;
 import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.proto.AuthRoleAddRequest;
@@ -13,12 +15,13 @@ import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.command.FollowedAuth;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.simulator.history.History;
-import io.balsa.kv.snapshot.SnapshotArchive;
-import io.balsa.kv.snapshot.SnapshotEncoder;
+import io.balsa.kv.snapshot.SnapshotHash;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
+import io.balsa.kv.state.history.PublishedState;
 import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.kv.state.store.HeapStore;
+import io.balsa.kv.state.store.StoreSnapshot;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.testkit.world.World;
 import java.io.ByteArrayOutputStream;
@@ -119,12 +122,13 @@ final class Source {
 
   /** Returns the file that {@code snapshot save} would write. */
   byte[] snapshot() {
-    try (SnapshotEncoder encoder =
-            new SnapshotEncoder(new SnapshotEncoder.Origin(1, 1, "3.6.0"), state.backup());
-        InputStream in = encoder.open()) {
+    PublishedState now = state.retain();
+    try (StoreSnapshot unused = now.snapshot();
+        InputStream in =
+            BboltEncoder.measure(EtcdExport.buckets(now, List.of()), () -> {}).open()) {
       ByteArrayOutputStream file = new ByteArrayOutputStream();
       in.transferTo(file);
-      file.write(SnapshotArchive.newSha256().digest(file.toByteArray()));
+      file.write(SnapshotHash.newDigest().digest(file.toByteArray()));
       return file.toByteArray();
     } catch (IOException e) {
       throw new UncheckedIOException(e);

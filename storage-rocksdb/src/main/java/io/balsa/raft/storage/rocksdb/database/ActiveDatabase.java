@@ -8,7 +8,6 @@ import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.storage.rocksdb.log.RocksFailpoint;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -39,11 +38,6 @@ public final class ActiveDatabase<D extends Database> implements AutoCloseable {
     D open(Path path, boolean create);
   }
 
-  /** Writes the files of a checkpoint into an empty directory, and makes them durable. */
-  public interface CheckpointWriter {
-    void writeTo(Path directory) throws IOException;
-  }
-
   /** Locks the directory and opens its database. Creates both if they are new. */
   public ActiveDatabase(Path dir, Opener<D> opener) {
     this.opener = opener;
@@ -63,17 +57,6 @@ public final class ActiveDatabase<D extends Database> implements AutoCloseable {
   /** Returns whether the directory contains a database, which may be incomplete. */
   public static boolean exists(Path dir) {
     return StoreDirectory.exists(dir);
-  }
-
-  /** Fills a new directory with a copy of a {@link #checkpoint}. After a failure, the caller must delete the directory. */
-  public static void create(Path dir, CheckpointWriter writer) throws IOException {
-    try (StoreDirectory directory = StoreDirectory.open(dir)) {
-      if (!directory.isNew()) {
-        throw new FileAlreadyExistsException(directory.active().toString());
-      }
-      writer.writeTo(directory.active());
-      directory.markCreated();
-    }
   }
 
   /** Throws a {@link NodeStoppedException} once {@link #close} has begun. */
@@ -116,13 +99,13 @@ public final class ActiveDatabase<D extends Database> implements AutoCloseable {
     }
   }
 
-  /** Returns a {@link #checkpoint} as a snapshot. */
+  /** Returns the current files as a snapshot. */
   public Snapshot capture() {
     return Snapshot.ofFiles(checkpoint(), ChecksummedFiles::verify);
   }
 
   /** Flushes, and returns a directory with hard links to the database's files. The caller deletes it, or else the next start. */
-  public synchronized Path checkpoint() {
+  private synchronized Path checkpoint() {
     D active = retain();
     try {
       active.flush();
