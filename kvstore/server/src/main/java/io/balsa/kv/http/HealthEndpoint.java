@@ -1,6 +1,6 @@
 package io.balsa.kv.http;
 
-import com.google.gson.JsonPrimitive;
+import com.google.gson.JsonObject;
 import io.balsa.kv.api.KvException;
 import io.balsa.kv.proto.AlarmType;
 import io.netty.handler.codec.http.HttpResponseStatus;
@@ -72,9 +72,11 @@ public final class HealthEndpoint implements HttpHandler {
   }
 
   private static HttpReply response(Optional<String> problem) {
+    JsonObject body = new JsonObject();
+    body.addProperty("health", Boolean.toString(problem.isEmpty()));
+    body.addProperty("reason", problem.orElse(""));
     return HttpReply.json(
         problem.isEmpty() ? HttpResponseStatus.OK : HttpResponseStatus.SERVICE_UNAVAILABLE,
-        "{\"health\":\"%s\",\"reason\":%s}"
-            .formatted(problem.isEmpty(), new JsonPrimitive(problem.orElse(""))));
+        body.toString());
   }
 }

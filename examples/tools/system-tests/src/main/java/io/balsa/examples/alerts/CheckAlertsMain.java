@@ -1,5 +1,6 @@
 package io.balsa.examples.alerts;
 
+import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
 import io.balsa.examples.alerts.Faults.Fault;
 import io.balsa.examples.alerts.Prometheus.Rule;
@@ -23,6 +24,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 
 /** The command {@code examples/tools/run check-alerts}. */
@@ -43,7 +45,7 @@ public final class CheckAlertsMain implements Runnable {
   private static final Duration POLL_PAUSE = Duration.ofMillis(250);
   private static final Pattern SELECTOR =
       Pattern.compile("\\b(balsa|etcd|grpc_server|jvm|process)_\\w+(\\{.*?})?");
-  private static final Pattern PANEL_QUERY = Pattern.compile("\"expr\": (\".*\")");
+
   private static final Pattern TESTED_ALERT = Pattern.compile("alertname=\"(\\w+)\"");
 
   /**
@@ -154,10 +156,7 @@ public final class CheckAlertsMain implements Runnable {
    */
   private void checkQueries(Prometheus prometheus) {
     List<String> panels =
-        PANEL_QUERY
-            .matcher(monitoringFile("balsa-dashboard.json"))
-            .results()
-            .map(found -> JsonParser.parseString(found.group(1)).getAsString())
+        queriesIn(JsonParser.parseString(monitoringFile("balsa-dashboard.json")))
             .map(query -> query.replace("$job", "balsa").replace("$__rate_interval", "30s"))
             .toList();
     if (panels.isEmpty()) {
@@ -185,5 +184,20 @@ public final class CheckAlertsMain implements Runnable {
     if (!found.isEmpty()) {
       throw new HarnessException(problem + " " + String.join(", ", found));
     }
+  }
+
+  /** Returns the fields {@code expr} at any depth, because a dashboard's rows may contain panels. */
+  private static Stream<String> queriesIn(JsonElement json) {
+    if (json.isJsonArray()) {
+      return json.getAsJsonArray().asList().stream().flatMap(CheckAlertsMain::queriesIn);
+    } else if (!json.isJsonObject()) {
+      return Stream.empty();
+    }
+    return json.getAsJsonObject().entrySet().stream()
+        .flatMap(
+            field ->
+                field.getKey().equals("expr")
+                    ? Stream.of(field.getValue().getAsString())
+                    : queriesIn(field.getValue()));
   }
 }

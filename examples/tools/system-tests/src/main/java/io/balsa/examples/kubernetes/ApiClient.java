@@ -1,5 +1,8 @@
 package io.balsa.examples.kubernetes;
 
+import com.google.gson.Gson;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
 import io.balsa.kv.testkit.process.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -8,12 +11,15 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 
 /** An HTTP client of the API server and the other programs of a control plane. Thread-safe. */
 final class ApiClient {
+  private static final Gson GSON = new Gson();
+
   private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
   private final HttpClient http;
@@ -64,22 +70,24 @@ final class ApiClient {
   }
 
   /** Changes an object by a merge patch. Throws unless the API server confirms it. */
-  void patch(String path, String json, Duration timeout) throws IOException {
+  void patch(String path, Map<String, ?> json, Duration timeout) throws IOException {
     var unused = write("PATCH", path, "application/merge-patch+json", json, timeout);
   }
 
   /** Creates an object and returns it. Throws unless the API server confirms it. */
-  String create(String path, String json) throws IOException {
-    return write("POST", path, "application/json", json, TIMEOUT);
+  JsonObject create(String path, Map<String, ?> json) throws IOException {
+    return JsonParser.parseString(write("POST", path, "application/json", json, TIMEOUT))
+        .getAsJsonObject();
   }
 
-  private String write(String method, String path, String type, String json, Duration timeout)
+  private String write(
+      String method, String path, String type, Map<String, ?> json, Duration timeout)
       throws IOException {
     HttpRequest request =
         HttpRequest.newBuilder(URI.create(server + path))
             .timeout(timeout)
             .header("Content-Type", type)
-            .method(method, HttpRequest.BodyPublishers.ofString(json))
+            .method(method, HttpRequest.BodyPublishers.ofString(GSON.toJson(json)))
             .build();
     var response = Await.result(() -> http.send(request, HttpResponse.BodyHandlers.ofString()));
     if (response.statusCode() / 100 != 2) {

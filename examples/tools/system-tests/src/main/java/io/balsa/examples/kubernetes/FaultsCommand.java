@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -81,7 +82,7 @@ final class FaultsCommand implements Callable<Integer> {
         (writer, number) ->
             api.patch(
                 path + number % OBJECTS,
-                "{\"data\":{\"write\":\"" + number + "\"}}",
+                Map.of("data", Map.of("write", String.valueOf(number))),
                 WRITE_TIMEOUT);
     long start = System.nanoTime();
     try (WriteLoad load = WriteLoad.openLoop(WRITERS, WRITE_PERIOD, patch)) {

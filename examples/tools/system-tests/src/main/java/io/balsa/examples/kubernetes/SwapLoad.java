@@ -1,5 +1,6 @@
 package io.balsa.examples.kubernetes;
 
+import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.proto.CompactionRequest;
@@ -19,13 +20,12 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** An API server that is never restarted, and clients that create keys through it and in the store itself. */
 final class SwapLoad implements AutoCloseable {
   private static final String CONFIG_MAPS = "/api/v1/namespaces/default/configmaps";
-  private static final Pattern REVISION = Pattern.compile("\"resourceVersion\": ?\"(\\d+)\"");
+
   private static final int VALUE_BYTES = 4_000;
   private static final int VALUES_PER_TXN = 50;
   private static final int WRITERS = 6;
@@ -80,9 +80,9 @@ final class SwapLoad implements AutoCloseable {
   }
 
   private void createConfigMap(String name) throws IOException {
-    String created = api.create(CONFIG_MAPS, "{\"metadata\":{\"name\":\"" + name + "\"}}");
-    String revision = REVISION.matcher(created).results().findFirst().orElseThrow().group(1);
-    revisions.put("/registry/configmaps/default/" + name, Long.parseLong(revision));
+    JsonObject created = api.create(CONFIG_MAPS, Map.of("metadata", Map.of("name", name)));
+    long revision = created.getAsJsonObject("metadata").get("resourceVersion").getAsLong();
+    revisions.put("/registry/configmaps/default/" + name, revision);
   }
 
   private void put(int writer, int number) {

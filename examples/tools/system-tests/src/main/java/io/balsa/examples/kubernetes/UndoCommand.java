@@ -1,7 +1,9 @@
 package io.balsa.examples.kubernetes;
 
 import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import com.google.gson.JsonPrimitive;
 import io.balsa.kv.testkit.cluster.ServerProgram;
 import io.balsa.kv.testkit.command.Narrator;
 import io.balsa.kv.testkit.process.Await;
@@ -138,12 +140,20 @@ final class UndoCommand implements Callable<Integer> {
     Set<String> seen = new HashSet<>();
     String version = versionBeforeUndo;
     while (seen.size() < CARTS) {
-      String event = plane.api().firstEvent(CARTS_PATH, version).orElse("the watch has ended");
-      if (!event.startsWith("{\"type\":\"ADDED\"")) {
+      Optional<JsonObject> event =
+          plane
+              .api()
+              .firstEvent(CARTS_PATH, version)
+              .map(line -> JsonParser.parseString(line).getAsJsonObject());
+      if (event.isEmpty() || !new JsonPrimitive("ADDED").equals(event.get().get("type"))) {
         throw new HarnessException(
-            "a watcher learned of %d of %d objects: %s".formatted(seen.size(), CARTS, event));
+            "a watcher learned of %d of %d objects: %s"
+                .formatted(
+                    seen.size(),
+                    CARTS,
+                    event.map(JsonObject::toString).orElse("the watch has ended")));
       }
-      JsonElement cart = JsonParser.parseString(event).getAsJsonObject().get("object");
+      JsonElement cart = event.get().get("object");
       seen.add(metadata(cart, "name"));
       version = metadata(cart, "resourceVersion");
     }

@@ -1,5 +1,6 @@
 package io.balsa.examples.bench.fresh;
 
+import com.google.gson.Gson;
 import io.balsa.examples.bench.kv.Meter;
 import io.balsa.examples.bench.kv.Subject;
 import io.balsa.examples.bench.kv.Tally;
@@ -9,6 +10,7 @@ import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.process.HarnessException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
 
 /**
@@ -16,6 +18,8 @@ import java.util.function.Function;
  * but only when the store has told it that no Secret has changed up to the current revision.
  */
 final class ConsistentReads {
+  private static final Gson GSON = new Gson();
+
   private static final int WARM_UP_CALLS = 6_000;
 
   /** The members that the API server connects to. */
@@ -81,7 +85,8 @@ final class ConsistentReads {
     for (int i = 0; i < lists; i++) {
       throwIfFailed(
           api.call(
-              ApiServer.NAMESPACE + "/configmaps", "{\"metadata\":{\"name\":\"c" + i + "\"}}"));
+              ApiServer.NAMESPACE + "/configmaps",
+              GSON.toJson(Map.of("metadata", Map.of("name", "c" + i)))));
       long start = System.nanoTime();
       throwIfFailed(api.call(ApiServer.NAMESPACE + "/secrets", ""));
       tally.done(System.nanoTime() - start);

@@ -106,8 +106,11 @@ final class Trial implements AutoCloseable {
     command.add(root.toString());
     List<Integer> ports = FreePorts.take(PORTS * systems.size());
     for (int i = 0; i < systems.size(); i++) {
-      command.add(systems.get(i).option());
-      command.add(commas(ports.subList(i * PORTS, (i + 1) * PORTS)));
+      command.add(
+          "--cluster="
+              + systems.get(i).option()
+              + "="
+              + commas(ports.subList(i * PORTS, (i + 1) * PORTS)));
     }
     return command;
   }

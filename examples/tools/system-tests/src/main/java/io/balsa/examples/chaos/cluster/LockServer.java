@@ -32,12 +32,25 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
 
 /** An application of the library that serves locks. It takes its addresses from the store's flags, so the harness can run it. */
 public final class LockServer {
   public static final Duration TTL = Duration.ofSeconds(4);
+
+  @Option(names = "--name", required = true)
+  private String name = "";
+
+  @Option(names = "--data-dir", required = true)
+  private Path dataDir = Path.of("");
+
+  @Option(names = "--initial-cluster", required = true)
+  private String initialCluster = "";
+
+  @Option(names = "--listen-client-urls", required = true)
+  private String clientUrl = "";
 
   private LockServer() {}
 
@@ -98,10 +111,16 @@ public final class LockServer {
   }
 
   public static void main(String[] args) throws IOException {
-    String seeds = flag(args, "--initial-cluster=").replace("http://", "");
+    LockServer program = new LockServer();
+    new CommandLine(program).setUnmatchedArgumentsAllowed(true).parseArgs(args);
+    program.serve();
+  }
+
+  private void serve() throws IOException {
+    String seeds = initialCluster.replace("http://", "");
     AtomicBoolean isLeader = new AtomicBoolean();
     RaftServer server =
-        RaftServer.builder(flag(args, "--name="), Path.of(flag(args, "--data-dir=")), seeds)
+        RaftServer.builder(name, dataDir, seeds)
             .replicas(seeds.split(",", -1).length)
             .config(
                 RaftConfig.builder()
@@ -120,7 +139,7 @@ public final class LockServer {
     var unused = server.stopped().exceptionallyAsync(LockServer::exit);
     Runtime.getRuntime().addShutdownHook(new Thread(server::close));
 
-    URI url = URI.create(flag(args, "--listen-client-urls="));
+    URI url = URI.create(clientUrl);
     HttpServer http = HttpServer.create(new InetSocketAddress(url.getHost(), url.getPort()), 0);
     http.createContext(
         "/health", call -> respond(call, server.whyNotReady().isEmpty() && grantsLock(server)));
@@ -139,11 +158,6 @@ public final class LockServer {
         server.locks().withTtl(TTL).tryAcquire("probe-" + UUID.randomUUID(), Duration.ZERO).join();
     hold.ifPresent(LockHold::close);
     return hold.isPresent();
-  }
-
-  private static String flag(String[] args, String prefix) {
-    Stream<String> given = Stream.of(args).filter(arg -> arg.startsWith(prefix));
-    return given.findFirst().orElseThrow().substring(prefix.length());
   }
 
   private static void respond(HttpExchange call, boolean answer) throws IOException {

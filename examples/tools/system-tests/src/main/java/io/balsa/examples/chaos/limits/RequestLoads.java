@@ -1,5 +1,6 @@
 package io.balsa.examples.chaos.limits;
 
+import com.google.gson.GsonBuilder;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.proto.AuthGrpc;
 import io.balsa.kv.proto.AuthenticateRequest;
@@ -133,15 +134,21 @@ final class RequestLoads {
     Draw draw = context.draw();
     String key =
         Base64.getEncoder().encodeToString(context.prefix().getBytes(StandardCharsets.UTF_8));
-    String ops =
-        draw.flag("empty-ops")
-            ? String.join(",", Collections.nCopies(draw.size("ops", EMPTY_OPS_MAX), "{}"))
-            : "{\"request_put\":{\"key\":\"%s\",\"value\":\"%s\"}}"
-                .formatted(
-                    key,
-                    Base64.getEncoder()
-                        .encodeToString(new byte[draw.size("value-bytes", Load.EXCESSIVE_BYTES)]));
-    byte[] body = ("{\"success\":[" + ops + "]}").getBytes(StandardCharsets.UTF_8);
+    List<Map<String, ?>> ops;
+    if (draw.flag("empty-ops")) {
+      ops = Collections.nCopies(draw.size("ops", EMPTY_OPS_MAX), Map.of());
+    } else {
+      String value =
+          Base64.getEncoder()
+              .encodeToString(new byte[draw.size("value-bytes", Load.EXCESSIVE_BYTES)]);
+      ops = List.of(Map.of("request_put", Map.of("key", key, "value", value)));
+    }
+    byte[] body =
+        new GsonBuilder()
+            .disableHtmlEscaping()
+            .create()
+            .toJson(Map.of("success", ops))
+            .getBytes(StandardCharsets.UTF_8);
     Testbed testbed = context.testbed();
     String token =
         draw.flag("anonymous")

@@ -1,5 +1,8 @@
 package io.balsa.examples.chaos.probe;
 
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParseException;
+import com.google.gson.JsonParser;
 import io.balsa.examples.chaos.client.MemberCalls;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
@@ -17,8 +20,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * Reads from one member on its own thread until the cluster is closed, as root and as each intruder. While the member is down, the
@@ -35,7 +36,6 @@ public final class Probe {
       "{\"key\":\"AA==\",\"range_end\":\"AA==\",\"limit\":1,\"serializable\":true}";
   private static final String JSON_WATCH =
       "{\"create_request\":{\"key\":\"AA==\",\"range_end\":\"AA==\"}}";
-  private static final Pattern JSON_REVISION = Pattern.compile("\"mod_revision\":\"(\\d+)\"");
 
   private final Cluster cluster;
   private final MemberCalls calls;
@@ -131,14 +131,23 @@ public final class Probe {
           .write((watches ? JSON_WATCH : JSON_RANGE).getBytes(StandardCharsets.UTF_8));
       var body = new InputStreamReader(connection.getInputStream(), StandardCharsets.UTF_8);
       String first = new BufferedReader(body).readLine();
-      if (first != null && first.contains("\"header\"") && !first.contains("\"canceled\":true")) {
-        Matcher data = JSON_REVISION.matcher(first);
-        intruder.answered(member, path, known, data.find() ? Long.parseLong(data.group(1)) : 0);
+      JsonObject message = JsonParser.parseString(first == null ? "{}" : first).getAsJsonObject();
+      JsonObject response = message.has("result") ? message.getAsJsonObject("result") : message;
+      boolean isCanceled = response.has("canceled") && response.get("canceled").getAsBoolean();
+      if (response.has("header") && !isCanceled) {
+        intruder.answered(member, path, known, revisionOfFirstKey(response));
       }
-    } catch (IOException e) {
+    } catch (IOException | JsonParseException e) {
       return; // The member is down or slow, or has refused the call.
     } finally {
       connection.disconnect();
     }
+  }
+
+  /** Returns 0 if the response contains no key. */
+  private static long revisionOfFirstKey(JsonObject response) {
+    return response.has("kvs")
+        ? response.getAsJsonArray("kvs").get(0).getAsJsonObject().get("mod_revision").getAsLong()
+        : 0;
   }
 }

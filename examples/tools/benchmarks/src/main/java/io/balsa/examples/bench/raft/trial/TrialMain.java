@@ -8,11 +8,15 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.logging.LogManager;
 import java.util.stream.Stream;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 /**
  * The main class of the JVM that runs one library. Prints an empty row when its clusters have started. Then reads one
@@ -22,9 +26,17 @@ public final class TrialMain {
   /** The first character of a result line. */
   public static final String ROW = "{";
 
+  @Parameters(description = "Directory for the data of the clusters.")
+  private Path directory = Path.of("");
+
+  @Option(
+      names = "--cluster",
+      paramLabel = "SYSTEM=PORT,...",
+      description = "A system to start, with nine free ports.")
+  private Map<String, String> ports = new LinkedHashMap<>();
+
   private TrialMain() {}
 
-  /** @param args a directory, and for each cluster its system and nine ports with commas */
   public static void main(String[] args) {
     PrintStream out = System.out;
     System.setOut(System.err);
@@ -32,7 +44,7 @@ public final class TrialMain {
     LogManager.getLogManager().reset();
     // The exit also ends the servers and clients, whose data is deleted afterwards.
     try {
-      run(args, out);
+      CommandLine.populateCommand(new TrialMain(), args).run(out);
       System.exit(0);
     } catch (Exception | LinkageError e) {
       e.printStackTrace(System.err);
@@ -40,15 +52,16 @@ public final class TrialMain {
     }
   }
 
-  private static void run(String[] args, PrintStream out) throws Exception {
+  private void run(PrintStream out) throws Exception {
     BufferedReader in =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     Gson gson = new Gson();
     try (ForceEvents forces = new ForceEvents()) {
       Map<String, Cases> clusters = new HashMap<>();
-      for (int i = 1; i < args.length; i += 2) {
-        Trio trio = open(args[i], Path.of(args[0], args[i]), numbers(args[i + 1]));
-        clusters.put(args[i], new Cases(trio, forces));
+      for (Map.Entry<String, String> cluster : ports.entrySet()) {
+        String system = cluster.getKey();
+        Trio trio = open(system, directory.resolve(system), numbers(cluster.getValue()));
+        clusters.put(system, new Cases(trio, forces));
       }
       out.println(new Row().toJson());
       for (String line = in.readLine(); line != null; line = in.readLine()) {
