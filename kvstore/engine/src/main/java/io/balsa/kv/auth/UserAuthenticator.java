@@ -29,6 +29,9 @@ public record UserAuthenticator(
     SharedRounds<Void> briefBarriers,
     boolean certificateUsers)
     implements Authenticator, WatchAuthorizer {
+  /** No change of a user is later than this revision. */
+  private static final long ANY_AUTH_REVISION = Long.MAX_VALUE;
+
   private static final Duration BRIEF_ROUND = Duration.ofMillis(500);
 
   UserAuthenticator(
@@ -63,7 +66,7 @@ public record UserAuthenticator(
   public @Nullable Caller certificateUser(Credentials credentials) {
     String commonName = credentials.certificateUser();
     return certificateUsers && commonName != null && credentials.token() == null
-        ? Caller.newBuilder().setUser(commonName).setAuthRevision(Long.MAX_VALUE).build()
+        ? Caller.newBuilder().setUser(commonName).setAuthRevision(ANY_AUTH_REVISION).build()
         : null;
   }
 

@@ -17,6 +17,7 @@ import io.balsa.kv.proto.command.UserRow;
 import io.balsa.kv.proto.etcd.Lease;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.rows.Alarm;
+import io.balsa.kv.state.rows.AppliedStateRow;
 import io.balsa.kv.state.rows.HistoryPosition;
 import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.raft.model.EntryId;
@@ -160,7 +161,9 @@ public final class EtcdDatabase {
 
   private long metaNumber(String name) throws IOException {
     byte[] value = value(EtcdSchema.META, name);
-    return value == null || value.length < Long.BYTES ? -1 : ByteBuffer.wrap(value).getLong();
+    return value == null || value.length < Long.BYTES
+        ? AppliedStateRow.NEVER_COMPACTED
+        : ByteBuffer.wrap(value).getLong();
   }
 
   /** The last entry that the database includes. Its term is 0 before etcd 3.5. */

@@ -12,6 +12,7 @@ import io.balsa.kv.state.history.EtcdKeyValue;
 import io.balsa.kv.state.history.PublishedState;
 import io.balsa.kv.state.rows.Alarm;
 import io.balsa.kv.state.rows.AlarmTable;
+import io.balsa.kv.state.rows.AppliedStateRow;
 import io.balsa.kv.state.rows.EventRow;
 import io.balsa.kv.state.rows.HistoryPosition;
 import io.balsa.kv.state.rows.LeaseRecord;
@@ -198,10 +199,10 @@ public final class EtcdExport {
     // restore.
     long compacted = state.state().compacted();
     long removed = Math.min(compacted, RemovedHistoryRow.load(state.snapshot()).before());
-    if (compacted >= 0) {
+    if (compacted > AppliedStateRow.NEVER_COMPACTED) {
       entries.add(entry(EtcdSchema.SCHEDULED_COMPACTION, revision(compacted)));
     }
-    if (removed >= 0) {
+    if (removed > AppliedStateRow.NEVER_COMPACTED) {
       entries.add(entry(EtcdSchema.FINISHED_COMPACTION, revision(removed)));
     }
     TimelineTable.ended(state.snapshot(), state.state().applied().index())

@@ -7,6 +7,10 @@ import java.util.Locale;
 
 /** The connection that one member opens to another, as the first one sees it. */
 record PeerLink(View from, View to, PeerObservation seen) {
+  private static final double ROUND_TRIP_PER_ELECTION_TIMEOUT_MAX = 0.15;
+
+  private static final double RETRANSMITTED_SHARE_MAX = 0.04;
+
   static PeerLink between(View from, View to) {
     return new PeerLink(
         from,
@@ -35,11 +39,13 @@ record PeerLink(View from, View to, PeerObservation seen) {
    * clusters that are set to exactly that.
    */
   boolean isSlow() {
-    return isUp() && seen.getRoundTripMs() > 0.15 * from.electionTimeoutMillis();
+    return isUp()
+        && seen.getRoundTripMs()
+            > ROUND_TRIP_PER_ELECTION_TIMEOUT_MAX * from.electionTimeoutMillis();
   }
 
   boolean isLossy() {
-    return isUp() && seen.getRetransmitted() >= 0.04;
+    return isUp() && seen.getRetransmitted() >= RETRANSMITTED_SHARE_MAX;
   }
 
   boolean touches(View member) {

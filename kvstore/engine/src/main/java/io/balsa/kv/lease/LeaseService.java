@@ -50,6 +50,9 @@ import org.jspecify.annotations.Nullable;
  * {@link Lessor} answers renewals and TTL queries. Handlers run on event loops and don't block.
  */
 public final class LeaseService {
+  /** The TTL by which etcd's API reports that a lease has ended or never existed. */
+  private static final long TTL_OF_UNKNOWN_LEASE = -1;
+
   /** The estimated heap size of a lease while a list of leases is read, sorted and sent. */
   private static final int LISTED_LEASE_BYTES = 200;
 
@@ -220,7 +223,7 @@ public final class LeaseService {
   private CompletableFuture<LeaseTimeToLiveResponse> timeToLiveLocally(
       LeaseTimeToLiveRequest request, @Nullable Caller caller) {
     LeaseTimeToLiveResponse.Builder response =
-        LeaseTimeToLiveResponse.newBuilder().setID(request.getID()).setTTL(-1);
+        LeaseTimeToLiveResponse.newBuilder().setID(request.getID()).setTTL(TTL_OF_UNKNOWN_LEASE);
     return lessor
         .timeToLive(request.getID())
         .thenApply(

@@ -46,29 +46,29 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
    * percentage of the heap beyond the base.
    */
   public enum Part {
-    RESPONSES(1, 18, 30),
-    REQUESTS(2, 8),
+    RESPONSES(/* commands= */ 1, /* percent= */ 18, /* percentBeyondBase= */ 30),
+    REQUESTS(/* commands= */ 2, /* percent= */ 8),
     /** What requests take beyond their size on the wire: their objects, and their decompressed bytes. */
-    DECODED_REQUESTS(0, 2, 6),
-    HEADERS(0, 1, 1),
-    WATCHES(0, 5, 6),
-    LEASES(0, 10, 8),
+    DECODED_REQUESTS(/* commands= */ 0, /* percent= */ 2, /* percentBeyondBase= */ 6),
+    HEADERS(/* commands= */ 0, /* percent= */ 1, /* percentBeyondBase= */ 1),
+    WATCHES(/* commands= */ 0, /* percent= */ 5, /* percentBeyondBase= */ 6),
+    LEASES(/* commands= */ 0, /* percent= */ 10, /* percentBeyondBase= */ 8),
     /** Users, roles and permissions. */
-    USERS(0, 2, 1),
-    TOKENS(0, 1, 1),
-    CONNECTIONS(0, 8, 8),
-    CALLS(0, 9, 9),
+    USERS(/* commands= */ 0, /* percent= */ 2, /* percentBeyondBase= */ 1),
+    TOKENS(/* commands= */ 0, /* percent= */ 1, /* percentBeyondBase= */ 1),
+    CONNECTIONS(/* commands= */ 0, /* percent= */ 8, /* percentBeyondBase= */ 8),
+    CALLS(/* commands= */ 0, /* percent= */ 9, /* percentBeyondBase= */ 9),
     /** The connections and calls of the ports for metrics. */
-    MONITORING(0, 1),
-    RAFT_INBOX(1, 2),
+    MONITORING(/* commands= */ 0, /* percent= */ 1),
+    RAFT_INBOX(/* commands= */ 1, /* percent= */ 2),
     /** Raft's entry cache, which includes the entries that wait for the disk. */
-    LOG_ENTRIES(1, 6),
+    LOG_ENTRIES(/* commands= */ 1, /* percent= */ 6),
     /** The appends in flight and other messages to peers. The queues of all peers mostly hold the same entries. */
-    SEND_QUEUES(1, 4),
-    APPLY_BATCH(1, 1),
-    WATCH_QUEUE(0, 2),
-    RANGE_CACHE(0, 13),
-    VERSION_CACHE(0, 6);
+    SEND_QUEUES(/* commands= */ 1, /* percent= */ 4),
+    APPLY_BATCH(/* commands= */ 1, /* percent= */ 1),
+    WATCH_QUEUE(/* commands= */ 0, /* percent= */ 2),
+    RANGE_CACHE(/* commands= */ 0, /* percent= */ 13),
+    VERSION_CACHE(/* commands= */ 0, /* percent= */ 6);
 
     private final int commands;
     private final int percent;

@@ -29,9 +29,12 @@ public record KvStateConfig(
     StateLimits limits,
     int openFilesMax,
     StoreFactory stores) {
+  /** The value of {@code openFilesMax} with which RocksDB keeps all files open. */
+  public static final int UNLIMITED_OPEN_FILES = -1;
+
   private static final int SEGMENT_KEYS = 64;
 
-  public static final KvStateConfig DEFAULT = of(MemoryPlan.DEFAULT, -1);
+  public static final KvStateConfig DEFAULT = of(MemoryPlan.DEFAULT, UNLIMITED_OPEN_FILES);
 
   public KvStateConfig {
     if (memtableBytes < 1 << 16 || blockCacheBytes < 1 << 16) {

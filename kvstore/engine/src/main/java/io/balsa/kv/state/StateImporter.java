@@ -94,7 +94,12 @@ public final class StateImporter implements AutoCloseable {
    */
   public void addEvent(HistoryPosition position, boolean isDelete, KeyValue event) {
     MvccWriter writer =
-        new MvccWriter(rows, position.revision() - 1, -1, EVENT_BYTES_MAX, Stamp.NONE);
+        new MvccWriter(
+            rows,
+            position.revision() - 1,
+            AppliedStateRow.NEVER_COMPACTED,
+            EVENT_BYTES_MAX,
+            Stamp.NONE);
     writer.replay(position.sub(), isDelete, event, !isDelete && event.getVersion() == 1);
     writtenBytes += writer.writtenBytes();
   }

@@ -15,6 +15,9 @@ import java.util.function.LongSupplier;
  * the revision advances (docs/decisions/0051). Confined to the hub's lane.
  */
 final class ProgressReporter {
+  /** The id by which etcd's API addresses a progress notification to all watches of a stream. */
+  private static final long ALL_WATCHES = -1;
+
   /** How long a request subscribes its stream to updates. A Kubernetes API server doesn't ask again in this time. */
   private static final long SUBSCRIPTION_NANOS = 100_000_000;
 
@@ -141,6 +144,9 @@ final class ProgressReporter {
   private void send(WatchStream stream, long position) {
     stream.progressRevision = position;
     stream.send(
-        WatchResponse.newBuilder().setHeader(headers.apply(position)).setWatchId(-1).build());
+        WatchResponse.newBuilder()
+            .setHeader(headers.apply(position))
+            .setWatchId(ALL_WATCHES)
+            .build());
   }
 }

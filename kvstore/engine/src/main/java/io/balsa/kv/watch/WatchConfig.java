@@ -41,10 +41,10 @@ public record WatchConfig(
   /** Returns the settings for a memory plan. As in etcd, a fragment may be 512 KiB larger than a request. */
   public static WatchConfig of(MemoryPlan memory, long requestBytesMax, Duration progressInterval) {
     return new WatchConfig(
-        20_000,
-        MIB,
-        requestBytesMax + 512 * KIB,
-        MIB,
+        /* historyRowsMax= */ 20_000,
+        /* responseBytesMax= */ MIB,
+        /* fragmentBytes= */ requestBytesMax + 512 * KIB,
+        /* streamBufferBytesMax= */ MIB,
         memory.bytes(Part.WATCH_QUEUE),
         progressInterval);
   }

@@ -18,6 +18,9 @@ import java.util.function.LongFunction;
 
 /** Manages the watch streams of a member and assigns their watchers to the feeds. Confined to the hub's thread. */
 final class WatchDispatcher {
+  /** The id in etcd's response to a watch that wasn't created. */
+  private static final long NO_WATCH = -1;
+
   /*
    * The following rules ensure that every watcher receives each event exactly once.
    *
@@ -164,7 +167,7 @@ final class WatchDispatcher {
     stream.send(
         WatchResponse.newBuilder()
             .setHeader(headers.apply(current))
-            .setWatchId(-1)
+            .setWatchId(NO_WATCH)
             .setCreated(true)
             .setCanceled(true)
             .setCancelReason(reason)

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -43,8 +44,11 @@ final class MemberLocation {
     }
 
     static Place parse(String endpoint) {
-      String[] parts = (endpoint + "  ").split(" ", -1);
-      return new Place(List.of(parts[0].split(",")), parts[1], parts[2]);
+      Iterator<String> fields = List.of(endpoint.split(" ", -1)).iterator();
+      List<String> advertised = List.of(fields.next().split(","));
+      String listening = fields.hasNext() ? fields.next() : "";
+      String outdated = fields.hasNext() ? fields.next() : "";
+      return new Place(advertised, listening, outdated);
     }
 
     Place replacing(String urls) {

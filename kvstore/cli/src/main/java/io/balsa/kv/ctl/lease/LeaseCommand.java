@@ -38,6 +38,7 @@ import picocli.CommandLine.Parameters;
     description = "Grants, renews and revokes leases. Keys of a lease are deleted when it ends.",
     subcommands = HelpCommand.class)
 public final class LeaseCommand {
+  private static final long TTL_OF_UNKNOWN_LEASE = -1;
 
   @Command(name = "grant", description = "Creates a lease.")
   int grant(
@@ -109,7 +110,7 @@ public final class LeaseCommand {
   }
 
   private static String describe(LeaseTimeToLiveResponse lease, boolean hasKeys) {
-    if (lease.getTTL() == -1 && lease.getGrantedTTL() == 0) {
+    if (lease.getTTL() == TTL_OF_UNKNOWN_LEASE && lease.getGrantedTTL() == 0) {
       return "lease %016x already expired".formatted(lease.getID());
     }
     String keys =

@@ -30,6 +30,7 @@ import java.util.stream.Collectors;
 
 /** The calls that are made to both clusters, to compare them. All methods block. */
 abstract class ClusterCalls implements AutoCloseable {
+  private static final long FIRST_AUTH_REVISION = 1;
 
   /** The checksum of a large history takes long. */
   private static final long HASH_MINUTES = 30;
@@ -108,15 +109,19 @@ abstract class ClusterCalls implements AutoCloseable {
     AuthGrpc.AuthBlockingStub auth = member.auth();
     try {
       AuthStatusResponse status = auth.authStatus(AuthStatusRequest.getDefaultInstance());
-      return status.getAuthRevision() + (status.getEnabled() ? " enabled" : " disabled");
+      return authVersion(status.getAuthRevision(), status.getEnabled());
     } catch (StatusRuntimeException e) {
       if (e.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
         throw e;
       }
       boolean hasUsers =
           auth.userList(AuthUserListRequest.getDefaultInstance()).getUsersCount() > 0;
-      return hasUsers ? "unknown" : "1 disabled";
+      return hasUsers ? "unknown" : authVersion(FIRST_AUTH_REVISION, false);
     }
+  }
+
+  private static String authVersion(long revision, boolean isEnabled) {
+    return revision + (isEnabled ? " enabled" : " disabled");
   }
 
   @Override

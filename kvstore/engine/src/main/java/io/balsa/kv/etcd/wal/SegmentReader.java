@@ -20,6 +20,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads and verifies the records of the log's files, one record at a time. Not thread-safe. */
 final class SegmentReader {
+  /** The protobuf tags of a record's type and checksum, which are its first and third bytes. */
+  private static final long RECORD_TAGS = 0x100008;
+
+  private static final long RECORD_TAGS_MASK = 0xff00ff;
+
   /*
    * A segment is a sequence of frames, followed by preallocated zeros:
    *
@@ -175,7 +180,7 @@ final class SegmentReader {
         while (block.remaining() >= Long.BYTES) {
           long word = block.getLong();
           // A record begins with the tag of its type, the type, and the tag of its checksum.
-          if ((word & 0xff00ff) == 0x100008 && isHeader(previous)) {
+          if ((word & RECORD_TAGS_MASK) == RECORD_TAGS && isHeader(previous)) {
             if (hasPair) {
               return true;
             }

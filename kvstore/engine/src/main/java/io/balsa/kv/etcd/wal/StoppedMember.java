@@ -36,6 +36,9 @@ import java.util.TreeMap;
  * are the log. Never changes etcd's files. Not thread-safe.
  */
 public final class StoppedMember implements AutoCloseable {
+  /** etcd's default for {@code --max-learners}. */
+  private static final int LEARNERS_MAX_BY_DEFAULT = 1;
+
   private static final long BATCH_BYTES = 1 << 20;
 
   private final BboltFile file;
@@ -136,8 +139,9 @@ public final class StoppedMember implements AutoCloseable {
           boolean isApplied = entry.getIndex() <= applied.index();
           // The limit of learners may have changed since etcd applied the entry, so let the
           // database show which learners were accepted.
-          int limit =
-              inDatabase.knows(change.get().id()) ? Integer.MAX_VALUE : isApplied ? 1 : learnersMax;
+          int limitAtEntry = isApplied ? LEARNERS_MAX_BY_DEFAULT : learnersMax;
+          boolean wasAccepted = inDatabase.knows(change.get().id());
+          int limit = wasAccepted ? Integer.MAX_VALUE : limitAtEntry;
           if (members.apply(change.get(), limit)
               && (isApplied || entry.getType() == WalEntry.Type.CONF_CHANGE)) {
             memberships.put(Math.max(applied.index(), entry.getIndex()), members.membership());

@@ -12,6 +12,8 @@ import java.util.List;
 
 /** Lists the changes of one key without reading the history of other keys. Stateless. */
 public final class KeyChanges {
+  /** The index orders sub-revisions as unsigned numbers. */
+  private static final int HIGHEST_SUB_REVISION = 0xffff_ffff;
 
   private KeyChanges() {}
 
@@ -56,7 +58,7 @@ public final class KeyChanges {
    * generation, so the first index row from the revision on belongs to this deletion.
    */
   private static KeyChange lastDeletion(long revision, ByteString key, MvccReader reader) {
-    byte[] from = Tables.index(key, revision, -1);
+    byte[] from = Tables.index(key, revision, HIGHEST_SUB_REVISION);
     byte[] to = Tables.index(key, ByteString.EMPTY).toKey();
     try (StoreCursor rows = reader.rows().cursor(from, to, Direction.UP)) {
       return rows.next()

@@ -42,7 +42,7 @@ final class CachedRangeReader {
   private final Checkpoints newCounts = new Checkpoints();
 
   /** The number of keys that weren't counted, because {@link #earlierCounts} contains it; otherwise -1. */
-  private long remaining = -1;
+  private long remaining = RemainingCounts.UNKNOWN;
 
   /** The first row of the segment that is being read; null before the first segment boundary. */
   private byte @Nullable [] segmentStart;
@@ -101,7 +101,7 @@ final class CachedRangeReader {
       return false;
     }
     newCounts.offer(row, count);
-    remaining = earlierCounts == null ? -1 : earlierCounts.remainingFrom(row);
+    remaining = earlierCounts == null ? RemainingCounts.UNKNOWN : earlierCounts.remainingFrom(row);
     return remaining >= 0;
   }
 

@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  * revision never change, so writes don't affect them. Thread-safe.
  */
 final class RemainingCounts {
+  static final long UNKNOWN = -1;
+
   private static final int LISTS_MAX = 8;
 
   /** The minimum number of keys between two remembered rows. */
@@ -50,7 +52,7 @@ final class RemainingCounts {
     /** Returns the number of keys from this row on; -1 if it isn't known. */
     long remainingFrom(byte[] row) {
       Long count = before.get(row);
-      return count == null ? -1 : total - count;
+      return count == null ? UNKNOWN : total - count;
     }
   }
 

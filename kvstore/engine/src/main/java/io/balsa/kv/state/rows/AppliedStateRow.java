@@ -27,8 +27,11 @@ import org.jspecify.annotations.Nullable;
  */
 public record AppliedStateRow(
     int version, EntryId applied, long revision, long compacted, long hash, long writtenBytes) {
+  /** The compacted revision before the first compaction, as in etcd. */
+  public static final long NEVER_COMPACTED = -1;
+
   static final AppliedStateRow INITIAL =
-      new AppliedStateRow(StoreVersion.FIRST, EntryId.ZERO, 1, -1, 0, 0);
+      new AppliedStateRow(StoreVersion.FIRST, EntryId.ZERO, 1, NEVER_COMPACTED, 0, 0);
 
   private static final int BYTES = 52;
 

@@ -16,6 +16,9 @@ import java.util.function.Function;
  * key directly, or if the key has had too many claims. Confined to the apply thread.
  */
 public final class ClaimTable {
+  /** Replaces the number of claims in the state hash when an abort sets the fence. */
+  private static final int FENCED = -1;
+
   public static final int CLAIMS_PER_KEY_MAX = 256;
 
   private ClaimTable() {}
@@ -67,7 +70,7 @@ public final class ClaimTable {
       return ids.isEmpty();
     }
     if (claim.getAction() == TicketClaim.Action.ABORT && !isFenced(rows, claim)) {
-      rows.effects().add(Effect.CLAIM, claim.getId(), -1);
+      rows.effects().add(Effect.CLAIM, claim.getId(), FENCED);
       rows.put(Tables.JOIN_FENCE, ByteBuffer.allocate(Long.BYTES).putLong(index).array());
     }
     return false;

@@ -15,7 +15,7 @@ public record RemovedHistoryRow(
   public static RemovedHistoryRow load(OrderedReader rows) {
     byte[] row = rows.get(Tables.HISTORY_REMOVED);
     if (row == null) {
-      return new RemovedHistoryRow(-1, 0, 0, new RemovedTimes());
+      return new RemovedHistoryRow(AppliedStateRow.NEVER_COMPACTED, 0, 0, new RemovedTimes());
     }
     ByteBuffer in = ByteBuffer.wrap(row);
     return new RemovedHistoryRow(in.getLong(), in.getLong(), in.getLong(), RemovedTimes.read(in));

@@ -8,6 +8,9 @@ import java.util.Arrays;
 
 /** The key layout of each table in the ordered store. Stateless and thread-safe. */
 public final class Tables {
+  /** The tables order lease ids as unsigned numbers. */
+  private static final long HIGHEST_LEASE_ID = 0xffff_ffff_ffff_ffffL;
+
   /*
    * One ordered store contains all tables. The first byte of a row's key identifies the table.
    *
@@ -231,7 +234,8 @@ public final class Tables {
   static Span attached(long leaseId) {
     byte[] from = withId(ATTACHED, leaseId);
     return new Span(
-        from, leaseId == -1 ? new byte[] {ATTACHED + 1} : withId(ATTACHED, leaseId + 1));
+        from,
+        leaseId == HIGHEST_LEASE_ID ? new byte[] {ATTACHED + 1} : withId(ATTACHED, leaseId + 1));
   }
 
   static ByteString attachedKey(byte[] row) {

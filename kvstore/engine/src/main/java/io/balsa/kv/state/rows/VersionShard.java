@@ -26,6 +26,13 @@ final class VersionShard {
 
   private static final int FIELDS = 5;
 
+  // The offsets of the numbers of one slot in the array of fields.
+  private static final int REVISION = 0;
+  private static final int SUB_REVISION = 1;
+  private static final int CREATE_REVISION = 2;
+  private static final int VERSION = 3;
+  private static final int LEASE = 4;
+
   /**
    * The flag of a version whose value is only in the history. Reading its version row from the store would add nothing to what
    * the slot contains.
@@ -67,7 +74,9 @@ final class VersionShard {
     if (slot < 0) {
       return null;
     }
-    return fields[slot * FIELDS + 2] == 0 ? VersionCache.ABSENT : versionIn(slot, null);
+    return fields[slot * FIELDS + CREATE_REVISION] == 0
+        ? VersionCache.ABSENT
+        : versionIn(slot, null);
   }
 
   synchronized void put(byte[] row, int checksum, VersionRow version) {
@@ -110,11 +119,11 @@ final class VersionShard {
 
   synchronized @Nullable VersionRow read(byte[] row, int checksum, long revision) {
     int slot = find(row, checksum);
-    if (slot < 0 || fields[slot * FIELDS] > revision) {
+    if (slot < 0 || fields[slot * FIELDS + REVISION] > revision) {
       return null;
     }
     ByteString value = valueIn(slot);
-    boolean isUseful = value != null || (fields[slot * FIELDS + 1] & IN_HISTORY) != 0;
+    boolean isUseful = value != null || (fields[slot * FIELDS + SUB_REVISION] & IN_HISTORY) != 0;
     return isUseful ? versionIn(slot, value) : null;
   }
 
@@ -150,24 +159,31 @@ final class VersionShard {
 
   private VersionRow versionIn(int slot, @Nullable ByteString value) {
     int field = slot * FIELDS;
-    HistoryPosition position = new HistoryPosition(fields[field], (int) fields[field + 1]);
-    return new VersionRow(position, fields[field + 2], fields[field + 3], fields[field + 4], value);
+    HistoryPosition position =
+        new HistoryPosition(fields[field + REVISION], (int) fields[field + SUB_REVISION]);
+    return new VersionRow(
+        position,
+        fields[field + CREATE_REVISION],
+        fields[field + VERSION],
+        fields[field + LEASE],
+        value);
   }
 
   private void setVersion(int slot, VersionRow version) {
     int field = slot * FIELDS;
-    fields[field] = version.position().revision();
+    fields[field + REVISION] = version.position().revision();
     boolean isInHistory = version.create() != 0 && version.knownValue() == null;
-    fields[field + 1] =
+    fields[field + SUB_REVISION] =
         Integer.toUnsignedLong(version.position().sub()) | (isInHistory ? IN_HISTORY : 0);
-    fields[field + 2] = version.create();
-    fields[field + 3] = version.version();
-    fields[field + 4] = version.lease();
+    fields[field + CREATE_REVISION] = version.create();
+    fields[field + VERSION] = version.version();
+    fields[field + LEASE] = version.lease();
   }
 
   private boolean isAt(int slot, HistoryPosition position) {
     int field = slot * FIELDS;
-    return fields[field] == position.revision() && (int) fields[field + 1] == position.sub();
+    return fields[field + REVISION] == position.revision()
+        && (int) fields[field + SUB_REVISION] == position.sub();
   }
 
   private boolean hasValue(int slot) {
@@ -257,7 +273,7 @@ final class VersionShard {
   }
 
   private void evict(int slot) {
-    evictedRevision = Math.max(evictedRevision, fields[slot * FIELDS]);
+    evictedRevision = Math.max(evictedRevision, fields[slot * FIELDS + REVISION]);
     removeValue(slot);
     checksums[slot] = FREE;
     used--;

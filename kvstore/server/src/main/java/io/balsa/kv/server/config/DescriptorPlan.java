@@ -1,6 +1,7 @@
 package io.balsa.kv.server.config;
 
 import io.balsa.kv.model.UsageException;
+import io.balsa.kv.state.KvStateConfig;
 import io.balsa.raft.transport.netty.NettyTransport;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -52,7 +53,9 @@ public record DescriptorPlan(int limit) {
 
   /** The files that RocksDB may keep open, or -1 for all. Only with -1 does RocksDB check every file at the start. */
   int stateFiles() {
-    return limit / STORAGE_FRACTION < STATE_FILES_AMPLE ? limit / STORAGE_FRACTION : -1;
+    return limit / STORAGE_FRACTION < STATE_FILES_AMPLE
+        ? limit / STORAGE_FRACTION
+        : KvStateConfig.UNLIMITED_OPEN_FILES;
   }
 
   /** The connections to the client, HTTP and metrics ports together, and the threads that serve them. */

@@ -19,6 +19,6 @@ public final class JvmHeap {
 
   /** Returns the state's settings for a tool that has its JVM to itself, and receives no requests. */
   public static KvStateConfig stateOfTool() {
-    return KvStateConfig.of(new MemoryPlan(baseBytes(), 0), -1);
+    return KvStateConfig.of(new MemoryPlan(baseBytes(), 0), KvStateConfig.UNLIMITED_OPEN_FILES);
   }
 }

@@ -28,6 +28,9 @@ public record ClientLimits(
     Account calls,
     int cancellationsMax,
     Duration progressInterval) {
+  /** The spare connections of the client ports, and the regular and spare ones of the monitoring ports. */
+  private static final int PROBE_LIMITS = 3;
+
   /**
    * The amount of data that a client may send for a call before the member has reserved memory. Each large request that
    * waits for memory already occupies up to this amount.
@@ -60,14 +63,15 @@ public record ClientLimits(
     int sockets = descriptors - WORKERS * EVENT_LOOP_DESCRIPTORS;
     // Each of the three limits for probes gets a quarter of the memory for monitoring. The last
     // quarter is for their calls.
-    long affordable = Math.min(plan.bytes(Part.MONITORING) / CONNECTION_BYTES / 4, sockets / 32);
+    long affordable =
+        Math.min(plan.bytes(Part.MONITORING) / CONNECTION_BYTES / (PROBE_LIMITS + 1), sockets / 32);
     int probes = (int) Math.max(PROBES_MIN, Math.min(PROBES_MAX, affordable));
     return new ClientLimits(
         memory,
         scheduler,
         messageBytesMax,
         new ConnectionLimit(
-            sockets - 3 * probes, probes, memory.pool().connections(), memory, auth),
+            sockets - PROBE_LIMITS * probes, probes, memory.pool().connections(), memory, auth),
         new ConnectionLimit(
             sockets, probes, Account.fixed((long) probes * CONNECTION_BYTES), memory, auth),
         memory.pool().calls(),

@@ -19,8 +19,10 @@ public final class FreePorts {
   // of a member that is down. Test processes that run at the same time have separate ranges: unit
   // tests are numbered from 1 upwards, and integration tests from -1 downwards.
   private static final int SIZE = 1_450;
+  private static final int RANGES = 14;
+  private static final int LOWEST_PORT = 12_000;
   private static final int FROM =
-      12_000 + SIZE * Math.floorMod(Integer.getInteger("balsa.test.fork", 0), 14);
+      LOWEST_PORT + SIZE * Math.floorMod(Integer.getInteger("balsa.test.fork", 0), RANGES);
 
   private static int next = ThreadLocalRandom.current().nextInt(SIZE);
 

@@ -6,6 +6,7 @@ import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.proto.RangeRequest;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
 /**
@@ -53,13 +54,13 @@ final class ObjectList {
             .setLimit(pageSize)
             .setRevision(revision)
             .build();
-    boolean[] more = {false};
+    AtomicBoolean more = new AtomicBoolean();
     AsyncCall.start(
         channels.get(),
         pageSize == STREAM ? ListPage.RANGE_STREAM : ListPage.RANGE,
         request,
         page -> {
-          more[0] = page.more();
+          more.set(page.more());
           revision = revision == 0 ? page.revision() : revision;
           next = page.lastKey().concat(KeySpan.ZERO);
         },
@@ -69,7 +70,7 @@ final class ObjectList {
             request();
           } else if (!status.isOk()) {
             reply.ended(StoreCalls.text(status), 0);
-          } else if (more[0]) {
+          } else if (more.get()) {
             request();
           } else {
             reply.ended("", revision);

@@ -20,27 +20,30 @@ import java.util.function.IntConsumer;
 
 /** A stream of watches that decodes only the number of events in each response. Its callbacks run on the connection's thread. */
 public final class WatchStream {
-  private static final MethodDescriptor<WatchRequest, Integer> WATCH =
-      AsyncCall.decoding(WatchGrpc.getWatchMethod(), WatchStream::countEvents);
+  private static final MethodDescriptor<WatchRequest, Response> WATCH =
+      AsyncCall.decoding(WatchGrpc.getWatchMethod(), WatchStream::decode);
 
-  // What countEvents returns instead of a count if a response reports the creation or cancellation
-  // of a watch.
-  private static final int CREATED = -1;
-  private static final int CANCELED = -2;
+  private enum Kind {
+    CREATED,
+    CANCELED,
+    EVENTS
+  }
+
+  private record Response(Kind kind, int events) {}
 
   private static final Duration CREATE_DEADLINE = Duration.ofMinutes(1);
 
-  private final ClientCall<WatchRequest, Integer> call;
+  private final ClientCall<WatchRequest, Response> call;
   private final AtomicInteger unconfirmed = new AtomicInteger();
   private volatile boolean closed;
 
   public WatchStream(ManagedChannel channel, IntConsumer onEvents, Consumer<String> onFailure) {
-    Consumer<Integer> onResponse =
-        events -> {
-          switch (events) {
+    Consumer<Response> onResponse =
+        response -> {
+          switch (response.kind()) {
             case CREATED -> unconfirmed.decrementAndGet();
             case CANCELED -> onFailure.accept("a watch was canceled");
-            default -> onEvents.accept(events);
+            case EVENTS -> onEvents.accept(response.events());
           }
         };
     Consumer<Status> onEnd =
@@ -67,21 +70,21 @@ public final class WatchStream {
     call.cancel("the round is over", null);
   }
 
-  private static Integer countEvents(InputStream stream) throws IOException {
+  private static Response decode(InputStream stream) throws IOException {
     // Reading from the stream directly would allocate a buffer of 4 KiB per message.
     CodedInputStream message = CodedInputStream.newInstance(stream.readNBytes(stream.available()));
     int events = 0;
     for (int tag = message.readTag(); tag != 0; tag = message.readTag()) {
       int field = WireFormat.getTagFieldNumber(tag);
       if (field == WatchResponse.CREATED_FIELD_NUMBER) {
-        return CREATED;
+        return new Response(Kind.CREATED, 0);
       }
       if (field == WatchResponse.CANCELED_FIELD_NUMBER) {
-        return CANCELED;
+        return new Response(Kind.CANCELED, 0);
       }
       events += field == WatchResponse.EVENTS_FIELD_NUMBER ? 1 : 0;
       var unused = message.skipField(tag);
     }
-    return events;
+    return new Response(Kind.EVENTS, events);
   }
 }
