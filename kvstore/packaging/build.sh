@@ -101,7 +101,8 @@ split_jar() {
 copy_distribution() {
   home=$portable
   mkdir -p "$home/lib"
-  cp -R "$module/target/dist/bin" "$home/"
+  cp -R "$module/target/dist/bin" "$packaging/README.txt" "$home/"
+  cp "$module/target/dist/lib/commit" "$home/lib/"
   for jar in "$module"/target/dist/lib/*.jar; do
     case $jar in
       *-osx-* | *-windows-*) ;;

@@ -106,6 +106,20 @@
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
           <execution>
+            <id>dist-commit</id>
+            <phase>package</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>sh</executable>
+              <arguments>
+                <argument>${project.basedir}/record-commit.sh</argument>
+                <argument>${dist}/lib/commit</argument>
+              </arguments>
+            </configuration>
+          </execution>
+          <execution>
             <id>dist-class-archive</id>
             <phase>package</phase>
             <goals>

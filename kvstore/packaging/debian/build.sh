@@ -13,6 +13,7 @@ use_platform_of "$home/runtime"
 
 mkdir -p "$root/DEBIAN" "$root/usr/lib" "$root/usr/bin" "$root/usr/share/doc/balsa" "$root/lib/systemd/system" "$root/etc/default"
 cp -Rp "$home" "$root/usr/lib/balsa"
+rm "$root/usr/lib/balsa/README.txt" # It describes the layout of the archive.
 mv "$root/usr/lib/balsa/LICENSE" "$root/usr/share/doc/balsa/copyright"
 mv "$root/usr/lib/balsa/NOTICE" "$root/usr/lib/balsa/licenses" "$root/usr/lib/balsa/monitoring" "$root/usr/share/doc/balsa/"
 ln -s ../lib/balsa/bin/balsa "$root/usr/bin/balsa"

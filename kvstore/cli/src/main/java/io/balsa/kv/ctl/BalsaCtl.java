@@ -11,6 +11,7 @@ import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.model.UnknownCommandException;
 import io.balsa.kv.model.UsageException;
+import io.balsa.kv.rpc.ServerVersion;
 import io.balsa.kv.server.RestoreException;
 import io.balsa.kv.server.config.GoDuration;
 import io.balsa.raft.model.StorageException;
@@ -45,7 +46,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
         "Reads and changes a cluster of Balsa or etcd. The commands, options and variables of etcdctl"
             + " work unchanged.",
     mixinStandardHelpOptions = true,
-    version = "Balsa 0.1.0-SNAPSHOT",
+    version = {"Balsa " + ServerVersion.BALSA, "Git SHA: ${sys:balsa.commit:-unknown}"},
     synopsisSubcommandLabel = "COMMAND",
     exitCodeListHeading = "%nExit codes:%n",
     exitCodeList = {

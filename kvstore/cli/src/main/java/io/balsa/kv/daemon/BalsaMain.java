@@ -264,9 +264,10 @@ public final class BalsaMain {
   private static String version() {
     return String.format(
         Locale.ROOT,
-        "etcd Version: %s%nBalsa Version: %s%nJava Version: %s%nJava OS/Arch: %s/%s%n",
+        "etcd Version: %s%nBalsa Version: %s%nGit SHA: %s%nJava Version: %s%nJava OS/Arch: %s/%s%n",
         ServerVersion.ETCD,
         ServerVersion.BALSA,
+        ServerVersion.commit(),
         System.getProperty("java.version"),
         System.getProperty("os.name").toLowerCase(Locale.ROOT),
         System.getProperty("os.arch"));

@@ -19,7 +19,13 @@ public final class ServerVersion {
 
   public static final String STORAGE = "3.7.0";
 
-  public static final String BALSA = "0.1.0";
+  /** The version in the POM. A test compares the two. */
+  public static final String BALSA = "0.1.0-SNAPSHOT";
 
   private ServerVersion() {}
+
+  /** Returns the commit of this build. The launcher reads it from a file outside the jars, so that a new commit rebuilds no jar. */
+  public static String commit() {
+    return System.getProperty("balsa.commit", "unknown");
+  }
 }

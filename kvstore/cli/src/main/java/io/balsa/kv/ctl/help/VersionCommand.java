@@ -20,6 +20,9 @@ public final class VersionCommand implements Callable<Integer> {
     out.println(
         program + " version: " + (program.isEtcdTool() ? ServerVersion.ETCD : ServerVersion.BALSA));
     out.println("API version: " + ServerVersion.CLUSTER_MINOR);
+    if (!program.isEtcdTool()) {
+      out.println("Git SHA: " + ServerVersion.commit());
+    }
     return 0;
   }
 }
