@@ -1,6 +1,7 @@
 package io.balsa.kv.backup;
 
 import io.balsa.kv.proto.command.TimelineRow;
+import io.balsa.kv.state.rows.TimelineTable;
 import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.ArchiverConfig;
 import io.balsa.raft.archive.Ownership;
@@ -21,6 +22,35 @@ public final class NewHistory {
 
   private NewHistory() {}
 
+  /**
+   * Returns why a new cluster must not begin with a survivor's data: the archive has later changes, or can't be compared.
+   *
+   * @param archive empty if no URL is set
+   * @param row the survivor's timeline after the entry {@code last}
+   */
+  public static Optional<String> refusalOfSurvivor(
+      Optional<Archive> archive, TimelineRow row, EntryId last) {
+    boolean isArchived = TimelineTable.isOpen(row) && row.getIsArchived() && !row.getIsOff();
+    try {
+      if (isArchived && (archive.isEmpty() || !archive.get().timelineIds().contains(row.getId()))) {
+        return Optional.of(
+            "this cluster has archived timeline %s, which --balsa-backup-url doesn't lead to. Correct that flag"
+                .formatted(row.getId()));
+      }
+      return archive.isEmpty()
+          ? Optional.empty()
+          : loss(archive.get(), row, last)
+              .map(
+                  "this member is behind: %s. Use 'balsactl backup restore' to keep them"
+                      ::formatted);
+    } catch (IOException e) {
+      return Optional.of(
+          "can't tell whether the archive has later changes than this member: "
+              + e.getMessage()
+              + ". Check --balsa-backup-url, --balsa-backup-key-file and the credentials");
+    }
+  }
+
   /** Describes the archived changes that don't precede an entry of a timeline. */
   public static Optional<String> loss(Archive archive, String timeline, long index)
       throws IOException {
@@ -39,7 +69,7 @@ public final class NewHistory {
    *
    * @param row the survivor's timeline after the entry {@code last}
    */
-  public static Optional<String> loss(Archive archive, TimelineRow row, EntryId last)
+  private static Optional<String> loss(Archive archive, TimelineRow row, EntryId last)
       throws IOException {
     Ownership ownership = archive.ownership();
     // If the archive has a higher term, a later leader has replaced an unknown number of the

@@ -24,7 +24,6 @@ import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.RaftRuntime;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -122,29 +121,7 @@ final class ForceNewCluster {
       RestoredState stored = raftLog.open(GroupId.DEFAULT);
       Optional<Archive> archive = config.backup().archive();
       TimelineRow row = latestTimeline(directory.state(), config.state(), raftLog, stored);
-      boolean isArchived = TimelineTable.isOpen(row) && row.getIsArchived() && !row.getIsOff();
-      if (isArchived && (archive.isEmpty() || !archive.get().timelineIds().contains(row.getId()))) {
-        loss =
-            Optional.of(
-                "this cluster has archived timeline %s, which --balsa-backup-url doesn't lead to. Correct that flag"
-                    .formatted(row.getId()));
-      } else if (archive.isPresent()) {
-        loss =
-            NewHistory.loss(archive.get(), row, lastEntry(stored))
-                .map(
-                    text ->
-                        "this member is behind: "
-                            + text
-                            + ". Use 'balsactl backup restore' to keep them");
-      } else {
-        loss = Optional.empty();
-      }
-    } catch (IOException e) {
-      loss =
-          Optional.of(
-              "can't tell whether the archive has later changes than this member: "
-                  + e.getMessage()
-                  + ". Correct the archive's flags");
+      loss = NewHistory.refusalOfSurvivor(archive, row, lastEntry(stored));
     }
     if (loss.isPresent()) {
       throw new StartupException(

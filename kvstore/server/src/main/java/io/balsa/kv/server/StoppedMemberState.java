@@ -1,6 +1,7 @@
 package io.balsa.kv.server;
 
 import io.balsa.kv.model.StartupException;
+import io.balsa.kv.proto.command.TimelineRow;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.EtcdFiles;
 import io.balsa.kv.snapshot.StateSource;
@@ -34,6 +35,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -58,6 +60,7 @@ public final class StoppedMemberState implements StateSource {
   private final Disk disk;
   private final Path dataDir;
   private final Optional<Path> walDir;
+  private final BiConsumer<TimelineRow, EntryId> endCheck;
   private final List<String> problems = new ArrayList<>();
   private Membership membership = Membership.NONE;
   private long timeMillis;
@@ -80,9 +83,16 @@ public final class StoppedMemberState implements StateSource {
 
   /** @param walDir the member's {@code --wal-dir}; empty for that of its last start */
   public StoppedMemberState(Disk disk, Path dataDir, Optional<Path> walDir) {
+    this(disk, dataDir, walDir, (timeline, last) -> {});
+  }
+
+  /** @param endCheck receives the timeline and the last entry of the recovered state, and throws to refuse it */
+  public StoppedMemberState(
+      Disk disk, Path dataDir, Optional<Path> walDir, BiConsumer<TimelineRow, EntryId> endCheck) {
     this.disk = disk;
     this.dataDir = dataDir;
     this.walDir = walDir;
+    this.endCheck = endCheck;
   }
 
   /** @throws StartupException if the member is running, or its state is missing or damaged */
@@ -113,6 +123,7 @@ public final class StoppedMemberState implements StateSource {
           problems.add(0, "its state is empty");
           throw new DataCorruptionException(String.join("; ", problems));
         }
+        endCheck.accept(state.timeline(), state.lastApplied());
         var unusedHash = state.hashOfRows(); // verifies the checksums of all rows
         state.flush();
         applied = state.applied();

@@ -1,5 +1,7 @@
 package io.balsa.kv.ctl.snapshot;
 
+import io.balsa.kv.ctl.client.EnvironmentDefaults;
+import io.balsa.kv.ctl.client.Invocation;
 import io.balsa.kv.ctl.client.Program;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.output.FormatOption;
@@ -39,7 +41,8 @@ import picocli.CommandLine.Spec;
       "",
       """
       FILE may also be the data directory of a stopped member of Balsa, or a copy of one, even if its \
-      log is damaged or missing. The command leaves it unchanged, and reports what is lost.\
+      log is damaged or missing. The command leaves it unchanged, and reports what is lost. It refuses \
+      the directory if the cluster's continuous backup has later changes.\
       """,
       "",
       """
@@ -71,6 +74,7 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
       description = "If FILE is a data directory: its --wal-dir (default: that of its last start).")
   private Optional<Path> sourceWalDir = Optional.empty();
 
+  @Mixin private ArchiveComparison archive = new ArchiveComparison();
   @Mixin private RestoreOptions member = new RestoreOptions();
 
   @Option(
@@ -109,7 +113,13 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
           CtlException.INVALID_ARGUMENTS,
           "--skip-hash-check applies only to a file, but " + file + " is a directory");
     }
-    StoppedMemberState source = new StoppedMemberState(Disk.ofSystem(), file, sourceWalDir);
+    var defaults = new EnvironmentDefaults(Invocation.of(command).environment());
+    StoppedMemberState source =
+        new StoppedMemberState(
+            Disk.ofSystem(),
+            file,
+            sourceWalDir,
+            (timeline, last) -> archive.requireNoLoss(timeline, last, defaults));
     MemberRestorer.Result restored =
         new MemberRestorer(MemberEnvironment.SYSTEM, Tuning.NONE)
             .run(source, member.toOptions(false));
@@ -138,10 +148,12 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
   }
 
   private void restoreFile() throws IOException {
-    if (sourceWalDir.isPresent()) {
+    if (sourceWalDir.isPresent() || archive.hasOptions()) {
       throw new CtlException(
           CtlException.INVALID_ARGUMENTS,
-          "--source-wal-dir applies only to a data directory, but " + file + " is none");
+          "--source-wal-dir and --balsa-backup-* apply only to a data directory, but "
+              + file
+              + " is none");
     }
     if (skipsHashCheck) {
       command
