@@ -277,7 +277,7 @@ final class BackupCommandTest {
         "production",
         1_000_000_006,
         (cluster, server) -> {
-          cluster.await(() -> Ctl.run(backup("status")).exitCode() == 0);
+          cluster.await(this::hasSettledOwner);
           List<String> timelines = column(Ctl.expectSuccess(backup("verify")), "timeline");
           start(
               "drill",
@@ -285,7 +285,7 @@ final class BackupCommandTest {
                 cluster.await(() -> claims() == 4);
                 Ctl.expectFailure(
                     "add --force", "backup", "claim", "--endpoints=" + drill.member(0).endpoint());
-                cluster.await(() -> Ctl.run(backup("status")).exitCode() == 0);
+                cluster.await(this::hasSettledOwner);
                 assertThat(restore("a").get("timeline").getAsString())
                     .isEqualTo(timelines.get(timelines.size() - 1));
                 assertThat(column(Ctl.expectSuccess(backup("verify")), "timeline"))
@@ -349,6 +349,11 @@ final class BackupCommandTest {
         member.dataDir().toString(),
         "--name=" + member.name(),
         "--initial-advertise-peer-urls=" + member.peerUrl());
+  }
+
+  private boolean hasSettledOwner() {
+    Ctl status = Ctl.run(backup("status"));
+    return status.exitCode() == 0 && status.err().isEmpty();
   }
 
   private int claims() {

@@ -3,6 +3,7 @@ package io.balsa.kv.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.ObjectArrays;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.backup.Checkpoint;
 import io.balsa.kv.client.StoreClient;
@@ -100,8 +101,7 @@ final class ArchivingTest {
       cluster.await(() -> hasRecordedArchive(member));
       long saved = member.server().node().status().appliedIndex();
       String snapshot = dir.resolve("snapshot").toString();
-      Ctl.expectSuccess(
-          "--endpoints=" + member.endpoint(), "snapshot", "save",  snapshot);
+      Ctl.expectSuccess("--endpoints=" + member.endpoint(), "snapshot", "save", snapshot);
       member.stop();
       member.start();
       assertThat(awaitTimeline(cluster)).isEqualTo(first);
@@ -211,7 +211,7 @@ final class ArchivingTest {
   }
 
   @Test
-  void survivorThatLacksArchivedWritesIsNotForced() throws IOException {
+  void survivorThatLacksArchivedWritesIsNeitherForcedNorRestored() throws IOException {
     try (Cluster cluster = TestClusters.start(dir.resolve("cluster"), 1, flag())) {
       ClusterMember member = cluster.member(0);
       cluster.await(() -> hasRecordedArchive(member));
@@ -225,6 +225,11 @@ final class ArchivingTest {
       member.start();
       var unusedRevision = member.client().put("order", "1").join();
       member.stop();
+      Ctl.expectSuccess(
+          "snapshot",
+          "restore",
+          member.dataDir().toString(),
+          "--data-dir=" + dir.resolve("current"));
       Trees.delete(member.dataDir());
       Files.move(dir.resolve("behind"), member.dataDir());
       String typo = "--balsa-backup-url=" + dir.resolve("typo").toUri();
@@ -232,6 +237,15 @@ final class ArchivingTest {
           .hasMessageContaining("which --balsa-backup-url doesn't lead to");
       assertThatThrownBy(() -> KvServer.start(member.config("--force-new-cluster")))
           .hasMessageContainingAll("this member is behind", "revision 2", "--balsa-backup-url=off");
+
+      Path restored = dir.resolve("restored");
+      String[] restore = {
+        "snapshot", "restore", member.dataDir().toString(), "--data-dir=" + restored
+      };
+      Ctl.expectFailure("this member is behind", restore);
+      Ctl.expectFailure("doesn't lead to", ObjectArrays.concat(restore, typo));
+      assertThat(restored).doesNotExist();
+      Ctl.expectSuccess(ObjectArrays.concat(restore, "--balsa-backup-url=off"));
     }
   }
 
@@ -258,6 +272,9 @@ final class ArchivingTest {
           "--data-dir=" + member.dataDir());
       member.start();
       Timeline restored = awaitTimeline(cluster);
+      String[] status = {"backup", "status", "--from=" + url()};
+      cluster.await(() -> Ctl.run(status).out().contains("candidate"));
+      assertThat(Ctl.expectSuccess(status).err()).contains("--timeline=" + restored.id());
       put(member, 1);
       member.stop();
 

@@ -82,6 +82,19 @@ public final class Ownership {
     return owners().stream().map(Claim::timeline).filter(ids::contains).findFirst();
   }
 
+  /** Returns the timeline that is about to become the owner: the only candidate, provided that the present owner is uncontested. */
+  public Optional<String> successor() throws IOException {
+    List<String> candidates = new ArrayList<>();
+    for (String id : ids) {
+      if (role(id) == Role.CANDIDATE) {
+        candidates.add(id);
+      }
+    }
+    return candidates.size() == 1 && conflict().isEmpty()
+        ? Optional.of(candidates.get(0))
+        : Optional.empty();
+  }
+
   public Role role(String timeline) throws IOException {
     Claim claim = claimOf(timeline).orElse(null);
     if (claim == null) {

@@ -121,12 +121,29 @@ public final class ArchiveOptions {
       complaint =
           timeline.isPresent()
               ? Optional.empty()
-              : ArchiveHealth.complaint(open(command).readLatest());
+              : ArchiveHealth.complaint(newestTimeline(command));
     } catch (IOException e) {
       complaint = Optional.of("a restore would fail: " + e.getMessage());
     }
     complaint.ifPresent(command.commandLine().getErr()::println);
     return complaint.isEmpty();
+  }
+
+  /** Returns the owner's timeline, or that of a restored cluster that can already be restored and only waits to become the owner. */
+  private TimelineReader newestTimeline(CommandSpec command) throws IOException {
+    Optional<TimelineReader> successor =
+        open(command).ownership().successor().map(open(command)::read);
+    if (successor.isEmpty() || successor.get().intervals().isEmpty()) {
+      return open(command).readLatest();
+    }
+    command
+        .commandLine()
+        .getErr()
+        .printf(
+            "note: timeline %1$s is new. It becomes the owner within three minutes if its cluster runs and no other one writes."
+                + " Until then, a restore of it needs --timeline=%1$s%n",
+            successor.get().id());
+    return successor.get();
   }
 
   /**

@@ -59,7 +59,8 @@ final class BackupStatusCommand implements Callable<Integer> {
                 head.flatMap(found -> found.timeline().parent()).orElse(null)));
       }
       long reached = periods.isEmpty() ? 0 : periods.get(periods.size() - 1).last().index();
-      if (ownership.role(id) == Ownership.Role.OWNER
+      Ownership.Role role = ownership.role(id);
+      if ((role == Ownership.Role.OWNER || role == Ownership.Role.CANDIDATE)
           && head.filter(found -> found.end().index() > reached).isPresent()) {
         command
             .commandLine()
