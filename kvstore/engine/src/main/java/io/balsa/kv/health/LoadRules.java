@@ -111,19 +111,36 @@ record LoadRules(Views views, Findings findings) {
     // two flushes each at the leader and at a follower.
     double roundTrip =
         views.links().stream().mapToDouble(link -> link.seen().getRoundTripMs()).max().orElse(0);
-    double flush =
-        views.answering().stream().mapToDouble(StorageRules::flushMillis).max().orElse(0);
     return views.answering().stream()
-        .flatMap(member -> Stream.of(member.details().getReads(), member.details().getWrites()))
-        .filter(calls -> calls.getCount() >= 10 * PER_SECOND_MIN)
-        .map(Activity::getMedianMs)
+        .flatMap(
+            member ->
+                mediansAbove(
+                    member, MEDIAN_CALL_MILLIS_MAX + 2 * roundTrip + 4 * flushMillis(member)))
         .max(Comparator.naturalOrder())
-        .filter(median -> median > MEDIAN_CALL_MILLIS_MAX + 2 * roundTrip + 4 * flush)
         .map(
             median ->
                 "Other clients share the cluster, and the median call takes "
                     + Words.time(median)
                     + ".");
+  }
+
+  private static Stream<Float> mediansAbove(View member, double millis) {
+    return Stream.of(member.details().getReads(), member.details().getWrites())
+        .filter(calls -> calls.getCount() >= 10 * PER_SECOND_MIN)
+        .map(Activity::getMedianMs)
+        .filter(median -> median > millis);
+  }
+
+  /** Returns the slowest flush that a member's calls may wait for: its own, the leader's, or one of the fastest majority. */
+  private double flushMillis(View member) {
+    Stream<View> quorum =
+        views.answering().stream()
+            .filter(View::isVoter)
+            .sorted(Comparator.comparingDouble(StorageRules::flushMillis))
+            .limit(views.majority());
+    return Stream.concat(quorum, views.leader().stream())
+        .mapToDouble(StorageRules::flushMillis)
+        .reduce(StorageRules.flushMillis(member), Math::max);
   }
 
   private void checkRejections(View member, RecentRejections refused) {

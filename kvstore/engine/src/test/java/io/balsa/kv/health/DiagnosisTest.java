@@ -149,7 +149,10 @@ final class DiagnosisTest {
 
   @Test
   void mainClientIsNotBlamedForDelaysOfOtherFaults() {
-    row("1 disk-slow n2", s -> s.heavyClient(50, 500).flushes(2, 40, 250));
+    row("1 disk-slow n1", s -> s.heavyClient(50, 500).flushes(1, 40, 250));
+    row("1 disk-slow n2 n3", s -> s.heavyClient(50, 500).flushes(2, 40, 250).flushes(3, 40, 250));
+    // The calls of n1 don't wait for one slow follower.
+    row("1 client-flood disk-slow n2", s -> s.heavyClient(50, 500).flushes(2, 40, 250));
     row("1 cpu-throttled n2", s -> s.heavyClient(50, 500).process(2).setCpuThrottled(0.9f));
     row("1 client-flood disk-slow n2", s -> s.heavyClient(50, 5_000).flushes(2, 160, 60));
   }
