@@ -22,18 +22,33 @@ final class HostShares {
 
   private final Map<String, NavigableSet<Arrival>> hosts = new HashMap<>();
 
+  private record Share(int connections, String host) {}
+
+  /** The hosts by their number of connections, so that a flood from many addresses doesn't cause a scan for each connection. */
+  private final NavigableSet<Share> ranking =
+      new TreeSet<>(Comparator.comparingInt(Share::connections).thenComparing(Share::host));
+
   void add(Arrival arrival) {
+    ranking.remove(shareOf(arrival.host));
     hosts
         .computeIfAbsent(
             arrival.host, first -> new TreeSet<>(Comparator.comparingLong(Arrival::position)))
         .add(arrival);
+    ranking.add(shareOf(arrival.host));
   }
 
   /** Idempotent. */
   void remove(Arrival arrival) {
     NavigableSet<Arrival> own = hosts.get(arrival.host);
-    if (own != null && own.remove(arrival) && own.isEmpty()) {
+    if (own == null) {
+      return;
+    }
+    ranking.remove(shareOf(arrival.host));
+    own.remove(arrival);
+    if (own.isEmpty()) {
       hosts.remove(arrival.host);
+    } else {
+      ranking.add(shareOf(arrival.host));
     }
   }
 
@@ -44,10 +59,16 @@ final class HostShares {
 
   /** Returns the newest connection of the host with the most connections, if that host dominates the newcomer. */
   Optional<Arrival> yieldingTo(String newcomer) {
-    return hosts.values().stream()
-        .max(Comparator.comparingInt(NavigableSet::size))
+    if (ranking.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.ofNullable(hosts.get(ranking.last().host))
         .map(NavigableSet::last)
         .filter(newest -> dominates(newest.host, newcomer));
+  }
+
+  private Share shareOf(String host) {
+    return new Share(count(host), host);
   }
 
   private int count(String host) {
