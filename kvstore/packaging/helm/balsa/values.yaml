@@ -23,7 +23,7 @@ resources:
     memory: 1536Mi
 
 storage:
-  # Five times --quota-backend-bytes, whose default is 2 GiB.
+  # At least four times --quota-backend-bytes, whose default is 2 GiB.
   size: 10Gi
   # Default: the default class of the Kubernetes cluster. Use fast disks: each write waits for them.
   className: ""

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.List;
 
 /** Formats lists and quantities for findings. */
-final class Words {
+public final class Words {
   private Words() {}
 
   static String list(List<String> items) {
@@ -14,7 +14,8 @@ final class Words {
         : String.join(", ", items.subList(0, last)) + " and " + items.get(last);
   }
 
-  static String size(long bytes) {
+  /** Formats a size in the binary units of the flags. {@code balsactl} uses it too, so that its figures match the findings. */
+  public static String size(long bytes) {
     if (bytes < 10 << 10) {
       return bytes + " bytes";
     }

@@ -93,7 +93,11 @@ public final class LimitService implements Feature {
             .setHeader(context.router().header(context.state().events().currentRevision()))
             .addAllRates(limits.getRatesList());
     for (PrefixQuota quota : limits.getQuotasList()) {
-      response.addQuotasBuilder().setQuota(quota).setUsedBytes(quotas.usedBytes(quota.getPrefix()));
+      response
+          .addQuotasBuilder()
+          .setQuota(quota)
+          .setMeasuring(!quotas.isMeasured(quota.getPrefix()))
+          .setUsedBytes(quotas.usedBytes(quota.getPrefix()));
     }
     return response.build();
   }

@@ -67,6 +67,11 @@ public final class PrefixQuotas implements AdmissionControl.StateRule, AutoClose
     return sizes.bytes(prefix);
   }
 
+  /** Returns whether {@link #usedBytes} includes the keys that are older than the quota. */
+  boolean isMeasured(ByteString prefix) {
+    return sizes.isMeasured(prefix);
+  }
+
   /** Returns all quotas with their used bytes. */
   public List<PrefixUsage> usage() {
     return quotas().entrySet().stream()

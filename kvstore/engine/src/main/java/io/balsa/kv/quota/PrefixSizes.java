@@ -21,6 +21,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -54,7 +55,8 @@ public final class PrefixSizes implements ApplyListener, AutoCloseable {
   private long revision;
 
   /** The size of a prefix is the sum of its events' effects, plus the correction that the last scan has found. */
-  private record Size(ByteString prefix, AtomicLong bytes, AtomicLong correction) {}
+  private record Size(
+      ByteString prefix, AtomicLong bytes, AtomicLong correction, AtomicBoolean isMeasured) {}
 
   /** A retained state, with the sum of the events' effects on each prefix until then. */
   private record Scan(PublishedState state, List<Size> sizes, List<Long> assumed) {}
@@ -76,6 +78,11 @@ public final class PrefixSizes implements ApplyListener, AutoCloseable {
         .orElse(0L);
   }
 
+  /** Returns whether the first scan of a prefix has ended. */
+  boolean isMeasured(ByteString prefix) {
+    return find(prefix).filter(size -> size.isMeasured.get()).isPresent();
+  }
+
   private Optional<Size> find(ByteString prefix) {
     return sizes.stream().filter(size -> size.prefix.equals(prefix)).findFirst();
   }
@@ -93,7 +100,11 @@ public final class PrefixSizes implements ApplyListener, AutoCloseable {
     return prefixes.get().stream()
         .map(
             prefix ->
-                find(prefix).orElseGet(() -> new Size(prefix, new AtomicLong(), new AtomicLong())))
+                find(prefix)
+                    .orElseGet(
+                        () ->
+                            new Size(
+                                prefix, new AtomicLong(), new AtomicLong(), new AtomicBoolean())))
         .toList();
   }
 
@@ -197,6 +208,7 @@ public final class PrefixSizes implements ApplyListener, AutoCloseable {
         long measured = measure(scan.state, size.prefix);
         if (!isClosed) {
           size.correction.set(measured - scan.assumed.get(i));
+          size.isMeasured.set(true);
         }
       }
     } catch (RuntimeException e) {

@@ -84,7 +84,7 @@ final class DoctorTest {
     cluster.await(
         () ->
             ctl("move-leader m0" + AS_ROOT).exitCode() == 0
-                && ctl("top --once" + AS_ROOT).out().matches("(?s).*m0 +leader +0 pinned.*"));
+                && ctl("top --once" + AS_ROOT).out().matches("(?s).*m0 +leader .*m0 is pinned.*"));
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.balsa.kv.ctl.doctor;
 
 import io.balsa.kv.ctl.output.Output;
+import io.balsa.kv.health.Words;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.admin.Activity;
 import io.balsa.kv.proto.admin.ClusterStatusResponse;
@@ -59,6 +60,13 @@ final class StatusScreen {
     rows.add(COLUMNS);
     status.getMembersList().forEach(member -> rows.add(row(member, nowMillis)));
     Output.columns(out, rows);
+    for (MemberStatus member : status.getMembersList()) {
+      if (member.getDetails().getPinned()) {
+        out.println(
+            name(member)
+                + " is pinned: it was made leader by hand, so priorities and distances don't apply.");
+      }
+    }
     links(out, status);
     sources(out, "CLIENT", status.getLoad().getClientsList());
     sources(out, "PREFIX", status.getLoad().getPrefixesList());
@@ -145,8 +153,8 @@ final class StatusScreen {
               source.getName(),
               perSecond(source.getReadsPerSecond()),
               perSecond(source.getWritesPerSecond()),
-              Output.bytes((long) source.getReadBytesPerSecond()) + "/s",
-              Output.bytes((long) source.getWrittenBytesPerSecond()) + "/s",
+              Words.size((long) source.getReadBytesPerSecond()) + "/s",
+              Words.size((long) source.getWrittenBytesPerSecond()) + "/s",
               perSecond(source.getRejectionsPerSecond())));
     }
     out.println();
@@ -167,11 +175,11 @@ final class StatusScreen {
     return List.of(
         name(member),
         member.getMember().getIsLearner() ? "learner" : role,
-        details.getPriority() + (details.getPinned() ? " pinned" : ""),
+        String.valueOf(details.getPriority()),
         lag(member),
         Long.toString(details.getRevision()),
-        Output.bytes(details.getDbSize()),
-        details.getDbSizeQuota() <= 0 ? "none" : Output.bytes(details.getDbSizeQuota()),
+        Words.size(details.getDbSize()),
+        details.getDbSizeQuota() <= 0 ? "none" : Words.size(details.getDbSizeQuota()),
         rate(details.getReads()),
         millis(details.getReads()),
         rate(details.getWrites()),

@@ -20,7 +20,8 @@ import picocli.CommandLine.Option;
         "Shows the health, the members, their links and the load, until it is interrupted.",
     footer = {
       "",
-      "LAG is the number of committed entries that a member hasn't applied yet. The times are the 99th"
+      "PRIO is a member's priority for becoming the leader."
+          + " LAG is the number of committed entries that a member hasn't applied yet. The times are the 99th"
           + " percentile of the last ten seconds. If the output isn't a terminal, the state is printed once."
     })
 @OutputFormats({Printer.Format.simple, Printer.Format.json})

@@ -1,11 +1,13 @@
 package io.balsa.kv.ctl.settings;
 
 import io.balsa.kv.ctl.client.Client;
+import io.balsa.kv.ctl.client.Pause;
 import io.balsa.kv.ctl.output.ByteText;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.output.Output;
 import io.balsa.kv.ctl.output.OutputFormats;
 import io.balsa.kv.ctl.output.Printer;
+import io.balsa.kv.health.Words;
 import io.balsa.kv.model.UsageException;
 import io.balsa.kv.proto.admin.ListLimitsRequest;
 import io.balsa.kv.proto.admin.ListLimitsResponse;
@@ -14,8 +16,11 @@ import io.balsa.kv.proto.admin.QuotaStatus;
 import io.balsa.kv.proto.admin.SetLimitRequest;
 import io.balsa.kv.proto.admin.SetLimitResponse;
 import io.balsa.kv.server.config.SizeFlags;
+import io.grpc.StatusRuntimeException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.Mixin;
@@ -27,6 +32,11 @@ import picocli.CommandLine.Parameters;
     description = "Limits the size of the keys and values with a prefix.",
     subcommands = HelpCommand.class)
 public final class QuotaCommand {
+  private static final int POLLS_MAX = 50;
+  private static final Duration POLL_PAUSE = Duration.ofMillis(100);
+  private static final String UNKNOWN_USAGE =
+      "can't tell yet whether the existing keys exceed the quota: see 'balsactl quota list'";
+
   private static final String PREFIX = "The start of the keys, such as /registry/events/.";
 
   @Command(name = "list", description = "Lists the quotas, and how much of each is used.")
@@ -40,8 +50,8 @@ public final class QuotaCommand {
       rows.add(
           List.of(
               client.printer().text(quota.getPrefix()),
-              Output.bytes(status.getUsedBytes()),
-              Output.bytes(quota.getBytes())));
+              Words.size(status.getUsedBytes()),
+              Words.size(quota.getBytes())));
     }
     return client.confirm(
         limits.toBuilder().clearRates().build(),
@@ -57,10 +67,12 @@ public final class QuotaCommand {
       @Mixin Client client,
       @Parameters(paramLabel = "PREFIX", description = PREFIX) String prefix,
       @Parameters(paramLabel = "SIZE", description = "Bytes, or a size such as 500MiB.")
-          String size) {
+          String size)
+      throws InterruptedException {
     SetLimitRequest request =
         SetLimitRequest.newBuilder().setQuota(quotaOf(prefix).setBytes(parse(size))).build();
     SetLimitResponse done = client.store().admin().setLimit(request);
+    excess(client, request.getQuota()).ifPresent(text -> client.err().println("warning: " + text));
     return client.confirm(done, done.getHeader(), "Quota of " + prefix + " set: " + size);
   }
 
@@ -79,6 +91,30 @@ public final class QuotaCommand {
       throw new CtlException(prefix + " has no quota; see 'balsactl quota list'");
     }
     return client.confirm(done, done.getHeader(), "Quota of " + prefix + " removed");
+  }
+
+  /** Returns a warning unless the existing keys are known to fit a new quota. Waits briefly until the member has measured them. */
+  private static Optional<String> excess(Client client, PrefixQuota quota)
+      throws InterruptedException {
+    try {
+      for (int poll = 0; poll < POLLS_MAX; poll++) {
+        ListLimitsResponse limits =
+            client.store().admin().listLimits(ListLimitsRequest.getDefaultInstance());
+        for (QuotaStatus status : limits.getQuotasList()) {
+          if (status.getQuota().equals(quota) && !status.getMeasuring()) {
+            return status.getUsedBytes() <= quota.getBytes()
+                ? Optional.empty()
+                : Optional.of(
+                    "the prefix already uses %s, so writes that add to it fail. Delete keys, or raise the quota"
+                        .formatted(Words.size(status.getUsedBytes())));
+          }
+        }
+        Pause.of(POLL_PAUSE);
+      }
+    } catch (StatusRuntimeException e) {
+      return Optional.of(UNKNOWN_USAGE); // The quota is set, so the command must not fail.
+    }
+    return Optional.of(UNKNOWN_USAGE);
   }
 
   private static PrefixQuota.Builder quotaOf(String prefix) {

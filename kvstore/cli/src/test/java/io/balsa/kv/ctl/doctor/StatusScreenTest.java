@@ -77,21 +77,22 @@ final class StatusScreenTest {
             Run 'balsactl doctor' for the next steps.
             Unknown: the disk of n2
 
-            MEMBER  ROLE     PRIO      LAG  REVISION  SIZE    QUOTA   READS/S  TIME    WRITES/S  TIME  FSYNC  WATCHES  UP
-            n1      leader   7 pinned  0    81234     124 MB  2.1 GB  1500     0.4 ms  0         -     13 ms  4        2h 0m
-            n2      unknown  -         45
-            n3      unknown  -         -
+            MEMBER  ROLE     PRIO  LAG  REVISION  SIZE     QUOTA     READS/S  TIME    WRITES/S  TIME  FSYNC  WATCHES  UP
+            n1      leader   7     0    81234     118 MiB  2048 MiB  1500     0.4 ms  0         -     13 ms  4        2h 0m
+            n2      unknown  -     45
+            n3      unknown  -     -
+            n1 is pinned: it was made leader by hand, so priorities and distances don't apply.
 
             LINKS    to n1    to n2    to n3
             from n1  -        DOWN     SLOW 250 ms
             from n2  unknown  -        unknown
             from n3  unknown  unknown  -
 
-            CLIENT   READS/S  WRITES/S  READ   WRITTEN   REJECTED/S
-            app?[2J  0        900       0 B/s  2.0 MB/s  0
+            CLIENT   READS/S  WRITES/S  READ       WRITTEN     REJECTED/S
+            app?[2J  0        900       0 bytes/s  1953 KiB/s  0
 
-            PREFIX  READS/S  WRITES/S  READ   WRITTEN  REJECTED/S
-            /jobs/  0.3      0         0 B/s  0 B/s    0
+            PREFIX  READS/S  WRITES/S  READ       WRITTEN    REJECTED/S
+            /jobs/  0.3      0         0 bytes/s  0 bytes/s  0
 
             Leases: 17
             01:01:01  n1 was elected in term 5

@@ -29,7 +29,7 @@ import java.util.concurrent.Future;
  * empties the store. One thread runs the rounds.
  */
 public final class LimitsRun {
-  /** The size of a member's disk: five times the quota, as docs/store/disk.md advises. */
+  /** The size of a member's disk: five times the quota; docs/store/disk.md advises at least four. */
   private static final String DISK_SIZE = "1280M";
 
   private static final List<String> FLAGS =
