@@ -28,6 +28,9 @@ final class IdleThreadsTest {
   private static final int THREADS_MAX = 14;
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
+  /** Longer than the three seconds after which an idle thread ends. */
+  private static final Duration THREAD_RETIREMENT = Duration.ofSeconds(4);
+
   /** In a thread dump, only Java threads have a number. Those of RocksDB are missing. */
   private static final Pattern JAVA_THREAD = Pattern.compile("(?m)^\"(.*)\" #");
 
@@ -50,11 +53,23 @@ final class IdleThreadsTest {
         get(member, "/metrics");
       }
       for (ClusterMember member : cluster.members()) {
-        if (!Await.holds(PATIENCE, () -> threads(member).size() <= THREADS_MAX)) {
+        if (!Await.holds(PATIENCE, () -> hasFewThreads(member))) {
           assertThat(threads(member)).hasSizeLessThanOrEqualTo(THREADS_MAX);
         }
       }
     }
+  }
+
+  /**
+   * Leaves the member alone after a high count. A thread dump pauses the JVM, whose periodic tasks then become due together and each
+   * take a thread. Frequent dumps would keep those threads from ending.
+   */
+  private static boolean hasFewThreads(ClusterMember member) {
+    boolean hasFew = threads(member).size() <= THREADS_MAX;
+    if (!hasFew) {
+      Await.pause(THREAD_RETIREMENT);
+    }
+    return hasFew;
   }
 
   private static List<String> threads(ClusterMember member) {
