@@ -7,7 +7,7 @@
 # (~/.cache by default), from Go's modules, conda-forge or Debian's packages. Nothing else changes, and root isn't needed.
 set -eu
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/balsa/programs
-names='arm64-jdk etcd kubernetes helm prometheus go spin chromium xfsprogs strace faketime mdbook lychee'
+names='arm64-jdk etcd kubernetes helm gradle prometheus go spin chromium xfsprogs strace faketime mdbook lychee'
 
 # For each name: what it stands for, how to recognize it, and how to install it. Debian's packages have the system's version.
 describe() {
@@ -29,6 +29,10 @@ describe() {
       version=4.2.0 what='Helm 4'
       works() { prints '^v?4\.' helm version --short; }
       install() { from_conda kubernetes-helm && expose helm; } ;;
+    gradle)
+      version=9.3.1 what='Gradle 9'
+      works() { prints '^Gradle 9\.' gradle --version; }
+      install() { from_conda gradle && expose gradle; } ;;
     prometheus)
       version=debian what='prometheus and promtool'
       works() { prints 'version [2-9]\.' prometheus --version && has promtool; }

@@ -94,8 +94,6 @@ lose_volumes() {
   kubectl delete --timeout=3m "${@/#/pod/}"
 }
 
-mark_lost() { kubectl patch configmap balsa-bootstrap --patch '{"data": {"cluster-id": "lost"}}'; }
-
 # ctl ORDINAL ARGUMENT...
 ctl() { etcdctl --endpoints="$scheme://balsa-$1.balsa-peers.db.svc:2379" --cacert=ca.crt --cert=tls.crt --key=tls.key "${@:2}"; }
 
@@ -145,7 +143,7 @@ scaling() {
   step "grow to three, with a new setting, and to five"
   release replicas=3,settings.ETCD_MAX_TXN_OPS=200
   expect 3
-  release replicas=5
+  runbook grow
   expect 5
 
   step "roll back to three, and to one, which also restarts the remaining pod"
@@ -179,20 +177,19 @@ losses() {
   # The others must commit nothing after balsa-2 has stopped: a member that is behind the archive refuses to be forced.
   await lead 2
   partition on
-  release replicas=0
+  runbook stop
   await has_pods 0
   partition off
-  mark_lost
+  runbook mark-lost
   kubectl delete pvc data-balsa-{0,1}
   helm rollback balsa
   for n in 0 2; do await grep "says that the cluster is lost" balsa-$n.log; done
 
   step "force a new cluster from the last volume"
-  release settings.ETCD_FORCE_NEW_CLUSTER=true
+  runbook force
   kubectl delete pods --all
   await ctl 2 endpoint health
-  helm rollback balsa
-  kubectl delete pods --all
+  runbook unforce
   expect 3
 
   step "lose all volumes, and install again: no store starts"
@@ -207,7 +204,7 @@ losses() {
   step "restore the archive, with TLS and helm template"
   kubectl delete statefulset balsa
   await has_pods 0
-  mark_lost
+  runbook mark-lost
   scheme=https
   apply "tls.enabled=true,$backup,backup.restore=latest"
   expect 3
@@ -227,7 +224,6 @@ losses() {
 
 runbooks() {
   local good saved
-  ln -s "$root/kvstore" kvstore
 
   step "install"
   runbook install "s/--set /&$backup,/"
@@ -267,7 +263,12 @@ runbooks() {
   lose_volumes balsa-{0,1,2}
   runbook toolbox
   runbook dry-run
+  if moment=--revision=999999 runbook restore; then fail "restored a revision that the archive lacks"; fi
+  helm status balsa
+  kubectl get pvc data-balsa-0
   runbook restore
+  expect 3
+  runbook clear
   expect 3
   kubectl rollout status deployment/balsa-toolbox
   kubectl exec deployment/balsa-toolbox -- balsactl get /jobs/1 | grep queued
@@ -302,6 +303,7 @@ unpack_image
 create_network
 start_kubernetes
 create_secrets_and_claim
+ln -s "$root/kvstore" kvstore
 
 if [[ $1 == runbooks ]]; then
   runbooks

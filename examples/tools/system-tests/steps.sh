@@ -1,4 +1,4 @@
-# What chart.sh and debian.sh share. They set $root to the repository.
+# What chart.sh, debian.sh and check-guides share. They set $root to the repository.
 export LC_ALL=C
 umask 022
 
@@ -66,8 +66,16 @@ await() {
   done
 }
 
-# example PAGES NAME [SED-SCRIPT]: prints the commands below "<!-- example:NAME -->" in a guide. The script fills in placeholders.
+# block MARK SKIP PAGE...: prints the code block below "<!-- MARK -->", or the one that follows SKIP blocks later.
+block() {
+  awk -v mark="<!-- $1 -->" -v wanted=$((2 * $2 + 1)) '
+    !column { column = index($0, mark); next }
+    /^ *```/ { if (++fences > wanted) exit; next }
+    fences == wanted { print substr($0, column) }' "${@:3}"
+}
+
+# example PAGES NAME [SED-SCRIPT]: prints the commands below "<!-- example:NAME -->" in the guide $guide. The script fills in placeholders.
 example() {
-  awk -v mark="<!-- example:$2 -->" '$0 == mark { getline; while (getline > 0 && !/^```/) print }' "$root"/docs/store/$1 |
+  block "example:$2" 0 "$root/docs/${guide:-store}"/$1 |
     sed "${3-}" | grep . || fail "$1 has no example '$2'"
 }

@@ -59,7 +59,7 @@ final class BalsactlTest {
   @Order(1)
   void documentedExamplesWork() throws IOException {
     String page = Files.readString(Path.of("../../docs/reference/balsactl.md"));
-    String begin = "<!-- example:balsactl -->\n```\n";
+    String begin = "<!-- example:balsactl -->\n```sh\n";
     int start = page.indexOf(begin) + begin.length();
     List<String> commands = page.substring(start, page.indexOf("```", start)).lines().toList();
     assertThat(commands).hasSizeGreaterThan(5);

@@ -57,7 +57,7 @@ final class MemberCommandTest {
   /** Runs the commands for replacing a member in docs/store/replace-member.md, in which n3 is the member. */
   private static void replaceAsDocumented(Cluster cluster, int member) throws IOException {
     String page = Files.readString(Path.of("../../docs/store/replace-member.md"));
-    String begin = "<!-- example:replace-member -->\n```\n";
+    String begin = "<!-- example:replace-member -->\n```sh\n";
     int start = page.indexOf(begin) + begin.length();
     assertThat(start).isGreaterThan(begin.length());
     List<String> commands =
