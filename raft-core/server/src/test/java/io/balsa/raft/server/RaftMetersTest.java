@@ -19,9 +19,10 @@ final class RaftMetersTest {
   private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
 
   private RaftServer start(String name, Path dir) {
-    return MemoryServers.builder(name, "a=a,b=b", network, dir)
-        .onOpen((group, node) -> new RaftMeters(group, node).bindTo(registry))
-        .start();
+    RaftServer.Builder builder = MemoryServers.builder(name, "a=a,b=b", network, dir);
+    // docs/library/monitoring.md quotes the next line.
+    builder.onOpen((group, node) -> new RaftMeters(group, node).bindTo(registry));
+    return builder.start();
   }
 
   @Test
