@@ -79,9 +79,21 @@ start_with() {
   run getting-started start
 }
 
+draws() {
+  run getting-started draw
+  prints "^ticket $1$"
+}
+
+# Java prints a time without a fraction of zero.
+is_restorable() {
+  run restore check "$fill_in"
+  sed -i "s/tickets/orders/; s/${moment/.000/}/2030-01-31T12:00:00Z/" output
+  matches restore check 1
+}
+
 restore_group() {
   step "administer a cluster, and restore a group"
-  local moment
+  local moment fill_in
   start_with '.archive(Path.of("archive"))'
   shows getting-started bootstrap
   run getting-started command-line "$on_loopback"
@@ -89,12 +101,16 @@ restore_group() {
   run troubleshooting status "$on_loopback"
   shows getting-started draw
   moment=$(date -u +%FT%T.%3NZ)
-  touch moment
-  run getting-started draw
-  await eval 'find archive -path "*tickets*" -type f -newer moment | grep .'
-  run restore restore "$on_loopback; s/orders/tickets/; s/2030-01-31T12:00:00Z/$moment/"
-  run getting-started draw
-  prints '^ticket 2$'
+  fill_in="$on_loopback; s/orders/tickets/; s/2030-[^ ]*Z/$moment/"
+  draws 2
+  draws 3
+  await is_restorable
+  run restore restore "$fill_in"
+  admin await-ready
+  draws 2
+  run restore undelete "$fill_in"
+  admin await-ready
+  draws 4
   clean_up
 }
 

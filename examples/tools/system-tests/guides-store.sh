@@ -276,7 +276,7 @@ lose_majority() {
   cp -r n1/balsa copy
   run lost-majority export
   balsactl snapshot status survivor.db
-  run lost-majority restore
+  run lost-majority restore '1s/--data-dir/--balsa-backup-key-file=backup.key &/'
   prints '^Lost: any writes after revision'
   run lost-majority swap
   start balsa 1 --initial-cluster=n1=http://10.0.0.1:2380 $existing "${backup[@]}"
@@ -290,7 +290,7 @@ lose_majority() {
   has 3 /jobs/1 done
 
   step "restore a copied directory"
-  host=5 run restore-directory restore "$(as_member 5); s|/mnt/backup/balsa|copy|"
+  host=5 run restore-directory restore "$(as_member 5); s|/mnt/backup/balsa|copy --balsa-backup-url=off|"
   start balsa 5 --data-dir=n5/balsa-new $existing
   await has 5 /jobs/1 done
 }

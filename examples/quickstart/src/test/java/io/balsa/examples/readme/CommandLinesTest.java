@@ -13,6 +13,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.HashMap;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.io.InputStream;
+import io.balsa.kv.ctl.client.Invocation;
+import org.junit.platform.commons.support.ReflectionSupport;
 import java.util.TreeMap;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -32,22 +38,22 @@ class CommandLinesTest {
 
   private static final Pattern WORD = Pattern.compile("(?:'[^']*'|\"[^\"]*\"|\\S)+");
 
-  /** The problem of each command line that was parsed, or an empty string. Many pages mention the same commands. */
-  private final Map<String, String> results = new TreeMap<>();
+  /** Cached, because creating a parser takes much longer than using it. */
+  private static final Map<String, CommandLine> PARSERS = new HashMap<>();
 
   @Test
   void parsersAcceptEveryCommandLine() throws IOException {
     List<String> problems = new ArrayList<>();
+    int count = 0;
     for (Page page : Page.all()) {
-      Stream.concat(
-              page.blocks()
-                  .filter(block -> block.language().equals("sh"))
-                  .flatMap(block -> problems(block.code(), true)),
-              page.spans().flatMap(span -> problems(span, false)))
-          .forEach(problem -> problems.add(page.path() + ": " + problem));
+      Stream<String> blocks = page.blocks().filter(block -> block.language().equals("sh")).map(Page.Block::code);
+      for (MatchResult line : Stream.concat(blocks, page.spans()).flatMap(CommandLinesTest::commands).toList()) {
+        problem(line).ifPresent(text -> problems.add(page.path() + ": " + line.group() + ": " + text));
+        count++;
+      }
     }
     assertThat(problems).isEmpty();
-    assertThat(results).hasSizeGreaterThan(100);
+    assertThat(count).isGreaterThan(200);
   }
 
   @ParameterizedTest
@@ -59,42 +65,50 @@ class CommandLinesTest {
         "./examples/bin/cluster down --prune",
         "cluster up -- --balsa-backup=off",
         "admin await-redy",
-        "examples/bin/raft-admin a:7000 add-host n4"
+        "examples/bin/raft-admin a:7000 status --jsno"
       })
   void typoIsFound(String line) {
-    assertThat(problems(line, false)).hasSize(1);
+    assertThat(commands(line).findFirst().flatMap(CommandLinesTest::problem)).isPresent();
   }
 
-  /** @param isComplete false for a command within a sentence, which may omit required arguments */
-  private Stream<String> problems(String code, boolean isComplete) {
+  private static Stream<MatchResult> commands(String code) {
     String filledIn =
         code.replace("\\\n", " ")
             .replaceAll("\\$\\(\\(.*?\\)\\)|\\b(N|ID|RATE|REVISION)\\b", "1")
             .replace("\"$@\"", "status")
             .replaceAll(" (…|\\.\\.\\.|\\$moment)", "");
-    return COMMAND
-        .matcher(filledIn)
-        .results()
-        .map(line -> results.computeIfAbsent(isComplete + line.group(), key -> problem(line, isComplete)))
-        .filter(problem -> !problem.isEmpty());
+    return COMMAND.matcher(filledIn).results();
   }
 
-  private static String problem(MatchResult line, boolean isComplete) {
+  private static Optional<String> problem(MatchResult line) {
     List<String> args =
         WORD.matcher(line.group(2)).results().map(word -> word.group().replaceAll("['\"]", "")).toList();
     try {
       switch (line.group(1)) {
-        case "balsactl" -> BalsaCtl.checkSyntax(args);
+        case "balsactl" -> parse("balsactl " + args.get(0), () -> balsactl(args.get(0)), args);
         case "balsa" -> parseFlags(args);
-        case "cluster" -> parseCluster(args);
-        default -> parseAdmin(args, !line.group(1).equals("admin"));
+        case "cluster" -> {
+          List<String> own = args.stream().takeWhile(arg -> !arg.equals("--")).toList();
+          parse("cluster", () -> new CommandLine(ClusterMain.class), own);
+          parseFlags(args.stream().skip(own.size() + 1L).toList());
+        }
+        case "admin" -> parse("admin", CommandLinesTest::admin, Stream.concat(Stream.of("a:7000"), args.stream()).toList());
+        default -> parse("admin", CommandLinesTest::admin, args);
       }
-      return "";
+      return Optional.empty();
     } catch (RuntimeException e) {
-      boolean isOnlyIncomplete =
-          e instanceof MissingParameterException missing
-              && missing.getCommandLine().getUnmatchedArguments().isEmpty();
-      return isOnlyIncomplete && !isComplete ? "" : line.group() + ": " + e.getMessage();
+      return Optional.of(e.toString());
+    }
+  }
+
+  /** Required arguments may be missing: a sentence omits them, or the environment has them. */
+  private static void parse(String name, Supplier<CommandLine> parser, List<String> args) {
+    try {
+      PARSERS.computeIfAbsent(name, key -> parser.get()).parseArgs(args.toArray(String[]::new));
+    } catch (MissingParameterException e) {
+      if (!e.getCommandLine().getUnmatchedArguments().isEmpty()) {
+        throw new CommandLine.UnmatchedArgumentException(e.getCommandLine(), e.getCommandLine().getUnmatchedArguments());
+      }
     }
   }
 
@@ -102,21 +116,17 @@ class CommandLinesTest {
     var unused = Flags.parse(args, new TreeMap<>());
   }
 
-  private static void parseCluster(List<String> args) {
-    String[] own = args.stream().takeWhile(arg -> !arg.equals("--")).toArray(String[]::new);
-    new CommandLine(ClusterMain.class).parseArgs(own);
-    parseFlags(args.stream().skip(own.length + 1L).toList());
+  private static CommandLine balsactl(String command) {
+    return parserOf(BalsaCtl.class, new Invocation(InputStream.nullInputStream(), Map.of()), command);
   }
 
-  /** Runs the command against a closed port, and without the pages' certificates. Only wrong usage has the exit code 2. */
-  private static void parseAdmin(List<String> args, boolean hasEndpoints) {
-    List<String> line = new ArrayList<>(List.of("127.0.0.1:1", "--timeout=0"));
-    args.stream().filter(arg -> !arg.startsWith("--")).skip(hasEndpoints ? 1 : 0).forEach(line::add);
-    args.stream().filter(arg -> arg.matches("--(?!(timeout|cert|key|cacert)=).*")).forEach(line::add);
-    ByteArrayOutputStream text = new ByteArrayOutputStream();
-    PrintStream out = new PrintStream(text, true, StandardCharsets.UTF_8);
-    if (AdminCommand.run(line, out, out) == 2) {
-      throw new IllegalArgumentException(text.toString(StandardCharsets.UTF_8));
-    }
+  private static CommandLine admin() {
+    return parserOf(AdminCommand.class, System.out, System.err, (Runnable) () -> {});
+  }
+
+  /** Calls the private method that creates a program's parser. Its public methods would also execute the command. */
+  private static CommandLine parserOf(Class<?> program, Object... args) {
+    var factory = Stream.of(program.getDeclaredMethods()).filter(method -> method.getReturnType() == CommandLine.class).findFirst().orElseThrow();
+    return (CommandLine) ReflectionSupport.invokeMethod(factory, null, args);
   }
 }

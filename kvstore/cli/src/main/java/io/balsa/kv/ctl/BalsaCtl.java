@@ -121,14 +121,6 @@ public final class BalsaCtl implements Invocation.Source {
     }
   }
 
-  /** Parses a command line without executing it, and throws the parser's exception if it is invalid. Names must not be abbreviated. */
-  public static void checkSyntax(List<String> args) {
-    ArgumentOrder order = ArgumentOrder.of(args);
-    try (Invocation invocation = new Invocation(InputStream.nullInputStream(), Map.of())) {
-      commandLine(invocation, order.command()).parseArgs(order.arguments().toArray(String[]::new));
-    }
-  }
-
   private static CommandLine commandLine(Invocation invocation, String wanted) {
     Program program = Program.of(invocation.environment());
     CommandLine line = new CommandLine(new BalsaCtl(invocation)).setCommandName(program.toString());
