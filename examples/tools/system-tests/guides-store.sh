@@ -270,6 +270,7 @@ restore_to() {
 lose_majority() {
   step "recover from a lost majority"
   await balsactl backup status --from="$archive" --key-file=backup.key
+  balsactl move-leader n1 --endpoints=10.0.0.1:2379 # A follower could be behind the archive.
   ctl 1 put /jobs/1 done
   stop 2 3 1
   rm -r n{2,3}/balsa

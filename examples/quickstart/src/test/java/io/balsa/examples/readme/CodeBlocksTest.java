@@ -38,7 +38,8 @@ class CodeBlocksTest {
           new Runner("docs/(store|reference)/.*", RIGS + "guides-store.sh", "[ /]PAGE NAME"),
           new Runner("docs/library/.*", RIGS + "guides-library.sh", " PAGE NAME"),
           new Runner("docs/store/helm.*", RIGS + "chart.sh", "runbook NAME"),
-          new Runner("docs/store/(debian|replace-member).md", RIGS + "debian.sh", "runbook (\\S+ )?NAME"),
+          new Runner(
+              "docs/store/(debian|replace-member).md", RIGS + "debian.sh", "runbook (\\S+ )?NAME"),
           new Runner(
               "README.md|docs/store/(backup-setup|snapshots|archive-owner).md",
               RIGS + "src/test/java/io/balsa/examples/cluster/BackupReadmeProcessIT.java",
@@ -51,7 +52,11 @@ class CodeBlocksTest {
   @Test
   void everyBlockNamesItsLanguage() {
     assertThat(BLOCKS)
-        .filteredOn(block -> !block.language().matches("sh|text|java|kotlin|xml|yaml|properties|sql|promql|mermaid"))
+        .filteredOn(
+            block ->
+                !block
+                    .language()
+                    .matches("sh|text|java|kotlin|xml|yaml|properties|sql|promql|mermaid"))
         .as("blocks without a known language; commands are 'sh', and output is 'text'")
         .isEmpty();
   }
@@ -67,7 +72,8 @@ class CodeBlocksTest {
   @Test
   void commandsAreRunOrSayWhyNot() {
     assertThat(notRun("sh").filter(block -> !block.mark().matches("not run: .+")))
-        .as("commands that need <!-- example:NAME --> and a step in check-guides, or <!-- not run: REASON -->")
+        .as(
+            "commands that need <!-- example:NAME --> and a step in check-guides, or <!-- not run: REASON -->")
         .isEmpty();
   }
 

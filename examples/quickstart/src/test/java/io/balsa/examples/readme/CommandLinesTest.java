@@ -4,28 +4,26 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.examples.cluster.ClusterMain;
 import io.balsa.kv.ctl.BalsaCtl;
+import io.balsa.kv.ctl.client.Invocation;
 import io.balsa.kv.server.config.Flags;
 import io.balsa.raft.server.AdminCommand;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
+import java.io.InputStream;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.HashMap;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Supplier;
-import java.io.InputStream;
-import io.balsa.kv.ctl.client.Invocation;
-import org.junit.platform.commons.support.ReflectionSupport;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.platform.commons.support.ReflectionSupport;
 import picocli.CommandLine;
 import picocli.CommandLine.MissingParameterException;
 
@@ -46,9 +44,12 @@ class CommandLinesTest {
     List<String> problems = new ArrayList<>();
     int count = 0;
     for (Page page : Page.all()) {
-      Stream<String> blocks = page.blocks().filter(block -> block.language().equals("sh")).map(Page.Block::code);
-      for (MatchResult line : Stream.concat(blocks, page.spans()).flatMap(CommandLinesTest::commands).toList()) {
-        problem(line).ifPresent(text -> problems.add(page.path() + ": " + line.group() + ": " + text));
+      Stream<String> blocks =
+          page.blocks().filter(block -> block.language().equals("sh")).map(Page.Block::code);
+      for (MatchResult line :
+          Stream.concat(blocks, page.spans()).flatMap(CommandLinesTest::commands).toList()) {
+        problem(line)
+            .ifPresent(text -> problems.add(page.path() + ": " + line.group() + ": " + text));
         count++;
       }
     }
@@ -82,7 +83,10 @@ class CommandLinesTest {
 
   private static Optional<String> problem(MatchResult line) {
     List<String> args =
-        WORD.matcher(line.group(2)).results().map(word -> word.group().replaceAll("['\"]", "")).toList();
+        WORD.matcher(line.group(2))
+            .results()
+            .map(word -> word.group().replaceAll("['\"]", ""))
+            .toList();
     try {
       switch (line.group(1)) {
         case "balsactl" -> parse("balsactl " + args.get(0), () -> balsactl(args.get(0)), args);
@@ -92,7 +96,11 @@ class CommandLinesTest {
           parse("cluster", () -> new CommandLine(ClusterMain.class), own);
           parseFlags(args.stream().skip(own.size() + 1L).toList());
         }
-        case "admin" -> parse("admin", CommandLinesTest::admin, Stream.concat(Stream.of("a:7000"), args.stream()).toList());
+        case "admin" ->
+            parse(
+                "admin",
+                CommandLinesTest::admin,
+                Stream.concat(Stream.of("a:7000"), args.stream()).toList());
         default -> parse("admin", CommandLinesTest::admin, args);
       }
       return Optional.empty();
@@ -107,7 +115,8 @@ class CommandLinesTest {
       PARSERS.computeIfAbsent(name, key -> parser.get()).parseArgs(args.toArray(String[]::new));
     } catch (MissingParameterException e) {
       if (!e.getCommandLine().getUnmatchedArguments().isEmpty()) {
-        throw new CommandLine.UnmatchedArgumentException(e.getCommandLine(), e.getCommandLine().getUnmatchedArguments());
+        throw new CommandLine.UnmatchedArgumentException(
+            e.getCommandLine(), e.getCommandLine().getUnmatchedArguments());
       }
     }
   }
@@ -117,7 +126,8 @@ class CommandLinesTest {
   }
 
   private static CommandLine balsactl(String command) {
-    return parserOf(BalsaCtl.class, new Invocation(InputStream.nullInputStream(), Map.of()), command);
+    return parserOf(
+        BalsaCtl.class, new Invocation(InputStream.nullInputStream(), Map.of()), command);
   }
 
   private static CommandLine admin() {
@@ -126,7 +136,12 @@ class CommandLinesTest {
 
   /** Calls the private method that creates a program's parser. Its public methods would also execute the command. */
   private static CommandLine parserOf(Class<?> program, Object... args) {
-    var factory = Stream.of(program.getDeclaredMethods()).filter(method -> method.getReturnType() == CommandLine.class).findFirst().orElseThrow();
-    return (CommandLine) ReflectionSupport.invokeMethod(factory, null, args);
+    var factory =
+        Stream.of(program.getDeclaredMethods())
+            .filter(method -> method.getReturnType() == CommandLine.class)
+            .findFirst()
+            .orElseThrow();
+    return (CommandLine)
+        Objects.requireNonNull(ReflectionSupport.invokeMethod(factory, null, args));
   }
 }

@@ -39,7 +39,8 @@ record Page(String path, String text) {
         .results()
         .map(
             match ->
-                new Block(path, Objects.toString(match.group(1), ""), match.group(2), match.group(3)));
+                new Block(
+                    path, Objects.toString(match.group(1), ""), match.group(2), match.group(3)));
   }
 
   /** Returns the code within sentences and tables. */
