@@ -101,7 +101,7 @@ restore_group() {
   run troubleshooting status "$on_loopback"
   shows getting-started draw
   moment=$(date -u +%FT%T.%3NZ)
-  fill_in="$on_loopback; s/orders/tickets/; s/2030-[^ ]*Z/$moment/"
+  fill_in="$on_loopback; s/orders/tickets/g; s/2030-[^ ]*Z/$moment/"
   draws 2
   draws 3
   await is_restorable
