@@ -45,10 +45,10 @@ has() { [[ $(ctl "$1" get "$2" --print-value-only) == "$3" ]]; }
 
 revision() { ctl 1 get key -w json | jq .header.revision; }
 
-# Process ids, paths, ages, the leader, and the columns ROLE, TERM and INDEX.
+# Process ids, paths, ages, the leader, the columns ROLE, TERM and INDEX, and the notices of a slow start.
 mask_store() {
   sed -E 's/^(n.) +[0-9]+ /\1 PID /; s/pid [0-9]+/PID/; s|[^ ]*/\.balsa/||; s/[0-9]+ (s|min) ago/AGE/g; s/n. leads/LEADER/
-    s/(leader|follower) +[0-9]+ +[0-9]+/ROLE/'
+    s/(leader|follower) +[0-9]+ +[0-9]+/ROLE/; /^waiting for /d'
 }
 
 check_tutorial() {
@@ -249,6 +249,9 @@ follow_and_promote() {
   stop 4
 }
 
+# Whether the restored cluster, with its raised revision, owns the archive.
+is_owner() { balsactl backup status --from="$archive" --key-file=backup.key | grep -E ' owner .* 1[0-9]{9} '; }
+
 restore_to() {
   step "restore to a time"
   local options
@@ -265,11 +268,11 @@ restore_to() {
   ready 1 2 3
   run restore check 's|KEY|/jobs/1|'
   prints ^queued
+  await is_owner
 }
 
 lose_majority() {
   step "recover from a lost majority"
-  await balsactl backup status --from="$archive" --key-file=backup.key
   balsactl move-leader n1 --endpoints=10.0.0.1:2379 # A follower could be behind the archive.
   ctl 1 put /jobs/1 done
   stop 2 3 1
