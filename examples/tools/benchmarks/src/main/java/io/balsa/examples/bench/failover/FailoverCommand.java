@@ -142,10 +142,10 @@ public final class FailoverCommand extends BenchCommand {
       // accept writes.
       load.awaitAcknowledged(System.nanoTime(), RECOVERY_DEADLINE);
       cluster.runFor(AFTER);
-      Outage outage = Outage.of(load.attempts(), leader.number(), from, System.nanoTime());
+      long to = System.nanoTime();
       leader.process().resume();
-      load.stop();
-      return outage;
+      load.stop(); // Waits for the puts that still hang, so that they count as failures.
+      return Outage.of(load.attempts(), leader.number(), from, to);
     }
   }
 }

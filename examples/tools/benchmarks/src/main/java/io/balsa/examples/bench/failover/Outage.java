@@ -20,7 +20,7 @@ record Outage(long silenceNanos, long failed) {
   static Outage of(List<WriteLoad.Attempt> puts, int victim, long from, long to) {
     long failed =
         puts.stream()
-            .filter(put -> !put.isAcknowledged() && put.end() - from >= 0 && put.end() - to <= 0)
+            .filter(put -> !put.isAcknowledged() && put.end() - from >= 0 && put.start() - to <= 0)
             .filter(put -> member(put.writer()) != victim || put.start() - from < 0)
             .count();
     return new Outage(WriteLoad.longestGap(puts, from, to).toNanos(), failed);

@@ -40,6 +40,11 @@ class OutageTest {
     assertThat(outage(put(OTHER, 900, 999, false)).failed()).isZero();
   }
 
+  @Test
+  void putThatFailsOnlyAfterTheMeasurementCounts() {
+    assertThat(outage(put(OTHER, 1_001, 8_000, false)).failed()).isEqualTo(1);
+  }
+
   private static Outage outage(WriteLoad.Attempt... puts) {
     return Outage.of(List.of(puts), VICTIM, FAULT, END);
   }
