@@ -1,5 +1,6 @@
 package io.balsa.kv.etcd;
 
+import io.balsa.kv.model.StoreVersion;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
@@ -208,6 +209,11 @@ public final class EtcdDatabase {
   Optional<byte[]> readLimits() throws IOException {
     return Optional.ofNullable(
         isWrittenByEtcd() ? null : value(EtcdSchema.META, EtcdSchema.LIMITS));
+  }
+
+  /** Returns the {@link StoreVersion} of the saved state. It is the first one if etcd has run on the database since. */
+  int readStoreVersion() throws IOException {
+    return isWrittenByEtcd() ? StoreVersion.FIRST : Math.max(StoreVersion.FIRST, (int) metaNumber(EtcdSchema.STORE_VERSION));
   }
 
   /** Returns Balsa's row of the archive's timeline. Empty if etcd has run on the database since. */

@@ -1,5 +1,6 @@
 package io.balsa.kv.etcd;
 
+import io.balsa.kv.model.StoreVersion;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.CodedOutputStream;
@@ -209,6 +210,9 @@ public final class EtcdExport {
         .ifPresent(row -> entries.add(entry(EtcdSchema.TIMELINE, row)));
     Optional.ofNullable(state.snapshot().get(Tables.LIMITS))
         .ifPresent(row -> entries.add(entry(EtcdSchema.LIMITS, row)));
+    if (state.state().version() > StoreVersion.FIRST) {
+      entries.add(entry(EtcdSchema.STORE_VERSION, bytes(state.state().version())));
+    }
     return sorted(EtcdSchema.META, entries);
   }
 

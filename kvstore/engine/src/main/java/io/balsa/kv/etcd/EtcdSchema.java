@@ -53,6 +53,9 @@ public final class EtcdSchema {
   /** Balsa's own key for the rate limits and quotas, which etcd ignores. */
   static final String LIMITS = "balsaLimits";
 
+  /** Balsa's own key for the store version, which etcd ignores. A state of the first version has no such key. */
+  static final String STORE_VERSION = "balsaStoreVersion";
+
   public static final String STORAGE_VERSION = "storageVersion";
   public static final String CLUSTER_VERSION = "clusterVersion";
   public static final String AUTH_ENABLED = "authEnabled";

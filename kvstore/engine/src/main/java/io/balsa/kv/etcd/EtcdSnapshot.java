@@ -1,5 +1,6 @@
 package io.balsa.kv.etcd;
 
+import io.balsa.kv.model.StoreVersion;
 import io.balsa.kv.etcd.bbolt.BboltException;
 import io.balsa.kv.etcd.bbolt.BboltFile;
 import io.balsa.kv.proto.AlarmType;
@@ -174,9 +175,15 @@ public final class EtcdSnapshot implements StateSource, AutoCloseable {
     Executor hasher = runtime.lane("kv-import-hash");
     CompletableFuture<Boolean> isIntact = CompletableFuture.supplyAsync(this::matchesHash, hasher);
     try {
+      int version = reading(database::readStoreVersion);
+      if (version > StoreVersion.supported()) {
+        requireIntact(runtime, isIntact);
+        throw new SnapshotException(path, "can't be read: " + StoreVersion.tooNew("it", version));
+      }
       reading(
           () -> {
             try (StateImporter state = StateImporter.create(directory, config)) {
+ state.setVersion(version);
               database.readTimeline().ifPresent(state::setTimeline);
               database.readLimits().ifPresent(state::setLimits);
               EtcdImport.run(database, state, progress);

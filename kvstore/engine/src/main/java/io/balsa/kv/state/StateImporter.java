@@ -44,6 +44,7 @@ public final class StateImporter implements AutoCloseable {
   private final BatchOverlay rows;
 
   private long writtenBytes;
+  private int version = StoreVersion.FIRST;
   private Optional<EntryId> continued = Optional.empty();
 
   private StateImporter(OrderedStore store, VersionCache versions) {
@@ -64,6 +65,11 @@ public final class StateImporter implements AutoCloseable {
   public void continueAfter(EntryId applied, List<Alarm> alarms) {
     continued = Optional.of(applied);
     alarms.forEach(alarm -> AlarmTable.store(rows, alarm));
+  }
+
+  /** Sets the {@link StoreVersion} of the state. The default is the first one. */
+  public void setVersion(int storeVersion) {
+    version = storeVersion;
   }
 
   public void addLease(LeaseRecord lease) {
@@ -121,7 +127,7 @@ public final class StateImporter implements AutoCloseable {
     long hash = continued.isPresent() ? 0 : rows.effects().value();
     AppliedStateRow state =
         new AppliedStateRow(
-            StoreVersion.FIRST,
+version,
             continued.orElse(EntryId.ZERO),
             revision,
             compacted,

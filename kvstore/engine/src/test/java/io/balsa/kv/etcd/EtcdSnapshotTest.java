@@ -1,5 +1,7 @@
 package io.balsa.kv.etcd;
 
+import io.balsa.kv.state.rows.AppliedStateRow;
+import io.balsa.kv.model.StoreVersion;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -150,18 +152,30 @@ final class EtcdSnapshotTest {
   /** A restore must raise the revision of such a file, like that of any other backup of Balsa. */
   @Test
   void backupOfBalsaIsNotFromEtcd() throws IOException {
-    Path file = dir.resolve("snapshot.db");
-    try (KvFixture kv = new KvFixture()) {
-      PublishedState state = kv.machine.retain();
-      try (InputStream content =
-          BboltEncoder.measure(EtcdExport.buckets(state, List.of()), () -> {}).open()) {
-        Files.write(file, content.readAllBytes());
-      } finally {
-        state.snapshot().close();
-      }
-    }
-    try (EtcdSnapshot snapshot = EtcdSnapshot.open(file, false)) {
+    try (EtcdSnapshot snapshot = EtcdSnapshot.open(saveEmptyState(StoreVersion.FIRST))) {
       assertThat(snapshot.defaultBump()).isPositive();
+    }
+  }
+
+  /** The former release would drop or misread what the newer one has added. */
+  @Test
+  void backupOfFinalizedNewerReleaseIsRefused() throws IOException {
+    try (EtcdSnapshot snapshot = EtcdSnapshot.open(saveEmptyState(StoreVersion.supported() + 1)); ThreadRuntime threads = new ThreadRuntime()) {
+      assertThatThrownBy(() -> snapshot.createState(threads, dir.resolve("state"), KvStateConfig.DEFAULT, (bytes, total) -> {}, () -> true))
+          .isInstanceOf(SnapshotException.class).hasMessageContaining("Use the newer release");
+    }
+  }
+
+  private Path saveEmptyState(int version) throws IOException {
+    try (KvFixture kv = new KvFixture()) {
+      PublishedState real = kv.machine.retain();
+      var row = new AppliedStateRow(version, real.state().applied(), 1, AppliedStateRow.NEVER_COMPACTED, 0, 0);
+      var state = new PublishedState(real.snapshot(), row, real.auth(), real.versionCache(), real.rangeCache());
+      try (InputStream content = BboltEncoder.measure(EtcdExport.buckets(state, List.of()), () -> {}).open()) {
+        return Files.write(dir.resolve("snapshot.db"), content.readAllBytes());
+      } finally {
+        real.snapshot().close();
+      }
     }
   }
 

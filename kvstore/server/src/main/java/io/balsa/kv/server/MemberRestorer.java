@@ -116,7 +116,7 @@ public final class MemberRestorer {
       MemberId member,
       int members,
       long savedRevision,
-      long revision) {}
+long revision, boolean hasAlarm) {}
 
   /**
    * Creates the data directory. Leaves no files behind if it throws.
@@ -242,8 +242,7 @@ public final class MemberRestorer {
             clusterId,
             self,
             cluster.memberIds().size(),
-            revision - revisions.bump(),
-            revision);
+            revision - revisions.bump(), revision, !saved.alarms().isEmpty());
       } catch (IOException | RuntimeException e) {
         if (!DataDirectory.hasIdentity(disk, target)) {
           disk.deleteAll(directory.log()); // It may be in --wal-dir.

@@ -1,5 +1,7 @@
 package io.balsa.kv.server;
 
+import io.balsa.kv.proto.AlarmRequest;
+import io.balsa.kv.proto.AlarmType;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
@@ -83,6 +85,19 @@ final class SnapshotRestoreTest {
       restored.awaitReady(restored.members());
       assertThat(restored.members().stream().map(SnapshotRestoreTest::clusterId).distinct())
           .hasSize(1);
+    }
+  }
+
+  @Test
+  void restoreWarnsThatItKeepsTheCorruptAlarm() {
+    Path file = dir.resolve("backup.db");
+    try (Cluster old = TestClusters.start(dir.resolve("old"), 1)) {
+      var raise = AlarmRequest.newBuilder().setAction(AlarmRequest.AlarmAction.ACTIVATE).setAlarm(AlarmType.CORRUPT);
+      old.member(0).client().maintenance().alarm(raise.build());
+      Ctl.expectSuccess("snapshot", "save", file.toString(), "--endpoints=" + old.clientUrls());
+    }
+    try (Cluster restored = TestClusters.stopped(dir.resolve("new"), 1)) {
+      assertThat(restore(restored, 0, file).err()).contains("CORRUPT", "balsactl alarm disarm");
     }
   }
 

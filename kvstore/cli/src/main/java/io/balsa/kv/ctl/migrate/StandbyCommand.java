@@ -19,7 +19,7 @@ import picocli.CommandLine.Mixin;
     subcommands = {StandbyFollowCommand.class, StandbyPromoteCommand.class, HelpCommand.class},
     footer = {
       "",
-      "Create its members with 'backup restore --standby' or 'snapshot restore --standby'."
+      "Create its members with 'backup restore --standby'. After 'snapshot restore --standby', it can follow only --from-cluster."
     })
 @OutputFormats(Printer.Format.simple)
 public final class StandbyCommand {

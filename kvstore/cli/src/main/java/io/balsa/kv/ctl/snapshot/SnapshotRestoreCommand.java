@@ -48,7 +48,7 @@ import picocli.CommandLine.Spec;
       """
       Run it once for each member with the same file, --initial-cluster and token; then start the \
       members with the same flags. The new cluster has a new id. It keeps keys, leases, users and \
-      roles, but not the members and alarms.\
+      roles, but not the members. Of the alarms, it keeps only CORRUPT.\
       """,
       "",
       """
@@ -168,6 +168,10 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
   }
 
   private void print(MemberRestorer.Result restored, String source, Map<String, Object> details) {
+    if (restored.hasAlarm()) {
+      command.commandLine().getErr().println("warning: the data was saved during a CORRUPT alarm, so the new cluster refuses writes."
+          + " If this is the right data, start the members and run 'balsactl alarm disarm'");
+    }
     PrintWriter out =
         Program.of(command).isEtcdTool()
             ? command.commandLine().getErr()
