@@ -18,7 +18,7 @@ public record LogBatch(List<Entry> entries) {
     return entries.stream().filter(entry -> entry.kind() == Entry.Kind.COMMAND).toList();
   }
 
-  /** Returns the index from which to continue. */
+  /** Returns the index after the batch's last entry, from which the next {@link RaftNode#readLog} should read. */
   public long nextIndex() {
     return entries.get(entries.size() - 1).index() + 1;
   }

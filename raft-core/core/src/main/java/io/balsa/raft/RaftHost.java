@@ -176,7 +176,7 @@ public final class RaftHost implements AutoCloseable {
     driver.onFailure(handler);
   }
 
-  /** See {@link RaftNode#runtime}. */
+  /** Returns the host's source of time, randomness and threads; see {@link RaftNode#runtime}. */
   public RaftRuntime runtime() {
     return runtime;
   }

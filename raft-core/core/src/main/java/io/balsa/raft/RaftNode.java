@@ -163,7 +163,8 @@ public final class RaftNode<R> implements AutoCloseable {
       stateMachine.validate(command);
       version = stateMachine.version() == 0 ? 0 : stateMachine.requiredVersion(command);
     } catch (RuntimeException e) {
-      // Nothing was proposed, so any exception can be treated as a refusal.
+      // The state machine's checks ran before the command was proposed, so any exception from them
+      // can be reported as a refusal.
       pending.onRefused(e.getMessage() == null ? e.toString() : e.getMessage());
       return pending;
     }
@@ -195,7 +196,7 @@ public final class RaftNode<R> implements AutoCloseable {
     return query(mode, () -> stateMachine.query(query));
   }
 
-  /** Like a {@link ReadMode#LOCAL} query, which also receives the last entry and the membership of the state. */
+  /** Runs a {@link ReadMode#LOCAL} query, and passes it the id of the last applied entry and the membership at that entry. */
   public <T> CompletableFuture<T> queryApplied(Function<SnapshotMeta, T> query) {
     return driver.readApplied(readIndex -> query.apply(driver.appliedMeta()));
   }

@@ -24,17 +24,17 @@ public final class RaftWitness implements AutoCloseable {
     return node.status();
   }
 
-  /** See {@link RaftNode#addListener}. */
+  /** Registers a listener for changes of the term, leader or membership; see {@link RaftNode#addListener}. */
   public void addListener(Consumer<NodeStatus> listener) {
     node.addListener(listener);
   }
 
-  /** See {@link RaftNode#onFailure}. */
+  /** Registers a handler for a fatal error, which stops the witness; see {@link RaftNode#onFailure}. */
   public void onFailure(Consumer<NodeStoppedException> handler) {
     node.onFailure(handler);
   }
 
-  /** See {@link RaftNode#stopped}. */
+  /** Returns a future that completes when the witness has stopped; see {@link RaftNode#stopped}. */
   public CompletableFuture<Void> stopped() {
     return node.stopped();
   }

@@ -46,12 +46,12 @@ public final class Comparison {
     return isOn;
   }
 
-  /** Returns the index of the entry that has begun the latest round; 0 before the first. */
+  /** Returns the number of the latest comparison round, which is the index of the entry that began it; 0 before the first round. */
   public long round() {
     return round;
   }
 
-  /** Returns the latest round with a final verdict. */
+  /** Returns the latest comparison round whose verdict on the correct digest is final, so that no late report can change it. */
   public long decidedRound() {
     return decidedRound;
   }
@@ -65,8 +65,9 @@ public final class Comparison {
   }
 
   /**
-   * Returns whether a replica's digest proves that the replica agrees with the verdict. A failed digest matches every state, so
-   * it counts only for the replica that an administrator has chosen.
+   * Returns whether a replica's digest matches the one that was declared correct, which clears the replica of divergence. A
+   * digest that couldn't be computed matches every state, so it counts only if an administrator has chosen to keep this replica's
+   * state.
    */
   public boolean clears(NodeId replica, ReplicaDigest digest) {
     return verdict()
@@ -82,19 +83,23 @@ public final class Comparison {
     return round > 0 && verdict().isEmpty();
   }
 
-  /** Returns whether the round's verdict was given while reports were missing. A late report reopens such a verdict. */
+  /** Returns whether a digest was declared correct while some voters hadn't reported theirs. A late report reopens that decision. */
   public boolean isProvisional() {
     return verdict.isPresent() && decidedRound != round;
   }
 
-  /** Returns whether the verdict is final, or matches the report of a replica whose standing is {@link Standing#CONFIRMED}. */
+  /**
+   * Returns whether the verdict on the correct digest can be trusted: it is final, or matches the report of a replica with the
+   * highest trust ranking, {@link Standing#CONFIRMED}.
+   */
   public boolean isConfirmed() {
     return verdict.isPresent() && standingOfVerdict().equals(Standing.CONFIRMED);
   }
 
   /**
-   * Returns the {@link Standing} of a replica that agrees with the verdict, which must exist. For a provisional verdict, it is
-   * the best standing among the matching reports, and at least that of an agreement in this round.
+   * Returns the trust ranking that a replica earns by matching the verdict (the digest that was declared correct), which must
+   * exist. For a provisional verdict, it is the best ranking among the matching reports, and at least that of an agreement in
+   * this round.
    */
   public Standing standingOfVerdict() {
     return reports.values().stream()
@@ -104,7 +109,10 @@ public final class Comparison {
             isProvisional() ? Standing.agreedSince(round) : Standing.CONFIRMED, Standing::orBetter);
   }
 
-  /** Returns whether two reports have equal results, and differ only in a digest of writes, which proves no divergence. */
+  /**
+   * Returns whether two replicas have reported equal results and different state digests, of which at least one covers only the
+   * writes. That proves no divergence, because different writes can lead to equal states.
+   */
   public boolean isInconclusive() {
     for (Report one : reports.values()) {
       for (Report other : reports.values()) {
@@ -134,27 +142,27 @@ public final class Comparison {
     return isReopened ? Optional.empty() : verdict;
   }
 
-  /** Returns the provisional verdict that a late report has reopened. */
+  /** Returns the digest that was provisionally declared correct, if a late report has since reopened that decision. */
   public Optional<ReplicaDigest> reopenedVerdict() {
     return isReopened ? verdict : Optional.empty();
   }
 
-  /** Returns the diverged replicas: those whose digest differed the last time that it was compared with a verdict. */
+  /** Returns the diverged replicas: those whose digest, when it was last checked, differed from the one declared correct. */
   public SortedSet<NodeId> diverged() {
     return Collections.unmodifiableSortedSet(diverged);
   }
 
   /**
-   * Returns the range of entries in which this replica's results began to differ from the verdicts; empty if they match the last
-   * verdict. A replay of the log computes the range again.
+   * Returns the range of entries in which this replica's results began to differ from those declared correct; empty if they
+   * matched in the last decided round. A replay of the log computes the range again.
    */
   public Optional<Entries> contradiction() {
     return contradiction;
   }
 
   /**
-   * Returns the text that tells operators that no replica has continued the history of a verdict; usually empty. The text stays
-   * until an administrator chooses a replica.
+   * Returns the text that tells operators that no replica has continued from the state that was last declared correct; usually
+   * empty. The text stays until an administrator chooses a replica whose state to keep.
    */
   public String loss() {
     return loss;
@@ -182,7 +190,10 @@ public final class Comparison {
     return next;
   }
 
-  /** Returns whether a verdict takes effect. It doesn't if a report that it lists as missing has been applied meanwhile. */
+  /**
+   * Returns whether a command that declares the correct digest takes effect. It is outdated, and ignored, if a replica's report
+   * that it lists as missing has been applied meanwhile.
+   */
   private boolean accepts(Verdict given) {
     return given.round() == round
         && awaitsVerdict()
@@ -198,13 +209,14 @@ public final class Comparison {
 
   private void begin(Begin begin, long index, long results) {
     if (isConfirmed() && !isReopened) {
-      // Makes the previous verdict final: clients continue on its state, and no restart has
-      // intervened.
+      // Makes the previous round's verdict on the correct digest final: clients continue on that
+      // state, and no restart has intervened.
       decidedRound = round;
     }
     isReopened = false;
     round = index;
-    // Discards a round number from the log of an imported state.
+    // Round numbers are log indexes, so a round at or beyond this index comes from the former log
+    // of an imported state. Discards such a number.
     decidedRound = decidedRound < index ? decidedRound : 0;
     ownResults = results;
     chosen = begin.chosen();

@@ -35,7 +35,7 @@ public sealed interface ComparisonCommand {
     }
   }
 
-  /** Reports a replica's digest for a round. The report may be appended after the round's verdict. */
+  /** Reports a replica's digest for a comparison round. It may be appended after the round's correct digest was declared. */
   record Report(long round, NodeId replica, ReplicaDigest digest, Standing standing)
       implements ComparisonCommand {
     @Override

@@ -55,7 +55,7 @@ public final class ComparisonState {
 
   /** Receives the changes of the comparison. Called on the apply thread, also during a replay of the log. */
   public interface Observer {
-    /** A round has begun. The state machine has applied all earlier commands, and no later one. */
+    /** Called when a comparison round begins. The state machine has applied all earlier commands, and no later one. */
     void onRound(Comparison begun, ComparisonCommand.Begin begin);
 
     /** A snapshot has replaced the state. */
@@ -69,17 +69,17 @@ public final class ComparisonState {
      */
     void onSuperseded(SnapshotMeta meta, Supplier<Snapshot> state);
 
-    /** Returns how far this replica's current state can be trusted, based on the rounds in which it has agreed. */
+    /** Returns how far this replica's state can be trusted, based on the comparison rounds in which its digest was correct. */
     Standing standing();
 
     /** Called after a command of the comparison that hasn't begun a round, such as a report or a verdict. */
     void onChange();
 
-    /** Returns whether the replica refuses its clients. Any thread may ask. */
+    /** Returns whether the divergence check keeps this replica from serving clients. Thread-safe. */
     boolean isQuarantined();
   }
 
-  /** See {@link Observer#isQuarantined}. */
+  /** Returns whether the divergence check keeps this replica from serving clients; false without an observer. */
   public boolean isQuarantined() {
     return observer != null && observer.isQuarantined();
   }
@@ -98,12 +98,12 @@ public final class ComparisonState {
     return results.getOpaque();
   }
 
-  /** Describes the state that was last loaded. */
+  /** Returns the metadata that was saved with the last loaded state, and tells how far that state can be trusted. */
   public Summary loaded() {
     return loaded;
   }
 
-  /** Returns whether this replica's state includes any results, and has agreed with the verdict of a round. */
+  /** Returns whether this replica's state includes results of commands, and was found correct in a comparison round. */
   public boolean hasHistory() {
     return results() != 0 && standing().hasAgreed();
   }
@@ -145,7 +145,7 @@ public final class ComparisonState {
     }
   }
 
-  /** Returns the part of a snapshot that {@link #restore} reads. */
+  /** Captures the running digest and the state of the comparison as a part of a snapshot, which {@link #restore} reads. */
   public Snapshot capture() {
     long capturedResults = results();
     Summary summary = summary();
@@ -163,7 +163,7 @@ public final class ComparisonState {
         snapshot.readLong(), Summary.readFrom(snapshot), Comparison.readFrom(snapshot), supersede);
   }
 
-  /** Stores the changes since the last call. */
+  /** Writes the running digest and the state of the comparison to a durable state machine's rows, as far as they have changed. */
   public void save(SessionRows rows) {
     if (storedResults != results()) {
       storedResults = results();

@@ -15,7 +15,7 @@ public record Standing(long rank) implements Comparable<Standing> {
    */
   private static final long AGREED_RANK_LIMIT = Long.MAX_VALUE / 2;
 
-  /** The best standing: the replica's state descends, without a replay, from a state that a final verdict has confirmed. */
+  /** The most trusted: the state descends, without a replay of the log, from one that a comparison has finally declared correct. */
   public static final Standing CONFIRMED = agreedSince(0);
 
   /** The replica has just loaded its state, and may have replayed the log with other code. */
@@ -24,23 +24,29 @@ public record Standing(long rank) implements Comparable<Standing> {
   /** Like {@link #LOADED}, but the replica has also replayed commands on which the replicas differ. */
   public static final Standing REPLAYED = new Standing(Long.MAX_VALUE - 2);
 
-  /** The replica has diverged before, but its results match the last verdict. */
+  /** The replica has diverged before, but its results match those that the last comparison declared correct. */
   public static final Standing SUSPECT = new Standing(Long.MAX_VALUE - 1);
 
-  /** The worst standing: the replica's results contradict the last verdict. */
+  /** The least trusted: the replica's results differ from those that the last comparison declared correct. */
   public static final Standing CONTRADICTED = new Standing(Long.MAX_VALUE);
 
-  /** Returns the standing of a state that replicas have agreed on in this round, and have continued since without a replay. */
+  /**
+   * Returns the ranking of a state that replicas agreed on in this comparison round, and have continued since without a replay of
+   * the log. An earlier round ranks better.
+   */
   public static Standing agreedSince(long round) {
     return new Standing(round);
   }
 
-  /** Like {@link #LOADED}, but better for each result that the replica had saved, and so hasn't computed again. */
+  /**
+   * Returns the ranking of a state that was just loaded. It is better than {@link #LOADED} by one for each command result that
+   * the saved state already included, because the replica hasn't computed these results again.
+   */
   public static Standing loadedWith(long savedResults) {
     return new Standing(LOADED.rank - savedResults);
   }
 
-  /** Returns whether the state has agreed with a verdict, that is, whether this standing comes from {@link #agreedSince}. */
+  /** Returns whether a comparison has found the state correct, that is, whether this ranking comes from {@link #agreedSince}. */
   public boolean hasAgreed() {
     return rank < AGREED_RANK_LIMIT;
   }
@@ -62,7 +68,7 @@ public record Standing(long rank) implements Comparable<Standing> {
     return rank <= other.rank;
   }
 
-  /** Sorts the best first. */
+  /** Sorts the most trusted state first. */
   @Override
   public int compareTo(Standing other) {
     return Long.compare(rank, other.rank);

@@ -65,7 +65,8 @@ final class ApplicationLogReader {
     if (refusal != null) {
       result.completeExceptionally(refusal);
     } else if (fromIndex <= limit.getAsLong()) {
-      // The limit may have advanced before onAdvanced could see the read.
+      // Checks again, because the entry may have become readable before onAdvanced could see this
+      // read in the waiting list.
       startDueReads();
     }
   }
@@ -85,7 +86,7 @@ final class ApplicationLogReader {
     return null;
   }
 
-  /** Called after the limit has increased. */
+  /** Starts the waiting reads whose entries are now readable. Called after the applied or committed index has increased. */
   void onAdvanced() {
     if (hasWaiting) {
       startDueReads();

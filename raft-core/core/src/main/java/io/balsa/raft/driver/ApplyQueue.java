@@ -72,7 +72,7 @@ final class ApplyQueue {
     threads.pause(this, pause, new Task(body, true, reason -> {}));
   }
 
-  /** Ends the current pause, if any. Thread-safe. */
+  /** Ends the pause that {@link #continueAfter} has begun, if any, so that the queue's tasks run again. Thread-safe. */
   void resume() {
     threads.resume(this);
   }
@@ -90,7 +90,7 @@ final class ApplyQueue {
     end();
   }
 
-  /** Returns a number that changes with each step, or {@link ProgressMonitor#IDLE}. Thread-safe. */
+  /** Returns a number that changes whenever a task makes progress, or {@link ProgressMonitor#IDLE}, to detect stalls. Thread-safe. */
   long position() {
     return threads.isScheduled(this) ? steps.get() : ProgressMonitor.IDLE;
   }

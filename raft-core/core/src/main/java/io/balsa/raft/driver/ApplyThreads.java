@@ -16,7 +16,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lanes "balsa-apply", which run the {@link ApplyQueue}s of all groups on this host. Normally, there is one worker.
+ * The serial executors "balsa-apply", which run the {@link ApplyQueue}s of all groups on this host. Normally, there is one worker.
  * Another one starts while a group blocks it (decision 16). Thread-safe.
  */
 final class ApplyThreads {

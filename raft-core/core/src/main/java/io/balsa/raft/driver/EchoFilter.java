@@ -33,7 +33,7 @@ final class EchoFilter {
    */
   private @Nullable IdentityHashMap<Bytes, Origin> origins;
 
-  /** Remembers the commands of a request until {@link #clear}. */
+  /** Remembers until {@link #clear} which follower has forwarded these commands, so that appends to it can omit them. */
   synchronized void onForwarded(NodeId from, ProposeRequest request) {
     if (origins == null) {
       origins = new IdentityHashMap<>(request.commands().size());

@@ -47,7 +47,7 @@ import org.slf4j.LoggerFactory;
 final class GroupApplier<R> {
   private static final Logger logger = LoggerFactory.getLogger(GroupApplier.class);
 
-  /** The read index of a local read. */
+  /** The placeholder for the read index of a local read, which doesn't ask the leader for one. */
   static final long LOCAL = 0;
 
   /** The maximum size of a batch. Larger batches keep results alive for longer, which slows garbage collection. */
@@ -78,7 +78,7 @@ final class GroupApplier<R> {
   private final PriorityQueue<GrantedRead> deferredReads =
       new PriorityQueue<>(Comparator.comparingLong(GrantedRead::index));
 
-  /** Local reads that wait for {@link #localReadFloor}. Accessed only on the apply thread. */
+  /** Local reads that wait until the entry {@link #localReadFloor} is applied. Accessed only on the apply thread. */
   private final Queue<PendingRead<?>> deferredLocalReads = new ArrayDeque<>(1);
 
   /**
@@ -97,7 +97,7 @@ final class GroupApplier<R> {
   /** The time of the entry {@code applied}. Accessed only on the apply thread. */
   private long timeMillis;
 
-  /** The lineage through {@code applied}. Accessed only on the apply thread. */
+  /** Identifies the log's history through the last applied entry, for snapshots. Accessed only on the apply thread. */
   private Lineage lineage;
 
   /**
@@ -106,7 +106,7 @@ final class GroupApplier<R> {
    */
   private final AtomicInteger pendingInstalls = new AtomicInteger();
 
-  /** The last entry that was submitted. It is committed and locally durable. Written by the event loop. */
+  /** The last entry that was queued for applying. It is committed and locally durable. Written by the event loop. */
   private volatile long submittedIndex;
 
   private volatile boolean stopped;
@@ -127,7 +127,7 @@ final class GroupApplier<R> {
 
   private record GrantedRead(long index, PendingRead<?> read) {}
 
-  /** A state that was captured for a transfer. */
+  /** A copy of the state machine's state, captured for a snapshot transfer. */
   record Captured(SnapshotMeta meta, Snapshot snapshot) {
     /** Releases the captured state. A failure is only logged, because it doesn't affect the state machine. */
     void close() {
@@ -173,7 +173,7 @@ final class GroupApplier<R> {
     return applied.index();
   }
 
-  /** Makes local reads wait for this entry. Called by one thread at a time, before later entries are applied. */
+  /** Makes local reads wait until this entry is applied. Called by one thread at a time, before later entries are applied. */
   void raiseLocalReadFloor(EntryId entry) {
     if (entry.compareTo(localReadFloor) > 0) {
       localReadFloor = entry;
@@ -318,7 +318,10 @@ final class GroupApplier<R> {
     }
   }
 
-  /** Returns the entries before the first skipped entry, or only the skipped entry if it comes first. */
+  /**
+   * Shortens the batch so that a command that an operator has dropped ({@link SkippedEntries}) is in a batch of its own. Returns
+   * the entries before the first such command, or only that command if it comes first.
+   */
   private List<Entry> isolateSkipped(List<Entry> batch) {
     int end = 0;
     while (end < batch.size() && !skipped.contains(batch.get(end).id())) {
@@ -327,7 +330,7 @@ final class GroupApplier<R> {
     return batch.subList(0, Math.max(1, end));
   }
 
-  /** Ends the batch with the entry that finalizes a version, so that all its commands have the same version. */
+  /** Cuts the batch after the first entry that finalizes an upgrade, so that all its commands run under the same version. */
   private List<Entry> throughFinalization(List<Entry> batch) {
     for (int i = 0; i < batch.size() - 1; i++) {
       if (versionFinalizedBy(batch.get(i)).isPresent()) {
@@ -353,7 +356,10 @@ final class GroupApplier<R> {
     return stopped || applyQueue.isStopped();
   }
 
-  /** Repeats a step after a pause. Until then, no query or capture runs, because the state may be partly changed. */
+  /**
+   * Repeats a step that failed on a full disk after a pause. Until then, no query or capture runs, because the state may be
+   * partly changed.
+   */
   private void waitForSpace(String what, StorageException.Retryable cause, Runnable step) {
     isWaitingForSpace = true;
     applyQueue.continueAfter(
@@ -581,7 +587,7 @@ final class GroupApplier<R> {
     deferredLocalReads.add(read);
   }
 
-  /** Returns whether local reads must still wait. Thread-safe. */
+  /** Returns whether local reads must wait, because the state may still be older than it was before the restart. Thread-safe. */
   boolean isBelowFloor() {
     return applied.compareTo(localReadFloor) < 0;
   }

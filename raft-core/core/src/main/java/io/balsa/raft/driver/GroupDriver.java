@@ -141,12 +141,15 @@ public final class GroupDriver<R> {
     return read(openRead(query, null), true);
   }
 
-  /** See {@link io.balsa.raft.RaftNode#readBarrier(Executor)}. */
+  /**
+   * Returns a future that completes with the read index once it is applied; see {@link
+   * io.balsa.raft.RaftNode#readBarrier(Executor)}.
+   */
   public CompletableFuture<Long> readBarrier(Executor executor) {
     return read(openRead(readIndex -> readIndex, executor), false);
   }
 
-  /** See {@link io.balsa.raft.RaftNode#readIndex}. */
+  /** Determines the read index without waiting until it is applied; see {@link io.balsa.raft.RaftNode#readIndex}. */
   public CompletableFuture<Long> readIndex(Executor executor) {
     PendingRead<Long> read = openRead(readIndex -> readIndex, executor);
     read.skipApply();
@@ -234,7 +237,7 @@ public final class GroupDriver<R> {
     return result;
   }
 
-  /** Removes the entries through an index that a completed snapshot contains. */
+  /** Compacts the log through this index, but no further than the last completed snapshot. */
   public void removeEntries(long throughIndex) {
     applier.compaction().remove(throughIndex);
   }
@@ -265,7 +268,7 @@ public final class GroupDriver<R> {
     return result;
   }
 
-  /** Describes the state machine's state. Called only on the apply thread. */
+  /** Returns the last applied entry and the membership at that entry. Called only on the apply thread. */
   public SnapshotMeta appliedMeta() {
     return applier.meta();
   }

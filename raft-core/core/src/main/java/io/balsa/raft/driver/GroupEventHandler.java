@@ -80,10 +80,13 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
   /** The last index of the incoming snapshot, as last reported to the core; 0 if no snapshot is being received. */
   private long incomingThrough;
 
-  /** The latest durable term; 0 until a blank node's admission is durable. Written by the log writer. */
+  /**
+   * The latest durable term; 0 on a node that started with an empty disk, until its admission to the group is durable. Written by
+   * the log writer.
+   */
   private volatile long durableTerm;
 
-  /** The batch that has reset the log to the last installed snapshot. */
+  /** The id of the log write that has reset the log to the last installed snapshot. */
   private long resetPersistId;
 
   private long submittedPersistId;
@@ -91,7 +94,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
   /** The id of the last durable batch. Written by the log writer. */
   private volatile long durablePersistId;
 
-  /** How often messages were queued since the batch {@code queuedSendsAfter} became durable. */
+  /** How often messages were queued behind a pending log write, since the write {@code queuedSendsAfter} became durable. */
   private int queuedSends;
 
   private long queuedSendsAfter;
@@ -99,7 +102,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
   /** The commit index of the previous iteration. */
   private long knownCommitIndex;
 
-  /** The time at which the group counts as idle and writes its commit hint. */
+  /** The time at which the group counts as idle, and writes its commit index to disk as a hint for the next start. */
   private long commitHintDueAt = Long.MAX_VALUE;
 
   private volatile boolean awaitsStart = true;
@@ -361,7 +364,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     }
   }
 
-  /** Returns the text for {@link io.balsa.raft.RaftNode#problem}. Thread-safe. */
+  /** Returns the text that tells an operator why this node can't follow a leader, if so. Thread-safe. */
   Optional<String> problem() {
     return problem;
   }
@@ -399,7 +402,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     core.step(now, input);
   }
 
-  /** Runs the core's timers, and tells the operator about a transfer that no caller has requested. */
+  /** Runs the core's timers. If the core then starts a leadership transfer on its own, logs the target and the reason. */
   private void passTime(long now) {
     boolean wasTransferring = core.transferTarget().isPresent();
     feed(new Input.TimePassed(), now);

@@ -129,7 +129,7 @@ public record GroupRecovery(
         : entryAt(store, group, index).timeMillis();
   }
 
-  /** {@link #write} must have been persisted. */
+  /** Reads the {@link Lineage}, which identifies the log's history, from the store. {@link #write} must have been persisted. */
   Lineage lineage(LogStore store, GroupId group) {
     return Lineage.of(log, index -> entryAt(store, group, index));
   }

@@ -114,7 +114,7 @@ final class GroupStartup<R> {
     return recovery;
   }
 
-  /** Gives the state machine the snapshot, if any, and the version at its last entry. */
+  /** Restores the snapshot, if any, into the state machine, and tells it which version the group had finalized at that point. */
   private void prepareStateMachine(GroupRecovery recovery) {
     Optional<SnapshotMeta> snapshot = recovery.restore();
     int version = recovery.membership().membership().version();

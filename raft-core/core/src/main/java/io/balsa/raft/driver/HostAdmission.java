@@ -39,7 +39,7 @@ import java.util.zip.CRC32C;
 
 /**
  * Owns the identity of a host: stores it, runs the {@link Bootstrap}, and keeps out the messages of other clusters. Thread-safe.
- * All writes and decisions run on a lane of their own.
+ * All writes and decisions run on a serial executor of their own.
  */
 public final class HostAdmission {
   private static final long WARNING_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(5);
@@ -57,7 +57,8 @@ public final class HostAdmission {
   private volatile long cluster;
   private volatile Bytes secret = Bytes.EMPTY;
 
-  // The following fields are used only on the lane, after the start.
+  // After the start, the following fields are used only by the tasks of this class's serial
+  // executor.
   private final Map<NodeId, Long> warnedAt = new HashMap<>();
   private DirectoryState state;
   private Optional<Input.Identified> reported = Optional.empty();
@@ -150,7 +151,7 @@ public final class HostAdmission {
     return joined.copy();
   }
 
-  /** See {@link io.balsa.raft.RaftHost#bootstrap}. */
+  /** Requests the creation of a new cluster from these hosts; see {@link io.balsa.raft.RaftHost#bootstrap}. */
   public void bootstrap(Collection<NodeId> hosts) {
     SortedSet<NodeId> first = new TreeSet<>(hosts);
     if (cluster == NO_CLUSTER && !first.contains(host.self())) {
@@ -184,13 +185,14 @@ public final class HostAdmission {
       warn(from, "it uses " + message.sender());
     } else if (state.isDecided()) {
       if (message.sender().cluster() == NO_CLUSTER) {
-        // Tells the undecided peer which cluster was bootstrapped.
+        // The peer belongs to no cluster yet, so tells it which cluster was bootstrapped.
         introduceTo(from);
       }
     } else if (message.message() instanceof Introduction introduction) {
       onIntroduction(from, introduction);
     } else if (message.sender().cluster() != NO_CLUSTER) {
-      // The peer belongs to a cluster, and responds with that cluster's identity.
+      // This host belongs to no cluster yet, but the peer does. Sends this host's state, to which
+      // the peer responds with the cluster's identity.
       introduceTo(from);
     }
   }

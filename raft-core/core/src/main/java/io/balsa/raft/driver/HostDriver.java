@@ -238,7 +238,7 @@ public final class HostDriver implements AutoCloseable {
     return opened;
   }
 
-  /** See {@link io.balsa.raft.RaftHost#deleteGroup}. */
+  /** Closes this host's replica, and deletes its log and snapshots; see {@link io.balsa.raft.RaftHost#deleteGroup}. */
   public void deleteGroup(GroupId group) {
     checkNotOwnThread();
     Optional.ofNullable(groups.get(group)).ifPresent(GroupDriver::close);
@@ -252,7 +252,7 @@ public final class HostDriver implements AutoCloseable {
     log.info("{}: deleted its replica of {}", context.self(), group);
   }
 
-  /** See {@link io.balsa.raft.RaftHost#useStores}. */
+  /** Lends the stores to a task that recovers or restores a closed group; see {@link io.balsa.raft.RaftHost#useStores}. */
   public void useStores(GroupId group, BiConsumer<LogStore, SnapshotStore> task) {
     checkNotOwnThread();
     var unused =
@@ -332,7 +332,10 @@ public final class HostDriver implements AutoCloseable {
     }
   }
 
-  /** Transfers the leadership of these groups and writes their commit hints. Blocks for two election timeouts at most. */
+  /**
+   * Transfers the leadership of these groups and writes their commit indexes to disk, for the next start. Blocks for two election
+   * timeouts at most.
+   */
   void prepareStop(Collection<GroupDriver<?>> stopping) {
     transferLeadership(stopping);
     List<GroupId> ids = stopping.stream().map(GroupDriver::group).toList();
@@ -463,7 +466,7 @@ public final class HostDriver implements AutoCloseable {
         });
   }
 
-  /** See {@link io.balsa.raft.RaftHost#onFailure}. */
+  /** Adds a handler for a failure of the whole host, even a past one; see {@link io.balsa.raft.RaftHost#onFailure}. */
   public void onFailure(Consumer<NodeStoppedException> handler) {
     var unused = failed.thenAccept(reason -> runFailureHandler(() -> handler.accept(reason)));
   }

@@ -133,7 +133,7 @@ final class HostEventHandler implements EventLoop.Handler {
     }
   }
 
-  /** Submits the commit hints of these groups to the log writer. */
+  /** Submits these groups' commit indexes to the log writer, so that after a restart they can apply their logs without a leader. */
   void persistCommitHints(List<GroupId> ids) {
     for (GroupId id : ids) {
       GroupEventHandler<?> group = groups.get(id);

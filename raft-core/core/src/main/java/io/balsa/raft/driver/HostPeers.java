@@ -10,7 +10,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Tells the transport which hosts are members of this host's groups, and measures their distances. Used only on the event loop. */
+/**
+ * Tells the transport which hosts are members of this host's groups, and measures the round trips to them. Used only on the event
+ * loop.
+ */
 final class HostPeers {
   private final NodeId self;
   private final PeerSender sender;

@@ -74,7 +74,7 @@ final class LocalChunks implements AutoCloseable {
     cursors.add(new Cursor(source));
   }
 
-  /** Indexes one more chunk. Returns false if the index is complete. */
+  /** Reads the next chunk of local data, and adds it to the index. Returns false once all sources are indexed. */
   boolean indexNext() {
     if (indexedSources == cursors.size()) {
       return false;

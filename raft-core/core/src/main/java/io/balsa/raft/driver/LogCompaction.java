@@ -48,14 +48,15 @@ final class LogCompaction {
   /** The applied index at the last snapshot or flush. Accessed only on the apply thread. */
   private long lastSnapshotIndex;
 
-  // The entries since the last snapshot or flush. Accessed only on the apply thread.
+  // The number and size of the entries that were applied since the last snapshot or flush. Accessed
+  // only on the apply thread.
   private long recentEntries;
   private long recentBytes;
 
-  /** The number of entries that the next compaction keeps for {@code keepBytes}. */
+  /** The setting {@code keepBytes} as a number of entries of recent average size, which the next compaction keeps in the log. */
   private volatile long entriesInKeepBytes;
 
-  /** See {@link io.balsa.raft.model.RaftConfig.Builder#logBytesMax}. */
+  /** The size limit for the log's applied entries; see {@link io.balsa.raft.model.RaftConfig.Builder#logBytesMax}. */
   private volatile long bytesMax;
 
   /** The size of the applied entries in the log. Changed only on the apply thread. */
@@ -107,7 +108,7 @@ final class LogCompaction {
     remove(applied.indexKeeping(bytesMax / 2));
   }
 
-  /** Removes entries, as far as the last snapshot or flush contains them. Thread-safe. */
+  /** Compacts the log through this index, but no further than the last snapshot or flush. Thread-safe. */
   void remove(long throughIndex) {
     long durable = durableIndex;
     long through = Math.min(durable, throughIndex);

@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lane "balsa-log", the only writer of the host's log. It writes all pending batches of all groups with one
+ * The serial executor "balsa-log", the only writer of the host's log. It writes all pending batches of all groups with one
  * flush, and then sends the messages that depend on them.
  *
  * <p>Any failure stops the host. Writes are never retried: after a failed fsync, the kernel may mark pages as clean
@@ -36,7 +36,7 @@ final class LogWriter {
   /** The items that wait to be written. Bounded by {@link HostMemory#isLogBacklogFull}. */
   private final Queue<Item> waiting = new ConcurrentLinkedQueue<>();
 
-  /** Whether a step is submitted, is running, or waits for disk space. */
+  /** Whether a task of the writer is scheduled, is running, or waits for disk space, so that new items needn't schedule one. */
   private final AtomicBoolean isBusy = new AtomicBoolean();
 
   private final RaftRuntime runtime;
@@ -47,7 +47,7 @@ final class LogWriter {
   private final FatalErrorHandler failStop;
   private volatile @Nullable NodeStoppedException stopReason;
 
-  // The state of the current write. Only the lane accesses it.
+  // The state of the current write. Only the log writer's own tasks access it.
   private final List<Item> items = new ArrayList<>();
   private final StorageRetry retry = new StorageRetry();
 
@@ -236,7 +236,7 @@ final class LogWriter {
     }
   }
 
-  /** Returns whether any batch was written. */
+  /** Tells the groups that their batches are durable. Returns whether any batch was written. */
   private static boolean notifyClients(List<Item> items, long nanos) {
     Map<Client, PersistBatch> newest = new LinkedHashMap<>();
     for (Item item : items) {

@@ -46,7 +46,10 @@ final class PendingRead<T> {
     return future;
   }
 
-  /** Lets the executor run the read as soon as it is granted. Call this method before the read enters the inbox. */
+  /**
+   * Lets the read run on its executor as soon as its read index is known, without waiting until that index is applied. Call this
+   * method before the read enters the inbox.
+   */
   void skipApply() {
     awaitsApply = false;
   }

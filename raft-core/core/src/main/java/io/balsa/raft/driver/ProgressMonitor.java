@@ -9,15 +9,15 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Detects one group's {@link Stall}s, and reports them to its core, its status and the log (decision 72). Samples the
- * position of each kind of work once per heartbeat interval, so the work itself reads no clock. Runs on the event loop.
+ * Detects one group's {@link Stall}s, and reports them to its core, its status and the log (decision 72). Samples a progress
+ * counter for each kind of work once per heartbeat interval, so the work itself reads no clock. Runs on the event loop.
  */
 final class ProgressMonitor {
 
-  /** The position of work that has nothing to do. */
+  /** The value of a progress counter while no work of its kind is pending. */
   static final long IDLE = -1;
 
-  /** The position of work that is repeated until the disk has space. */
+  /** The value of a progress counter while its work is being retried until the disk has space. */
   private static final long DISK_FULL = -2;
 
   private static final int SNAPSHOT_TIMEOUTS = 20;
@@ -80,8 +80,8 @@ final class ProgressMonitor {
     // suspended, and not that the work has stalled.
     long elapsedNanos = Math.min(now - sampledAt, 2 * config.heartbeatIntervalNanos());
     sampledAt = now;
-    // Reads the kind of the step before the queue's position, because the position changes before a
-    // long step ends.
+    // Reads the kind of the step before the queue's progress counter, because the counter changes
+    // before a long step ends.
     Kind onApplyThread = context.applyQueue().isInLongStep() ? Kind.SNAPSHOT : Kind.APPLY;
     logReads.update(context.executors().logReads().position(), elapsedNanos);
     applying.update(

@@ -12,7 +12,10 @@ import java.util.Optional;
  */
 public interface ProposalListener<R> {
 
-  /** See {@link io.balsa.raft.RaftNode#proposeUrgent}. */
+  /**
+   * Returns whether the proposal may exceed the usual limits for unapplied entries; see {@link
+   * io.balsa.raft.RaftNode#proposeUrgent}.
+   */
   default boolean isUrgent() {
     return false;
   }

@@ -91,7 +91,10 @@ final class ProposalTable<R> {
     return NOT_REGISTERED;
   }
 
-  /** Keeps a new proposal's command for the {@link EchoFilter} until its outcome, unless the kept commands have reached the limit. */
+  /**
+   * Keeps a new proposal's command until its outcome is known, so that the leader needn't send it back ({@link EchoFilter}). Does
+   * nothing if the kept commands have reached their size limit.
+   */
   synchronized void keepCommand(long id, Bytes command, long bytesMax) {
     Pending<R> pending = undecided.get(id);
     if (pending != null && keptCommandBytes < bytesMax) {

@@ -77,7 +77,7 @@ final class PublishedStatus {
     return listeners;
   }
 
-  /** Like {@link GroupDriver#await}. */
+  /** Blocks until the query returns a value for the status, or the timeout expires; see {@link GroupDriver#await}. */
   <T> Optional<T> await(
       RaftRuntime runtime, Function<CoreStatus, Optional<T>> query, long timeoutNanos)
       throws InterruptedException {

@@ -33,7 +33,7 @@ final class QueuedReads {
     this.receiver = receiver;
   }
 
-  /** Adds reads that the caller {@linkplain PendingRead#tryHold holds}. */
+  /** Queues reads for the apply thread. The caller must have taken a reference to each with {@link PendingRead#tryHold}. */
   void add(long readIndex, List<PendingRead<?>> reads) {
     synchronized (this) {
       batches.add(new Batch(readIndex, reads));

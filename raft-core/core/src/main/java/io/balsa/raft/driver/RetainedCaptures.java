@@ -10,8 +10,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Keeps the captured state of each peer's interrupted transfer for some time. A new capture could have little in common
- * with the part that the peer has received. Thread-safe.
+ * Keeps the captured state of an interrupted snapshot transfer for some time, so that the transfer to this peer can resume. A new
+ * capture could have little in common with the part that the peer has received. Thread-safe.
  */
 final class RetainedCaptures {
   /** The time for which both sides keep the data of an interrupted transfer. */

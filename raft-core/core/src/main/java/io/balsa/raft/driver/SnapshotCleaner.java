@@ -47,8 +47,8 @@ final class SnapshotCleaner {
   }
 
   /**
-   * Deletes what is due. Recovery needs the stored snapshot until both the state and the log durably contain its last
-   * entry ({@link GroupRecovery}).
+   * Deletes an expired partial snapshot, and the stored snapshot once it is redundant. Recovery needs the stored snapshot until
+   * both the state and the log durably contain its last entry ({@link GroupRecovery}).
    */
   void run(boolean isLogResetDurable, long nowNanos) {
     if (nowNanos >= partialExpiresAt) {
@@ -74,7 +74,7 @@ final class SnapshotCleaner {
     context.inbox().accept(new Input.TimePassed());
   }
 
-  /** Returns false while a snapshot is written, received or restored. */
+  /** Starts the deletion in the background, or returns false while a snapshot is being written, received or restored. */
   private boolean tryDelete(Runnable deletion) {
     boolean isReserved = context.snapshots().tryReserve();
     if (isReserved) {

@@ -68,10 +68,13 @@ final class SnapshotReceiver {
   /** The download of the oldest unfinished transfer. Accessed only by the tasks of {@code writes}. */
   private @Nullable SnapshotDownload download;
 
-  /** Whether the next transfer reuses nothing, because a local chunk was unusable. Accessed like {@code download}. */
+  /**
+   * Whether the next transfer must download all chunks instead of reusing local ones, because a local chunk was unusable.
+   * Accessed only by the tasks of {@code writes}.
+   */
   private boolean distrustsLocalData;
 
-  /** The time at which new transfers are accepted again. */
+  /** The time until which new snapshot transfers are ignored, after one has failed on a full disk. */
   private long pausedUntil;
 
   SnapshotReceiver(GroupContext<?> context, GroupApplier<?> applier, SnapshotCleaner cleaner) {

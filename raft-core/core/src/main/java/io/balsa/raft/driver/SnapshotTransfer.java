@@ -43,10 +43,10 @@ final class SnapshotTransfer {
   private long responses;
   private long peerWindowBytes;
 
-  /** The sorted fingerprints of the peer's {@link LocalChunks}. */
+  /** The sorted fingerprints of the chunks that the peer already has ({@link LocalChunks}), whose content needn't be sent. */
   private volatile long[] peerChunks = {};
 
-  /** The future for which the producer waits. */
+  /** The future for which the producer of the chunks waits before it offers the next chunk. */
   private CompletableFuture<Void> progress = admission;
 
   private RaftRuntime.Timer timer = () -> {};
@@ -55,7 +55,7 @@ final class SnapshotTransfer {
     WITHOUT_SNAPSHOT,
     /** The next chunk is being read, or waits for the rate limit. */
     SENDING,
-    /** The window is full, or contains the first or the last chunk. */
+    /** The transfer waits for an acknowledgement: the send window is full, or the first or the last chunk is in flight. */
     AWAITING_PEER,
     ABORTED
   }
@@ -91,7 +91,10 @@ final class SnapshotTransfer {
     return peer;
   }
 
-  /** Returns the future that {@link TransferLimits} completes. It fails if the transfer is aborted first. */
+  /**
+   * Returns the future that completes when {@link TransferLimits} lets this transfer begin. It fails if the transfer is aborted
+   * first.
+   */
   CompletableFuture<Void> admission() {
     return admission;
   }

@@ -74,7 +74,10 @@ final class SnapshotWindow {
     return acknowledged;
   }
 
-  /** Doubles or halves the limit in each round trip. A limit that is far from being reached doesn't grow. */
+  /**
+   * Adapts the limit for the bytes in flight to an acknowledged chunk's delay, so that it doubles or halves within a round trip.
+   * A limit that is far from being reached doesn't grow.
+   */
   private void adapt(Sent chunk, long now) {
     long nanos = now - chunk.at();
     long bytes = chunk.request().chunk().size();

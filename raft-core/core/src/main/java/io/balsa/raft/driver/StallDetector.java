@@ -10,7 +10,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Warns if user code blocks a thread of the host: within a second if the thread waits, and after five seconds if it is
- * running, because a busy machine can be the only cause of a short delay. Runs on the host's timer lane.
+ * running, because a busy machine can be the only cause of a short delay. Runs on the host's executor for timers.
  *
  * <p>Unlike {@link ProgressMonitor}, it decides nothing. It logs the stack, and also covers work that no leader needs.
  */
@@ -76,7 +76,7 @@ final class StallDetector {
             });
   }
 
-  /** Checks all threads once, if the time since the last check is normal. */
+  /** Checks all threads once for blocking. Skips a check that comes late, because the whole machine is then overloaded. */
   void check(long elapsedMillis) {
     if (elapsedMillis < LATE_MILLIS) {
       workers.get().forEach(this::check);

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class StatusLog {
 
-  /** A healthy group elects a leader within a few election timeouts. */
+  /** The time without a leader after which this is logged. A healthy group elects a leader within a few election timeouts. */
   private static final long LEADERLESS_SECONDS_MAX = 10;
 
   private final NodeLog log;
@@ -54,7 +54,7 @@ final class StatusLog {
     expectsRemoval = true;
   }
 
-  /** Called in each iteration of the event loop, also if nothing has changed. */
+  /** Logs the changes between two statuses. Called in each iteration of the event loop, also if nothing has changed. */
   void update(CoreStatus last, CoreStatus next, long nowNanos) {
     if (last.participation() != next.participation() && !isJoining(next)) {
       logParticipation(next);
@@ -64,7 +64,8 @@ final class StatusLog {
     if (!last.membership().id().equals(next.membership().id())) {
       logMembers(last.membership().membership(), next.membership().membership());
     }
-    // A quiescent group had a leader until now, although its status wasn't updated.
+    // Also counts the leader in the previous status. An idle (quiescent) group updates no status,
+    // so it had that leader until now, however old the status is.
     boolean hadLeader = last.leader().isPresent() || next.leader().isPresent();
     if (hadLeader || next.participation() != Participation.MEMBER) {
       leaderSeenNanos = nowNanos;

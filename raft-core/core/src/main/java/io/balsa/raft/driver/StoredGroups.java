@@ -42,7 +42,7 @@ public final class StoredGroups {
     this.host = host;
   }
 
-  /** Reads the list, and finishes the deletions that a crash has interrupted. */
+  /** Reads from the log store which groups were deleted, and finishes the deletions that a crash has interrupted. */
   void recover() {
     host.logStore()
         .groups()
@@ -92,7 +92,7 @@ public final class StoredGroups {
     return new ClosedGroupLog(host.logStore(), batch -> driver.await(host.writer().write(batch)));
   }
 
-  /** See {@link io.balsa.raft.OfflineLog#makeOnlyVoter}. */
+  /** Makes this node the only voter of a group that has lost its majority; see {@link io.balsa.raft.OfflineLog#makeOnlyVoter}. */
   public static MembershipEntry makeOnlyVoter(
       LogStore log,
       SnapshotStore snapshots,

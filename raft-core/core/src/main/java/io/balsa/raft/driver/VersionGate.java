@@ -32,7 +32,7 @@ public final class VersionGate<R> {
   private final Queue<Held<R>> paused = new ConcurrentLinkedQueue<>();
   private final AtomicLong heldBytes = new AtomicLong();
 
-  /** A version that the group is known to have. */
+  /** The group's finalized state machine version when it was last looked up. Commands up to this version need no further check. */
   private volatile int reached;
 
   private record Held<R>(Bytes command, int version, ProposalListener<R> listener, long deadline) {
@@ -60,7 +60,8 @@ public final class VersionGate<R> {
   }
 
   /**
-   * Proposes or refuses a command whose version the group may not have reached.
+   * Holds back a command until it is known whether the group has finalized the version that the command requires, and then
+   * proposes or refuses it.
    *
    * @param onTimeout runs after the proposal timeout, unless the returned timer is cancelled
    */

@@ -81,7 +81,10 @@ public final class LeaseTimer<S> {
     this.needsReport = needsReport;
   }
 
-  /** Reports nothing while the condition holds, for example because clients can't renew their leases. It must not block. */
+  /**
+   * Proposes no reports of due leases while the condition holds, for example because clients can't renew their leases. The
+   * condition must not block.
+   */
   public synchronized void suspendWhile(BooleanSupplier condition) {
     isSuspended = condition;
   }
@@ -96,12 +99,15 @@ public final class LeaseTimer<S> {
     scheduleTick();
   }
 
-  /** Adds or updates a lease, which is due at the given age. The age restarts if the state has changed. */
+  /**
+   * Starts or continues to time a lease, which is reported once it has been unchanged for {@code dueAgeNanos}. Its age restarts
+   * if its state has changed.
+   */
   public void watch(long id, S state, long dueAgeNanos) {
     watch(new Age<>(id, state, 0), dueAgeNanos);
   }
 
-  /** Like {@link #watch(long, Object, long)}, for a lease whose age has already been reported. */
+  /** Like {@link #watch(long, Object, long)}, but the lease's age continues from an age that was already reported, instead of 0. */
   public synchronized void watch(Age<S> reported, long dueAgeNanos) {
     advance();
     long since = now - reported.nanos();
@@ -132,7 +138,7 @@ public final class LeaseTimer<S> {
     countsByDueAge.clear();
   }
 
-  /** Returns the ages of all leases, due or not. */
+  /** Returns for how long each lease has been unchanged, including the leases that aren't due to be reported yet. */
   public synchronized List<Age<S>> ages() {
     return byDeadline.stream().map(this::ageOf).toList();
   }
@@ -143,7 +149,7 @@ public final class LeaseTimer<S> {
         replica == null ? 0 : replica.node().runtime().nanoTime() - replica.startedAt());
   }
 
-  /** Checks soon whether a report is needed. */
+  /** Makes the timer check soon whether the leader must propose a report of the leases' ages. */
   public synchronized void wake() {
     advance();
     tickWithin(TICK_NANOS_MIN);

@@ -65,7 +65,7 @@ final class EntryLayout {
         + (in.get(at + KIND_AT) == Entry.Kind.MEMBERSHIP.code() ? payloadBytes(in, at) : 0);
   }
 
-  /** Like {@link #readHead}, for an entry of a summary. */
+  /** Like {@link #readHead}, for an entry in a {@link SegmentSummary}, which omits the payloads of commands. */
   static Entry readSummary(ByteBuffer in, GroupId group, long index) {
     int at = in.position();
     Entry.Kind kind = Entry.Kind.ofCode(in.get(at + KIND_AT));

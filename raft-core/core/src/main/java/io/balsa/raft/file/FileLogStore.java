@@ -70,7 +70,10 @@ public final class FileLogStore implements LogStore {
 
   private final Object writeLock = new Object();
 
-  /** The number of batches that a retry of {@link #persist} must skip. Guarded by {@code writeLock}. */
+  /**
+   * The number of batches that an unfinished {@link #persist} has already appended, and that its retry must therefore skip.
+   * Guarded by {@code writeLock}.
+   */
   private int appendedBatches;
 
   private static final String CLOSED = "it is closed";

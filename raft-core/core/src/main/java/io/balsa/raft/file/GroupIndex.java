@@ -23,7 +23,7 @@ final class GroupIndex {
   private HardState hardState = HardState.INITIAL;
   private SnapshotMeta base = SnapshotMeta.NONE;
 
-  /** The locations of the entries after the base, or {@link EntryLocation#UNKNOWN} if recovery hasn't found them. */
+  /** The locations of the entries that aren't compacted, or {@link EntryLocation#UNKNOWN} if recovery hasn't found them. */
   private final LongDeque locations = new LongDeque();
 
   /** The size of each entry in {@link #locations}. */
@@ -170,7 +170,7 @@ final class GroupIndex {
     locations.set(at, location);
   }
 
-  /** Accounts for the removal of the entries at these positions. */
+  /** Subtracts the sizes of the entries at these positions, which are being removed, and invalidates the cached oldest segment. */
   private void subtract(int from, int to) {
     for (int i = from; i < to; i++) {
       liveBytes -= sizes.get(i);
@@ -178,7 +178,7 @@ final class GroupIndex {
     oldestSegment = 0;
   }
 
-  /** Returns whether the state in a segment's head equals the group's current state. */
+  /** Returns whether the copy of the group's state at the start of a segment equals its current state. */
   boolean matches(
       long otherIncarnation, HardState otherState, SnapshotMeta otherBase, long otherLast) {
     return incarnation == otherIncarnation

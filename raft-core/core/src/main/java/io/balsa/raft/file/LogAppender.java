@@ -180,7 +180,10 @@ final class LogAppender {
     }
   }
 
-  /** Starts a new segment: makes its head durable, seals the old segment, and only then accepts new batches. */
+  /**
+   * Starts a new segment: makes its head (the states of all groups) durable, ends the old segment with a SEALED record, and only
+   * then accepts new batches.
+   */
   private void roll(long bodyBytesMax) {
     flush();
     Segment sealed = segment;
@@ -201,7 +204,7 @@ final class LogAppender {
     summaryOfSealed.write(directory.disk(), sealedAt, checksum);
   }
 
-  /** Returns the space that a new segment needs for its head and its seal. */
+  /** Returns the space that a new segment needs for its head, with the states of all groups, and for its closing SEALED record. */
   long overheadBytes() {
     long bytes = Segment.HEADER_BYTES + SEALED_BYTES;
     for (GroupIndex group : groups.get()) {
@@ -212,8 +215,8 @@ final class LogAppender {
 
   /** Creates a segment whose head contains the state of all groups, and renames the file once the head is durable. */
   private Segment makeSegment(long number, long bodyBytesMax) {
-    // Reserves twice the size of the head, which could otherwise fill each segment on a host with
-    // very many groups.
+    // Reserves twice the size of the segment's head, which holds the states of all groups. On a
+    // host with very many groups, the head could otherwise fill each segment.
     long bytesMin = 2 * overheadBytes() + RecordFrame.sizeOf(bodyBytesMax);
     SegmentPreallocator.PreparedFile ready = spare.take(bytesMin);
     Path path = Segment.pathOf(directory.path(), number);

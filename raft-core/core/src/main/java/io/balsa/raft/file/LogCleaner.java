@@ -41,7 +41,7 @@ final class LogCleaner {
     this.indexLock = indexLock;
   }
 
-  /** Returns whether the last step left work, or the log has grown by a segment since. */
+  /** Returns whether the cleaner should run: its last step left work, or the log has grown by a segment since. */
   boolean isDue() {
     return cleanAt != appender.currentSegment();
   }

@@ -76,7 +76,7 @@ final class LogDirectory implements AutoCloseable {
     return formatFile.id();
   }
 
-  /** Returns whether the first segment is still missing. */
+  /** Returns whether the log is still being created, so that its first segment may be missing. */
   boolean isNew() {
     return formatFile.isNew();
   }

@@ -5,7 +5,10 @@ import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Objects;
 
-/** Implements {@link FileLogStore#checkFiles} for the segments. Not thread-safe. */
+/**
+ * Detects that another program has deleted, replaced or overwritten a segment, for {@link FileLogStore#checkFiles}. Not
+ * thread-safe.
+ */
 final class LogGuard {
   private final Map<Long, Segment> segments;
 

@@ -316,7 +316,8 @@ final class LogRecovery {
       scans.removeLast();
       used = hasNewRecords;
     }
-    // A segment that isn't sealed, but has a used successor, is corrupt (row F above).
+    // The segment is corrupt if it lacks its closing SEALED record although the log has continued
+    // in the next segment (row F of the table above).
     if (used) {
       throw new DataCorruptionException(
           damaged + ": the segment isn't sealed, although " + next.path() + " follows it" + ADVICE);

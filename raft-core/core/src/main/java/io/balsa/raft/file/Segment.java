@@ -44,7 +44,10 @@ final class Segment {
   private final long number;
   private long headEnd;
 
-  /** Null until the file has its final name. Used only by the thread that writes. */
+  /**
+   * Detects that another program has deleted or replaced the file. Null until the file has its final name. Used only by the
+   * thread that writes.
+   */
   private @Nullable FileGuard guard;
 
   /** The reference count: one for the store, and one for each active reader. At 0, the file is closed. */
@@ -76,7 +79,10 @@ final class Segment {
     headEnd = newHeadEnd;
   }
 
-  /** Returns the offset after the head. Call {@link #writeHeader} or {@link #header} first. */
+  /**
+   * Returns the offset after the segment's head, which holds the groups' states. Call {@link #writeHeader} or {@link #header}
+   * first.
+   */
   long headEnd() {
     return headEnd;
   }
@@ -86,7 +92,8 @@ final class Segment {
     Disk.File file = FileCalls.call("open", path, () -> disk.open(path, Disk.Access.WRITE));
     Segment opened = new Segment(path, file, storeId, number);
     try {
-      // Guards the file after opening it, because some file systems renumber closed files.
+      // Records the file's identity, to detect a later replacement. Does so only after opening the
+      // file, because some file systems give closed files new inode numbers.
       opened.guard = FileGuard.of(disk, path);
       return opened;
     } catch (RuntimeException e) {

@@ -11,7 +11,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 
-/** Verifies the segments of which recovery has read only the summary, one at a time in the background. Not thread-safe. */
+/**
+ * Verifies in the background, one at a time, the segments that recovery has skipped by reading their {@link SegmentSummary}
+ * instead. Not thread-safe.
+ */
 final class SegmentScrubber {
   private final Executor background;
   private final Map<Long, Segment> segments;

@@ -30,7 +30,10 @@ final class SegmentSummary {
   private static final int RECORD_HEAD_BYTES = Long.BYTES + Integer.BYTES;
   private static final int TRAILER_BYTES = Long.BYTES + 2 * Integer.BYTES;
 
-  /** A summary may have this fraction of its segment's size. A segment of small entries gets none, because it would save little. */
+  /**
+   * A summary may take at most its segment's size divided by this number. A segment of small entries therefore gets no summary,
+   * which would save little reading at a start.
+   */
   private static final int SIZE_DIVISOR = 16;
 
   private static final int BYTES_MAX = 4 << 20;
@@ -93,7 +96,7 @@ final class SegmentSummary {
     return !isTooLarge;
   }
 
-  /** Writes the file. The SEALED frame must be durable. */
+  /** Writes the summary's file. The SEALED frame, which ends the summarized segment, must already be durable. */
   void write(Disk disk, long sealAt, int sealChecksum) {
     if (!makeRoom(TRAILER_BYTES)) {
       return;

@@ -50,7 +50,10 @@ final class SnapshotOutput implements Closeable {
     }
   }
 
-  /** Makes all bytes readable after a crash of the process. The incomplete chunk is overwritten when it has grown. */
+  /**
+   * Makes all bytes so far readable after a crash of the process. Also writes the incomplete last chunk, which a later write
+   * replaces with a longer one.
+   */
   void flush() throws IOException {
     out.flush();
     ByteBuffer tail = ByteBuffer.allocate(filled + SnapshotLayout.CHUNK_OVERHEAD_BYTES);

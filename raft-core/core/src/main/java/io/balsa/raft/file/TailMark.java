@@ -47,7 +47,7 @@ final class TailMark implements AutoCloseable {
     }
   }
 
-  /** Returns the latest valid mark, or the start of the log if there is none. */
+  /** Returns the latest intact record of the position up to which the log is durable, or the start of the log if there is none. */
   Point read() {
     long[] numbers = file.read();
     return new Point(numbers[0], numbers[1]);
@@ -57,7 +57,7 @@ final class TailMark implements AutoCloseable {
     file.write(segment, offset);
   }
 
-  /** Closes the file. If {@code flush} is true, the last mark is made durable; pass false after a log failure. */
+  /** Closes the file. If {@code flush} is true, the last stored position is made durable; pass false after a log failure. */
   void close(boolean flush) {
     try (file) {
       if (flush) {

@@ -31,10 +31,10 @@ public record FileTable(List<Part> parts) {
   private static final long MAGIC = 0x42414c5341465332L; // "BALSAFS2"
   private static final int FILES_MAX = 1_000_000;
 
-  /** Keeps the sum of all sizes from overflowing. */
+  /** The maximum size of one file, which keeps the sum of all sizes from overflowing. */
   private static final long FILE_BYTES_MAX = 1L << 43;
 
-  /** Excludes path separators and {@code ..}, so that a snapshot can't write to other directories. */
+  /** The permitted file names. Excludes path separators and {@code ..}, so that a snapshot can't write to other directories. */
   public static final Pattern NAME = Pattern.compile("\\w[\\w.-]{0,200}");
 
   /** The largest read or write of a file. The JDK keeps a direct buffer of this size for each thread. */

@@ -90,7 +90,7 @@ public final class DirectoryStateCodec {
     return Bytes.wrap(secret);
   }
 
-  /** Like {@link #decode}, for the bytes of a log. Throws a {@link StorageException} instead. */
+  /** Like {@link #decode}, for the identity that a log store has stored. Reports invalid bytes as a {@link StorageException}. */
   public static DirectoryState decodeStored(Bytes stored) {
     try {
       return decode(stored);

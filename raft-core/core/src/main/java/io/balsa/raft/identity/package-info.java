@@ -1,4 +1,7 @@
-/** The encoding of a directory's identity, which the driver and a fork both write. Depends on {@code protocol} and {@code model}. */
+/**
+ * The encoding of a directory's identity, for the driver and for the code that turns copied directories into a new cluster.
+ * Depends on {@code protocol} and {@code model}.
+ */
 @NullMarked
 package io.balsa.raft.identity;
 

@@ -138,7 +138,10 @@ public final class DirectoryLocation {
         .orElse(new Content(State.CONFINED, 0, endpoint));
   }
 
-  /** Derives a fork's positive cluster id from the original id and the fork's name, so that all copies agree without communicating. */
+  /**
+   * Derives the positive id of a fork, a separate cluster on copied directories, from the original id and the fork's name. All
+   * copies thus agree on the id without communicating.
+   */
   private static long forkId(long cluster, String name) {
     UUID hash = UUID.nameUUIDFromBytes(Bytes.utf8(cluster + " " + name).toByteArray());
     return Math.max(1, hash.getMostSignificantBits() >>> 1);
@@ -155,8 +158,8 @@ public final class DirectoryLocation {
   }
 
   /**
-   * Records a move to this endpoint, after which {@link #isConfined} returns true. For programs that verify moves and create
-   * forks themselves, instead of calling {@link #arrive}.
+   * Records a move to this endpoint, after which the host must contact only configured endpoints ({@link #isConfined}). For
+   * programs that verify moves and create forks themselves, instead of calling {@link #arrive}.
    */
   public void confine(String endpoint) throws IOException {
     write(new Content(State.CONFINED, 0, endpoint));

@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The durable steps that make a damaged data directory blank, so that Raft refills it under the same node id (decision 85). A crash
+ * The durable steps that make a damaged data directory empty, so that Raft refills it under the same node id (decision 85). A crash
  * at any step is safe. Blocks. Used by one thread at a time, which must hold the directory's lock for all changes.
  *
  * <pre>
@@ -44,24 +44,28 @@ public final class DirectoryRepair {
 
   /** What is known about a directory's data. */
   public enum State {
-    /** No damage is known. The directory may be blank. */
+    /** No damage is known. The directory may be empty. */
     USABLE,
     /** Damage was found. All files are still in their places. */
     DAMAGED,
-    /** Some files may be gone, so the repair must be completed. */
+    /** A repair has begun to empty the directory. Some files may be gone, so the repair must be completed. */
     CLEARING
   }
 
   /** The steps of a repair that the program that owns the directory implements. Both are repeated after a crash. */
   public interface Steps {
     /**
-     * Blocks until a {@link QuorumProbe} has confirmed all groups of the directory, or throws an exception.
+     * Blocks until a {@link QuorumProbe} has confirmed that all groups can continue without this directory's data, or throws an
+     * exception.
      *
      * @param cluster the {@linkplain #recordCluster recorded} id; 0 if there is none
      */
     void confirmQuorum(long cluster) throws IOException;
 
-    /** Calls {@link #setAside} for the log, and {@link #deleteFilesIn} for the snapshots and states, whose room the refill needs. */
+    /**
+     * Empties the directory: calls {@link #setAside} for the log, and {@link #deleteFilesIn} for the snapshots and states, whose
+     * disk space is needed for the new copy from the leader.
+     */
     void clear() throws IOException;
   }
 
@@ -118,8 +122,8 @@ public final class DirectoryRepair {
   }
 
   /**
-   * Makes the directory blank, or completes an interrupted repair. Its stores must be closed. Changes nothing until a quorum has
-   * confirmed.
+   * Empties the directory, or completes an interrupted repair. Its stores must be closed. Changes nothing until a quorum has
+   * confirmed that it can continue without this data.
    *
    * @param nowMillis the milliseconds since 1970
    * @throws IOException if a step fails, or if this would be the third repair within ten minutes
@@ -135,8 +139,8 @@ public final class DirectoryRepair {
       }
       repairs.add(nowMillis);
     }
-    // Confirms the quorum again when an interrupted repair resumes: the quorum may be gone by now,
-    // or this directory may be a copy.
+    // When an interrupted repair resumes, checks again that a quorum can continue without this
+    // data: the quorum may be gone by now, or this directory may be a copy.
     steps.confirmQuorum(cluster());
     write(new Content(State.CLEARING, damage, repairs));
     steps.clear();
@@ -144,8 +148,8 @@ public final class DirectoryRepair {
   }
 
   /**
-   * Returns why no further repair may begin now, if so. {@link #run} applies this limit by itself; it is public for the repair of
-   * a single replica.
+   * Returns the reason for refusing a repair that would be the third within ten minutes; otherwise empty. {@link #run} applies
+   * this limit by itself; it is public for the repair of a single replica.
    *
    * @param repairs the times of earlier repairs, in milliseconds since 1970
    */
@@ -173,7 +177,7 @@ public final class DirectoryRepair {
     new DamagedFiles(disk, part).delete();
   }
 
-  /** Returns the {@linkplain #recordCluster recorded} id; 0 if there is none. */
+  /** Returns the cluster id that {@link #recordCluster} has stored; 0 if there is none. */
   public long cluster() throws IOException {
     return parse(CLUSTER, Pattern.compile("([0-9a-f]{16})\n"))
         .map(text -> Long.parseUnsignedLong(text.group(1), 16))

@@ -35,7 +35,7 @@ public final class QuorumProbe implements Transport.Inbound {
   private final CompletableFuture<Void> confirmed = new CompletableFuture<>();
 
   /**
-   * The id of the probe's ReadIndex requests. It is negative, which marks a blank node, and unique to this probe, so that
+   * The id of the probe's ReadIndex requests. It is negative, which marks a node with an empty disk, and unique to this probe, so that
    * responses to earlier requests don't count.
    */
   private final long readId;
@@ -54,12 +54,15 @@ public final class QuorumProbe implements Transport.Inbound {
     this.readId = Message.ReadIndexRequest.idOfBlankNode(identity.directory());
   }
 
-  /** Returns a future that completes on the transport's thread when all groups have confirmed. It has no timeout. */
+  /**
+   * Returns a future that completes on the transport's thread when all groups have confirmed that they can continue without this
+   * node's data. It has no timeout.
+   */
   public CompletableFuture<Void> confirmed() {
     return confirmed.copy();
   }
 
-  /** Returns the groups that haven't confirmed yet. */
+  /** Returns the groups that haven't confirmed yet that they can continue without this node's data. */
   public List<GroupId> unconfirmed() {
     return List.copyOf(unconfirmed);
   }

@@ -36,7 +36,7 @@ public final class MemoryNetwork implements Transport.Network {
     this(ThreadRuntime.daemon());
   }
 
-  /** Creates a network that delivers messages on lanes of this runtime. */
+  /** Creates a network that delivers messages on serial executors of this runtime. */
   public MemoryNetwork(RaftRuntime runtime) {
     this.runtime = runtime;
   }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A host's transport in a {@link MemoryNetwork}. One lane delivers its incoming messages. Thread-safe. */
+/** A host's transport in a {@link MemoryNetwork}. One serial executor delivers its incoming messages. Thread-safe. */
 final class MemoryTransport implements Transport {
   private static final Logger log = LoggerFactory.getLogger(MemoryTransport.class);
   private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(10);

@@ -182,8 +182,8 @@ public sealed interface Message {
    */
   record Outvoted(long term, long directory, List<NodeId> supporters) implements Message {
     /**
-     * A value of {@code directory} that tells all members with the receiver's history to give way; a leader forwards the message
-     * to them. {@code supporters} then lists the voters of the history that prevails.
+     * A value of {@code directory} that tells all members with the receiver's history to stop electing leaders; a leader forwards
+     * the message to them. {@code supporters} then lists the voters of the history that prevails.
      */
     public static final long WHOLE_QUORUM = 0;
 
@@ -230,7 +230,7 @@ public sealed interface Message {
    * negative id means that the sender has a blank disk and asks to be admitted as a learner.
    */
   record ReadIndexRequest(long term, long readId) implements Message {
-    /** Makes the read id of a blank node from a random number. */
+    /** Turns a random number into the negative read id with which a node with an empty disk asks to be admitted as a learner. */
     public static long idOfBlankNode(long random) {
       return random | Long.MIN_VALUE;
     }

@@ -11,10 +11,13 @@ public record EntryId(long term, long index) implements Comparable<EntryId> {
   /** The id that precedes the first entry of every log. */
   public static final EntryId ZERO = new EntryId(0, 0);
 
-  /** The number of terms in an {@linkplain #epoch epoch}. */
+  /** The number of terms in an {@linkplain #epoch epoch}, the range of terms that a recovery or restore begins. */
   public static final long TERMS_PER_EPOCH = 1_000_000_000_000L;
 
-  /** The number of terms in a branch of an epoch. Recoveries that don't know of each other begin different branches. */
+  /**
+   * The number of terms in a branch, which is a thousandth of an {@linkplain #epoch epoch}. Recoveries from a lost majority that
+   * don't know of each other begin different branches, and so use different terms.
+   */
   public static final long TERMS_PER_BRANCH = TERMS_PER_EPOCH / 1000;
 
   public EntryId {

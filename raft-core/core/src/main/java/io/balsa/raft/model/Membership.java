@@ -103,7 +103,7 @@ public record Membership(
       return new Versions(0, Collections.emptySortedMap(), OptionalInt.of(initialMax));
     }
 
-    /** Returns whether a member supports more than the finalized version. */
+    /** Returns whether an upgrade is in progress: a member's state machine is newer than the group's finalized version. */
     public boolean isUpgrading() {
       return initialMax.isEmpty() && members.values().stream().anyMatch(each -> each > finalized);
     }
@@ -254,7 +254,10 @@ public record Membership(
         directories);
   }
 
-  /** Returns a copy with these directories. Use it for the initial membership of a group on hosts that aren't all founders. */
+  /**
+   * Returns a copy with these ids of the voters' data directories. Use it for the initial membership of a group on hosts that
+   * didn't all take part in the cluster's bootstrap.
+   */
   public Membership withDirectories(Map<NodeId, Long> newDirectories) {
     return new Membership(
         voters,

@@ -28,12 +28,12 @@ public record SnapshotMeta(
         membership.id());
   }
 
-  /** Describes a snapshot whose lineage is unknown. */
+  /** Describes a snapshot without a {@link #lineage}, the identifier of its log's history. */
   public SnapshotMeta(EntryId last, MembershipEntry membership, long timeMillis) {
     this(last, membership, timeMillis, Bytes.EMPTY);
   }
 
-  /** Describes a snapshot whose time and lineage are unknown. */
+  /** Describes a snapshot without a time and without a {@link #lineage}, the identifier of its log's history. */
   public SnapshotMeta(EntryId last, MembershipEntry membership) {
     this(last, membership, 0);
   }

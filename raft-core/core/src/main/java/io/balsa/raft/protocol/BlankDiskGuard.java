@@ -75,7 +75,10 @@ final class BlankDiskGuard {
     return isPending;
   }
 
-  /** Lets this blank node participate at once if the initial membership names its directory, which proves that it has lost no data. */
+  /**
+   * Lets this node participate at once, despite its empty log, if the initial membership names the id of its data directory. That
+   * proves that the node is new, and has lost no data.
+   */
   void onIdentified() {
     boolean isOwnDirectory =
         state.directories().getOrDefault(state.self(), 0L) == state.host.directory();
@@ -153,7 +156,8 @@ final class BlankDiskGuard {
       state.voteFor(leader);
     }
     state.recordLostThrough(lostThrough);
-    // Starts the replication, and reports the version, which the leader needs for a promotion.
+    // Sends a heartbeat response, which makes the leader start to replicate. It also reports the
+    // state machine's version, which the leader needs to promote this node.
     state.outbox.sendAfterPersist(
         leader, new HeartbeatResponse(state.term(), 0, false, false, state.version, 0));
   }

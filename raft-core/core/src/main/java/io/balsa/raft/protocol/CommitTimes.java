@@ -22,7 +22,7 @@ final class CommitTimes {
     this.writeNanos = writeNanos;
   }
 
-  /** Returns whether any voter could be {@linkplain #isClearlyNearer clearly nearer} than this one. */
+  /** Returns whether this voter is so far from a quorum that another one could be {@linkplain #isClearlyNearer clearly nearer}. */
   boolean isFar(NodeId voter) {
     return isClearlyShorter(0, atLeast(voter, any -> 0));
   }
@@ -37,7 +37,7 @@ final class CommitTimes {
     return nanos <= rivalNanos / 2 && isClearlyShorter(nanos, rivalNanos);
   }
 
-  /** Returns whether the voter is known to commit clearly sooner than its rival, including the flushes. */
+  /** Returns whether commits are known to be clearly faster with this voter as the leader than with its rival, including flushes. */
   boolean commitsSooner(NodeId voter, NodeId rival) {
     return isClearlyShorter(atMost(voter, writeNanos), atLeast(rival, writeNanos));
   }

@@ -53,18 +53,21 @@ final class ContradictionGuard {
    */
 
   /**
-   * The number of election timeouts after an {@link Outvoted} message in which a commit shows that this node's history still has
-   * a quorum.
+   * For this many election timeouts after another history has claimed a quorum ({@link Outvoted}), a commit in a later term shows
+   * that this node's history has a quorum too.
    */
   private static final int RECENT_TIMEOUTS = 10;
 
   private final CoreState state;
   private final RoleTransitions roles;
 
-  /** The latest term whose leader this node refuses, if any. */
+  /** The latest term whose leader this node refuses to follow because their logs contradict each other, if any. */
   private long refusedTerm = CoreState.NO_TERM;
 
-  /** The term and the time of the first recent {@link Outvoted} message that hasn't stopped this node. */
+  /**
+   * The term and the time of the first recent claim that another history has a quorum ({@link Outvoted}), which this node
+   * survived.
+   */
   private long outvotedInTerm = Long.MAX_VALUE;
 
   private long outvotedAt;
@@ -78,7 +81,8 @@ final class ContradictionGuard {
   }
 
   /**
-   * Returns whether the other rules may handle the message. This node has already adopted any higher term.
+   * Returns whether the usual Raft rules may handle the message: false if it comes from a contradicting history, or is meant only
+   * for this class. This node has already adopted any higher term.
    *
    * @throws DataCorruptionException if a majority continues with another history than this node's
    */

@@ -68,7 +68,7 @@ final class CoreState {
   final ElectionTimer electionTimer;
   final LeaderStickiness stickiness;
 
-  /** The latest report about this host's directory and cluster. */
+  /** The driver's latest report of this host's directory id and of the progress of the cluster's bootstrap. */
   Input.Identified host = new Input.Identified(0, new TreeMap<>(), new TreeSet<>());
 
   final ReadyBuilder outbox = new ReadyBuilder();
@@ -85,25 +85,31 @@ final class CoreState {
   /** This node's vote in the current term (Figure 2). Persistent. Invariant: set at most once per term. */
   private Optional<NodeId> votedFor;
 
-  /** The number of the batch with this node's latest vote; 0 if it hasn't voted since its start. */
+  /** The number of the log write that stores this node's latest vote; 0 if it hasn't voted since its start. */
   private long votePersistId;
 
-  /** Persistent; see {@link HardState#lostThrough}. */
+  /** The last entry that this node may have acknowledged before it lost its disk. Persistent; see {@link HardState#lostThrough}. */
   private EntryId lostThrough;
 
-  /** Persistent; see {@link HardState#commitHint}. */
+  /**
+   * A committed entry through which a restarted node can apply its log without a leader. Persistent; see {@link
+   * HardState#commitHint}.
+   */
   private EntryId commitHint;
 
   private JointQuorum quorum;
 
   RoleState role;
 
-  /** The lineage of the whole log. */
+  /** Identifies the history of the whole log, including its uncommitted entries, by a random nonce for each term. */
   Lineage lineage;
 
   private final SplittableRandom nonces;
 
-  /** The text for {@link RaftCore#problem}. The problem counts as solved when the commit index passes {@link #problemIndex}. */
+  /**
+   * The text that tells an operator why this node can't follow a leader. The problem counts as solved when the commit index
+   * passes {@link #problemIndex}.
+   */
   private Optional<String> problem = Optional.empty();
 
   private long problemIndex;
@@ -111,13 +117,13 @@ final class CoreState {
   /** Whether the leader has forbidden log compaction, because a member is recovering from a snapshot. */
   boolean mustRetainLog;
 
-  /** See {@link RaftCore#setDistances}. */
+  /** The round trips between the hosts, which influence the choice of the next leader; see {@link RaftCore#setDistances}. */
   Distances distances = Distances.NONE;
 
   /** The term for which the application has chosen this node as the leader, or {@link #NO_TERM}. */
   private long pinnedTerm = NO_TERM;
 
-  /** See {@link RaftCore#setLogBacklogFull}. */
+  /** Whether so many entries wait for the host's disk or for the state machine that a leader must reject proposals. */
   boolean isLogBacklogFull;
 
   /** The last entry that this node itself no longer needs, because a snapshot or the durable state includes it. */
@@ -129,7 +135,7 @@ final class CoreState {
   /** The monotonic time that the driver passed with the current input. Invariant: never decreases. */
   long now;
 
-  /** See {@link RaftCore#setWallClock}. */
+  /** The wall clock in milliseconds since 1970, for the timestamps of new entries; see {@link RaftCore#setWallClock}. */
   long wallClockMillis;
 
   /** The time of the log's last entry, or of its base. A truncation is always followed by an append, which sets it. */
@@ -229,12 +235,16 @@ final class CoreState {
 
   /** Returns whether the replica has no stored votes or entries, so that it is either new or has lost its disk. */
   boolean isBlank() {
-    // A replica that returns after its deletion has a term, but no leader has admitted it.
+    // A replica that was deleted and opened again has kept its term, but counts as empty until a
+    // leader has admitted it.
     boolean awaitsAdmission = membership().voters().isEmpty() && lostThrough.equals(EntryId.ZERO);
     return (awaitsAdmission || term == 0) && log.last().equals(EntryId.ZERO);
   }
 
-  /** Returns the directory with which a voter votes; 0 if none is recorded yet, or if the node isn't a voter. */
+  /**
+   * Returns the id of the data directory from which a voter's votes count; 0 if none is recorded yet, or if the node isn't a
+   * voter.
+   */
   long directoryOf(NodeId node) {
     return membership().isVoter(node) ? directories().getOrDefault(node, 0L) : 0;
   }
@@ -288,7 +298,10 @@ final class CoreState {
         .toList();
   }
 
-  /** Returns whether a voter that can lead has a higher election priority than this node, which isn't pinned. */
+  /**
+   * Returns whether a voter that can lead has a higher election priority than this node. Always false while the application has
+   * pinned the leadership to this node.
+   */
   boolean prefersOtherLeader() {
     Membership membership = membership();
     if (membership.priorities().isEmpty() || isPinned()) {
@@ -398,8 +411,9 @@ final class CoreState {
   }
 
   /**
-   * Writes the commit hint if it is at least {@code lagMin} entries behind the commit index, or in an earlier term. After a restart,
-   * the {@link ContradictionGuard} then still defends the latest term.
+   * Stores the last committed entry for the next start, if the stored one is at least {@code lagMin} entries behind, or in an
+   * earlier term. After a restart, the {@link ContradictionGuard} then still detects logs that contradict the latest term's
+   * commits.
    */
   void persistCommitHint(long lagMin) {
     long lag = positions.commitIndex() - commitHint.index();
@@ -424,7 +438,7 @@ final class CoreState {
     }
   }
 
-  /** Gives a leader's new entry its time, and appends it. */
+  /** Appends a leader's new entry with a timestamp from the wall clock; see {@link Entry#timeMillis}. */
   void appendNew(Entry entry) {
     boolean isCorrection = lastTimeMillis - wallClockMillis > Entry.SKEW_MILLIS;
     append(
@@ -432,8 +446,8 @@ final class CoreState {
   }
 
   /**
-   * Appends a leader's empty entry, which tests the disks. Does nothing until the previous entry is applied, or probes
-   * would exceed the log's limit during a long stall.
+   * Appends a no-op as the leader, to test whether the disks complete writes. Does nothing until the previous entry is applied,
+   * or such no-ops would exceed the log's size limit during a long stall.
    */
   void appendProbe() {
     long lastIndex = log.lastIndex();

@@ -16,13 +16,13 @@ import java.util.Optional;
 
 /** The rules for candidates and voters (paper §5.2; thesis §4.2.3, §9.6). */
 final class ElectionRules {
-  /** The writes for which an election waits: a voter's write in flight, its vote, and one more as a margin. */
+  /** The number of disk writes for which an election allows extra time: a voter's write in flight, its vote, and one as a margin. */
   private static final int VOTE_WRITES = 3;
 
   private final CoreState state;
   private final RoleTransitions roles;
 
-  /** The latest term in which this node has let an election timeout pass because of a stall. */
+  /** The latest term in which this node has left an election to the other voters, because its own work was stalled. */
   private long yieldedInTerm = CoreState.NO_TERM;
 
   ElectionRules(CoreState state, RoleTransitions roles) {

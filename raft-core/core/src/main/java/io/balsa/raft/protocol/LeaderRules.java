@@ -100,7 +100,10 @@ final class LeaderRules {
     }
   }
 
-  /** The response contains the term of the request, because the follower may reuse proposal ids after a restart. */
+  /**
+   * Rejects forwarded proposals. The response contains the term of the request, because the follower may reuse proposal ids after
+   * a restart.
+   */
   private void reject(NodeId from, ProposeRequest request, RejectReason reason) {
     state.outbox.send(
         from,
@@ -216,8 +219,8 @@ final class LeaderRules {
     if (progress.directory() != NO_DIRECTORY
         && progress.directory() != directory
         && !state.membership().isVoter(from)) {
-      // The member now runs with another directory, and so has another log. Probes it again, which
-      // an idle group would otherwise never do.
+      // The member now runs with another data directory, and so has another log. Restarts the
+      // search for its last matching entry, which an idle group would otherwise never do.
       progress = progress.restarted(state.log.lastIndex() + 1);
       leader.progress.put(from, progress);
     }
@@ -437,8 +440,8 @@ final class LeaderRules {
     if (request.isFromBlankNode()) {
       onBlankLearner(leader, from);
       if (state.membership().isVoter(from)) {
-        // Doesn't admit a blank voter, whose lost acknowledgements still count. A delayed heartbeat
-        // may have told it that it is a learner.
+        // Ignores the admission request of a voter with an empty disk, because the acknowledgements
+        // that it has lost still count. A delayed heartbeat may have told it that it is a learner.
         return;
       }
       if (!isMembershipCommitted()) {

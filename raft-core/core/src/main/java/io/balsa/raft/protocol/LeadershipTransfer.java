@@ -16,7 +16,10 @@ import java.util.OptionalLong;
  * chooses the voter.
  */
 final class LeadershipTransfer {
-  /** The consecutive writes of a transfer: the target's last entries, its own vote, the other votes, and its first entry. */
+  /**
+   * The number of consecutive disk writes for which a transfer's timeout allows: the target's last entries, its own vote, the
+   * other votes, and its first entry.
+   */
   static final int WRITES = 4;
 
   private final CoreState state;
@@ -33,7 +36,8 @@ final class LeadershipTransfer {
    * Brings the target up to date, then asks it to start an election (thesis §3.10). The request is ignored if the
    * target isn't a voter, or if a transfer is already in progress; the driver has already reported the
    * reason to the client. The transfer expires one heartbeat interval before {@link #timeoutNanos}, so that a client
-   * that retries after this time doesn't find the old transfer still in progress. If the target is this node, it is only pinned.
+   * that retries after this time doesn't find the old transfer still in progress. If the target is this node, it is only pinned:
+   * it then leads regardless of priorities and distances.
    */
   void onTransferLeadership(LeaderState leader, NodeId target, boolean pins) {
     if (pins && target.equals(state.self())) {

@@ -10,7 +10,10 @@ final class LocalHealth {
   /** The number of election timeouts after a reported stall in which a node doesn't offer to lead. */
   private static final int RECOVERY_TIMEOUTS = 5;
 
-  /** Limits {@link #allowanceNanos}, in election timeouts, so that a disk that has recovered doesn't leave long timers behind. */
+  /**
+   * The maximum time, in election timeouts, by which slow writes extend a timer ({@link #allowanceNanos}). Without a limit, long
+   * timers would remain after the disk has recovered.
+   */
   private static final int ALLOWANCE_TIMEOUTS_MAX = 30;
 
   private final PendingWrites writes;
@@ -63,7 +66,10 @@ final class LocalHealth {
         pendingNanos(now), writes.times().slowestNanos(now - RECOVERY_TIMEOUTS * timeoutNanos));
   }
 
-  /** Returns the time that a timer must add for this number of consecutive writes, if all disks are like this node's. */
+  /**
+   * Returns the time by which to extend a timeout that covers this many consecutive writes, if all disks are as fast as this
+   * node's.
+   */
   long allowanceNanos(int writeCount) {
     return Math.min(
         writeCount * writes.times().fastestNanos(), ALLOWANCE_TIMEOUTS_MAX * timeoutNanos);

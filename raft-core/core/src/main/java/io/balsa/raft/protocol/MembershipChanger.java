@@ -153,8 +153,8 @@ final class MembershipChanger {
   }
 
   /**
-   * Handles a blank node's request for admission. The request may arrive late, after the node has been admitted, so it counts only
-   * while the node has acknowledged no entry that is newer than its first request.
+   * Handles the request of a node with an empty disk to be admitted to the group. The request may arrive late, after the node has
+   * been admitted, so it counts only while the node has acknowledged no entry that is newer than its first request.
    */
   void onBlankNode(LeaderState leader, NodeId node, long requestId) {
     long since = leader.blankSince.computeIfAbsent(requestId, id -> state.log.last().index());
@@ -266,8 +266,8 @@ final class MembershipChanger {
   }
 
   /**
-   * Returns the directories of the current voters. A new voter's directory is known only once the voter has stored its promotion:
-   * earlier acknowledgements may come from a disk that it has lost as a learner.
+   * Returns the ids of the current voters' data directories. A new voter's directory is known only once the voter has stored its
+   * promotion: earlier acknowledgements may come from a disk that it has lost as a learner.
    */
   private Map<NodeId, Long> directories(LeaderState leader) {
     Map<NodeId, Long> directories = new TreeMap<>();

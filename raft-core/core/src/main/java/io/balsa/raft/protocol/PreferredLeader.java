@@ -25,7 +25,7 @@ final class PreferredLeader {
 
   private final CoreState state;
 
-  /** A reason for a transfer in one term. */
+  /** A reason to transfer the leadership, which is valid for one term. */
   private sealed interface Reason {}
 
   private record SlowDisk(long term) implements Reason {}
@@ -34,7 +34,7 @@ final class PreferredLeader {
 
   private Optional<Reason> reason = Optional.empty();
 
-  /** Since when {@link #reason} has held without interruption. */
+  /** The time since which the same {@link #reason} for a leadership transfer has held without interruption. */
   private long reasonSince;
 
   /** The term in which {@link #farSince} was set; {@code NO_TERM} while no voter is clearly nearer to a quorum than this leader. */
@@ -45,7 +45,7 @@ final class PreferredLeader {
   private long pauseNanos;
   private long pausedUntil;
 
-  /** Why the latest transfer was due, and when. */
+  /** Why the latest leadership transfer was due, as a text for operators, and when. */
   private String explanation = "";
 
   private long explainedAt;

@@ -54,7 +54,10 @@ final class Quiescence {
         : List.of(state.role.leader().orElseThrow());
   }
 
-  /** Returns whether the next heartbeats request quiescence. A leader without followers is quiescent immediately. */
+  /**
+   * Returns whether the next heartbeats ask the followers to suspend their timers, because the group is idle. A leader without
+   * followers becomes quiescent immediately.
+   */
   boolean onHeartbeatDue(LeaderState leader) {
     boolean mayQuiesce = mayQuiesce(leader);
     if (mayQuiesce && leader.progress.isEmpty()) {
@@ -138,7 +141,8 @@ final class Quiescence {
       leader.quiescence.quiescentPeers.clear();
       wake(leader, input instanceof Input.ChangeMembership);
     } else if (state.role instanceof FollowerState follower && follower.isQuiescent) {
-      // The leader's host was monitored until now, which counts as contact.
+      // Counts the idle period as contact with the leader, because host heartbeats have monitored
+      // its host until now.
       follower.lastLeaderContactAt = state.now;
       state.electionTimer.restart(state.now);
       boolean fromLeader =

@@ -46,10 +46,13 @@ import java.util.function.Predicate;
  * {@link LeadershipTransfer} and the sub-packages. Not thread-safe.
  */
 public final class RaftCore {
-  /** If the commit hint is this many entries behind, the next batch includes a new one. */
+  /** If the commit index on disk (the commit hint) is this many entries behind, the next log write also updates it. */
   private static final int COMMIT_HINT_LAG = 100;
 
-  /** Before a group flushes only for its commit hint, it must be idle for an election timeout plus the time of this many writes. */
+  /**
+   * Before a group flushes only to store its commit index, it must be idle for an election timeout plus the time of this many
+   * writes.
+   */
   private static final int COMMIT_HINT_IDLE_WRITES = 10;
 
   private final CoreState state;
@@ -128,22 +131,25 @@ public final class RaftCore {
   }
 
   /**
-   * Adds the commit hint to the next {@link Ready}, unless it is up to date. This can cost a flush, so the driver calls
-   * it only for a group that is idle or stopping.
+   * Makes the next {@link Ready} store the commit index for a restart, unless the stored one is up to date. This can cost a
+   * flush, so the driver calls it only for a group that is idle or stopping.
    */
   public void persistCommitHint() {
     state.persistCommitHint(1);
   }
 
-  /** Returns how long a group must commit nothing to count as idle. On a slow disk, a needless flush delays the next entry. */
+  /**
+   * Returns how long a group must commit nothing before it flushes only to store its commit index. On a slow disk, a needless
+   * flush delays the next entry.
+   */
   public long commitHintDelayNanos() {
     return state.config.electionTimeoutNanos()
         + state.health.allowanceNanos(COMMIT_HINT_IDLE_WRITES);
   }
 
   /**
-   * Sets the time of the last entry and the lineage, which the driver reads from the stored entries. Call this before the first
-   * input.
+   * Sets the time of the last entry and the log's {@link Lineage} (the nonces of its terms), which the driver reads from the
+   * stored entries. Call this before the first input.
    */
   public void restoreFromEntries(long lastTimeMillis, Lineage lineage) {
     state.lastTimeMillis = lastTimeMillis;
@@ -161,12 +167,15 @@ public final class RaftCore {
     return state.sizes.bytesBetween(state.log.base().index(), state.positions.appliedIndex());
   }
 
-  /** Sets the host's view of the round trips, which may change between inputs. They only influence the choice of a successor. */
+  /**
+   * Sets the measured round trips between the hosts, which may change between inputs. They only influence the choice of the next
+   * leader.
+   */
   public void setDistances(Distances distances) {
     state.distances = distances;
   }
 
-  /** Sets the milliseconds since 1970, which may jump. They are only copied into new entries, and decide nothing. */
+  /** Sets the wall clock, in milliseconds since 1970, which may jump. It only timestamps new entries, and affects no decision. */
   public void setWallClock(long timeMillis) {
     state.wallClockMillis = timeMillis;
   }
@@ -469,7 +478,8 @@ public final class RaftCore {
       return;
     }
     if (isTermBinding && Epochs.of(message.term()) > Epochs.of(state.term())) {
-      // The group was recovered without this node.
+      // A term of a later epoch means that the group was recovered or restored without this node,
+      // which therefore considers itself removed.
       electionRules.becomeLeaderless();
       state.removal.onExcluded(new EntryId(message.term(), Long.MAX_VALUE), false);
       return;

@@ -114,12 +114,12 @@ sealed interface RoleState {
     final Map<NodeId, Long> blankLearnerReads = new TreeMap<>();
 
     /**
-     * Maps the id of a blank node's admission request, which is unique to one start, to the log's last index when it first
-     * arrived.
+     * Maps the id of an admission request from a node with an empty disk to the log's last index when the request first arrived.
+     * The id is unique to one start of that node.
      */
     final Map<Long, Long> blankSince = new TreeMap<>();
 
-    /** The directory of each member whose history contradicts this leader's. */
+    /** The members whose log history contradicts this leader's, each with the id of the data directory that holds that history. */
     final Map<NodeId, Long> dissents = new TreeMap<>();
 
     final LeaderLease lease;

@@ -19,7 +19,7 @@ final class Successors {
   /** The maximum lag of the next leader, in entries. While it receives these entries, the group accepts no proposals. */
   private static final int LAG_MAX = 1_000;
 
-  /** How long a JVM under load needs to reach its full speed. */
+  /** How long a JVM under load needs to reach its full speed. A voter that has restarted within this time is a worse successor. */
   private static final long WARM_UP_NANOS = Duration.ofMinutes(1).toNanos();
 
   private final CoreState state;
@@ -52,7 +52,7 @@ final class Successors {
         .or(() -> soonest);
   }
 
-  /** Returns a voter that has stored the leader's removal, and has been told that it is committed. */
+  /** Returns the successor of a removed leader: a voter that has stored the removal, and has been told that it is committed. */
   Optional<NodeId> afterRemoval(long removalIndex) {
     return best(
         voter ->
@@ -60,12 +60,15 @@ final class Successors {
                 && progress(voter).matchIndex() >= removalIndex);
   }
 
-  /** Returns a voter that can serve while the leader restores a snapshot. */
+  /** Returns the successor of a leader that is still restoring a snapshot: a voter that can answer requests at once. */
   Optional<NodeId> ofRestoringLeader() {
     return onRequest(this::canServe);
   }
 
-  /** Returns a voter that is better off than a leader that can't write or read its log, and can win without its vote. */
+  /**
+   * Returns the successor of a leader that can't write or read its log: a voter that would commit clearly faster, and can win
+   * without the leader's vote.
+   */
   Optional<NodeId> ofStalledLog() {
     if (!state.quorum().isMetBy(this::isActive)) {
       return Optional.empty();
@@ -81,7 +84,10 @@ final class Successors {
                 && (!progress(voter).isLagging() || state.health.isLogHung(state.now)));
   }
 
-  /** Returns a voter that is better off than a leader whose state machine or snapshots are stalled. */
+  /**
+   * Returns the successor of a leader whose state machine or snapshots are stalled: a voter that can answer requests at once, and
+   * would commit in clearly less time than the stall has lasted.
+   */
   Optional<NodeId> ofStalledStateMachine() {
     if (leader.progress.keySet().stream().noneMatch(this::isSteady)) {
       return Optional.empty();
@@ -91,7 +97,10 @@ final class Successors {
             canServe(voter) && commitsClearlyFaster(voter, state.health.stalledNanos(state.now)));
   }
 
-  /** Returns a voter that would commit clearly faster than the leader writes its own log, unless distance costs more. */
+  /**
+   * Returns the successor of a leader with a slow disk: a voter that would commit clearly faster than the leader writes its own
+   * log, unless its longer round trips outweigh the gain.
+   */
   Optional<NodeId> ofSlowLeader() {
     long ownNanos = state.writes.times().fastestNanos();
     return isClearlyFaster(0, ownNanos)
@@ -115,7 +124,10 @@ final class Successors {
         .max(Comparator.comparingInt(this::priority));
   }
 
-  /** Returns whether a voter is clearly nearer to a quorum than the leader, and no priority or pin keeps it from leading. */
+  /**
+   * Returns whether a voter has a clearly shorter round trip to a quorum than the leader, and neither the election priorities nor
+   * the application's choice of a leader keep it from leading.
+   */
   boolean hasNearerVoter() {
     return !state.isPinned()
         && leader.progress.keySet().stream()
@@ -124,7 +136,10 @@ final class Successors {
         && leader.progress.keySet().stream().anyMatch(this::isNearer);
   }
 
-  /** Returns a {@linkplain #hasNearerVoter nearer voter} that can serve, unless slow flushes use up the gain. */
+  /**
+   * Returns the successor of a distant leader: a voter that is {@linkplain #hasNearerVoter nearer to a quorum} and can answer
+   * requests at once, unless its slower flushes outweigh the gain.
+   */
   Optional<NodeId> ofFarLeader() {
     return hasNearerVoter()
         ? onRequest(
@@ -205,7 +220,10 @@ final class Successors {
     return isClearlyFaster(state.writes.times().fastestNanos(), writeNanos(voter));
   }
 
-  /** Returns whether the candidate and a quorum write clearly faster. One fast disk alone commits nothing. */
+  /**
+   * Returns whether the disks of the candidate and of a quorum write clearly faster than {@code thanNanos}. One fast disk alone
+   * doesn't make commits faster.
+   */
   private boolean commitsClearlyFaster(NodeId candidate, long thanNanos) {
     Predicate<NodeId> isFast =
         voter ->
@@ -223,7 +241,7 @@ final class Successors {
     return writeNanos < (thanNanos - margin) / LeadershipTransfer.WRITES;
   }
 
-  /** Returns false for a follower that hasn't written since its start, whose disk may have any speed. */
+  /** Returns whether the speed of the follower's disk is known. It isn't if the follower hasn't written since its start. */
   private boolean isMeasured(NodeId follower) {
     return writeNanos(follower) > 0;
   }

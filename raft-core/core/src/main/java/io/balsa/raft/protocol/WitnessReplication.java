@@ -35,7 +35,7 @@ final class WitnessReplication {
     this.state = state;
   }
 
-  /** Called once per heartbeat interval. */
+  /** Records the log's last index, to tell later which voters keep up. Called once per heartbeat interval. */
   void onHeartbeatDue() {
     if (state.membership().witnesses().isEmpty()) {
       return;

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A lane or pool, which borrows {@link Workers} while it has tasks. Thread-safe. */
+/** A serial executor (lane) or a pool, which borrows threads from {@link Workers} while it has tasks. Thread-safe. */
 final class TaskQueue implements RaftRuntime.Lane {
   private static final Logger log = LoggerFactory.getLogger(TaskQueue.class);
 

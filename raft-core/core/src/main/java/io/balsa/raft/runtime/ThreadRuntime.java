@@ -13,7 +13,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The runtime for production. Its lanes and pools share daemon threads, which start on demand and end when they are
+ * The runtime for production. Its executors share daemon threads, which start on demand and end when they are
  * idle. From the first timer until {@link #close}, the thread "balsa-timer" keeps the JVM alive. Thread-safe.
  */
 public final class ThreadRuntime implements RaftRuntime, AutoCloseable {

@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 
-/** The thread "balsa-timer", which passes tasks to their lanes when they are due. Thread-safe. */
+/** The thread "balsa-timer", which passes tasks to their executors when they are due. Thread-safe. */
 final class TimerThread {
   /**
    * How long after a task's due time the timer thread waits for it to end before it submits the next task. Periodic tasks are
@@ -48,8 +48,8 @@ final class TimerThread {
     long dueAt = System.nanoTime() + nanos;
     AtomicBoolean started = new AtomicBoolean();
     CountDownLatch ended = new CountDownLatch(1);
-    // Runs the task only once. A lane can throw after it has accepted the task, and the retry then
-    // submits it again.
+    // Runs the task only once. An executor can throw after it has accepted the task, and the retry
+    // then submits it again.
     Runnable once =
         () -> {
           if (!started.getAndSet(true)) {
@@ -60,7 +60,7 @@ final class TimerThread {
     return thread.schedule(() -> pass(lane, once, ended, dueAt), nanos, TimeUnit.NANOSECONDS);
   }
 
-  /** Submits a due task to its lane. Retries while memory is exhausted, because a lost timer would go unnoticed. */
+  /** Submits a due task to its executor. Retries while memory is exhausted, because a lost timer would go unnoticed. */
   private void pass(Executor lane, Runnable task, CountDownLatch ended, long dueAt) {
     while (!thread.isShutdown()) {
       try {

@@ -56,8 +56,8 @@ final class Workers {
 
   private void start(TaskQueue queue) {
     try {
-      // Grows the list first. An OutOfMemoryError after the thread's start would give a lane two
-      // threads.
+      // Grows the list first. An OutOfMemoryError after the thread's start would give a serial
+      // executor two threads.
       workers.ensureCapacity(workers.size() + 1);
       Worker worker = new Worker(queue);
       worker.start();

@@ -56,7 +56,7 @@ final class CommandWindow<R> {
     return numbered.size() > withdrawals;
   }
 
-  /** Returns the commands whose callers wait, in order. */
+  /** Returns the commands whose callers still wait for a result, in the order of their calls. */
   List<Proposal<R, ?>> withCallers() {
     List<Proposal<R, ?>> all = new ArrayList<>(numbered.values());
     all.removeIf(proposal -> !proposal.hasCaller);
@@ -64,7 +64,7 @@ final class CommandWindow<R> {
     return all;
   }
 
-  /** Returns the number up to which all commands are decided. */
+  /** Returns the sequence number up to which all commands have a final outcome. */
   long acknowledged() {
     return numbered.isEmpty() ? lastNumber : numbered.firstKey() - 1;
   }
@@ -129,7 +129,7 @@ final class CommandWindow<R> {
     proposal.hasCaller = false;
   }
 
-  /** Ends an attempt that must be repeated. */
+  /** Records that an attempt to send a command has ended without a final outcome, so that the command must be sent again. */
   void onUndecided(Proposal<R, ?> proposal, boolean isUnknown) {
     inFlight--;
     mustGoBack = true;

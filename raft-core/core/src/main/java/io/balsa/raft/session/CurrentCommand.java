@@ -51,7 +51,7 @@ final class CurrentCommand implements CommandContext {
     }
   }
 
-  /** Begins a command of a session, or the end of this session. */
+  /** Makes this entry the current one, before the state machine applies a session's command or handles the session's end. */
   void begin(Entry next, long itsSession) {
     entry = next;
     session = itsSession;
@@ -75,7 +75,7 @@ final class CurrentCommand implements CommandContext {
     thread = null;
   }
 
-  /** Passes the events on. Call it only when queries see the effects of the batch. */
+  /** Passes the batch's published events to the {@link EventSink}. Call it only when queries see the effects of the batch. */
   void onApplied(EntryId through) {
     applied = through;
     if (sink != null) {
@@ -91,7 +91,10 @@ final class CurrentCommand implements CommandContext {
     }
   }
 
-  /** Describes the applied state, with the members of the snapshot that replaces it. */
+  /**
+   * Returns snapshot metadata for the current state, before the snapshot {@code next} replaces it. Takes the members from {@code
+   * next}.
+   */
   SnapshotMeta metaBefore(SnapshotMeta next) {
     Membership members =
         next.membership().membership().withVersions(Membership.Versions.of(version));

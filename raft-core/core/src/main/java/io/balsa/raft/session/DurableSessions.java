@@ -79,8 +79,8 @@ final class DurableSessions<R> extends SessionStateMachine<R>
 
   @Override
   public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
-    // Captures the current state first, because only the restored rows show whether the divergence
-    // check must preserve it.
+    // Captures the current state before it is replaced. The divergence check preserves it if it is
+    // more trustworthy than the snapshot, but only the restored rows show whether it is.
     try (Snapshot former = captureBeforeRestore()) {
       isPartlyRestored = true;
       durable.restore(meta, snapshot);

@@ -4,7 +4,8 @@ import java.util.Optional;
 
 /** What a client knows about its session. The monitor of its {@link OrderedProposer} guards the fields. */
 final class OpenSession {
-  // The times since the last renewal at which the client acts, in sixteenths of the TTL.
+  // The times since the session's last renewal, in sixteenths of the TTL, after which the client
+  // sends a keep-alive, closes an unused session, and reports the session as suspended.
   private static final int KEEP_ALIVE_AGE = 3;
   private static final int UNUSED_AGE = 5;
   private static final int SUSPENSION_AGE = 10;
@@ -21,7 +22,7 @@ final class OpenSession {
   final SessionLimits limits;
   private final long nonce;
 
-  /** Whether the session stays open without commands, because it may own a part of the state. */
+  /** Whether the session stays open without commands, because it may own something in the replicated state, such as a lock. */
   boolean isKept;
 
   /**

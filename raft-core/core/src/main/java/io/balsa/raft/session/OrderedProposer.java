@@ -174,7 +174,7 @@ public final class OrderedProposer<R> {
         : stopCause;
   }
 
-  /** Reports the events of the sessions that may own a part of the state. */
+  /** Adds a listener for the suspension, resumption and end of sessions that may own something in the state, such as a lock. */
   public synchronized void onEvent(Consumer<SessionEvent> listener) {
     Executor executor = channel.newListenerExecutor();
     listeners.add(event -> executor.execute(() -> listener.accept(event)));
@@ -526,8 +526,8 @@ public final class OrderedProposer<R> {
         onResultLost(open);
       }
     } else if (result instanceof SessionResult.Refused<R> refused) {
-      // This refusal is in the log, so no attempt has taken effect. One node's Outcome.Refused
-      // wouldn't prove that.
+      // The state machine's refusal is committed, so no attempt of this command has taken effect.
+      // An Outcome.Refused, which comes from a single node, wouldn't prove that.
       fail(proposal, () -> new SessionException(refused.reason(), false), effects);
     } else if (result instanceof SessionResult.ResultEvicted
         || result instanceof SessionResult.Skipped) {

@@ -16,12 +16,12 @@ final class Proposal<R, T> {
 
   Bytes command;
 
-  /** The position in the session, or 0 while the command is queued. */
+  /** The command's sequence number in its session, or 0 while the command is queued. */
   long number;
 
   boolean isInFlight;
 
-  /** Whether a completed attempt may be in the log. */
+  /** Whether an earlier attempt to send the command had an unknown outcome, so that the command may be in the log. */
   boolean hasUnknownAttempt;
 
   /** False once the caller's answer is decided, or the caller has given up. Also read without the monitor. */

@@ -184,7 +184,7 @@ public final class RaftSession<R> {
 
   /** The clock and scheduler of a session. Thread-safe. */
   public interface Timer {
-    /** Returns a timer that takes its time and secrets from a runtime, and runs its tasks on a lane of this runtime. */
+    /** Returns a timer that takes its time and secrets from a runtime, and runs its tasks on the given serial executor. */
     static Timer on(RaftRuntime runtime, RaftRuntime.Lane lane) {
       return new Timer() {
         @Override

@@ -9,7 +9,7 @@ import java.util.function.ToLongBiFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Adds what clients can see of each command to the replica's digest. Confined to the apply thread. */
+/** Adds each command's result and events to the digest by which replicas detect divergence. Confined to the apply thread. */
 final class ResultDigest {
   private static final Logger log = LoggerFactory.getLogger(ResultDigest.class);
 

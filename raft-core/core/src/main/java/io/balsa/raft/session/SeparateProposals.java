@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 final class SeparateProposals<R> implements OrderedProposer.Channel<R> {
   private final Function<Bytes, CompletableFuture<Outcome<SessionResult<R>>>> proposer;
 
-  /** The first attempt, which determines the type of the session's futures. */
+  /** The future of the first proposal. The session's futures are derived from it, so that they are of the same subclass. */
   private volatile @Nullable CompletableFuture<?> first;
 
   SeparateProposals(Function<Bytes, CompletableFuture<Outcome<SessionResult<R>>>> proposer) {

@@ -49,7 +49,10 @@ sealed interface SessionCommand {
   /** A user's command. {@code number} is the command's position in the session, starting at 1. */
   record Numbered(Header header, long number, Bytes command) implements InSession {}
 
-  /** Takes the place of a command that its caller has given up. If the command has arrived first, returns its result. */
+  /**
+   * Uses up the sequence number of a command that its caller has given up, so that later commands can follow. If the command
+   * itself has arrived first, returns its result.
+   */
   record Withdraw(Header header, long number) implements InSession {}
 
   /** The leader's report of the sessions that have been unchanged for half of their TTL; see {@link SessionTable}. */

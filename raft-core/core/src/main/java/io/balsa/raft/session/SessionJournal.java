@@ -38,7 +38,7 @@ final class SessionJournal {
   private final List<Writable> changes = new ArrayList<>();
   private int rowCount;
 
-  /** The bytes of changes until the table is written again. */
+  /** How many more bytes of changes may be appended before the whole table is written again. */
   private long remainingBytes;
 
   interface Writable {

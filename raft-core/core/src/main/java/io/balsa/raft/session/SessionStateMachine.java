@@ -121,7 +121,7 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
     table.expireWith(expiry);
   }
 
-  /** Lets the node end silent sessions while it leads. */
+  /** Starts the timer with which the node, while it leads, expires the sessions whose clients have gone silent. */
   @Override
   public void onNodeCreated(RaftNode<?> node) {
     expiry.suspendWhile(comparisonState()::isQuarantined);
@@ -131,7 +131,7 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
     }
   }
 
-  /** Passes a command of a user to the wrapped state machine. */
+  /** Lets the wrapped state machine validate the user's command within a session entry, if there is one. */
   @Override
   public void validate(Bytes command) {
     userCommand(command).ifPresent(stateMachine::validate);

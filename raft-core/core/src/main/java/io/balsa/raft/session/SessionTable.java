@@ -44,7 +44,7 @@ final class SessionTable {
   /** Measures how long each session has been silent. Null in a copy, and while the table is being loaded. */
   private @Nullable LeaseTimer<Long> timer;
 
-  /** Returns a timer that proposes the reports of silent sessions. */
+  /** Returns a timer with which the leader reports sessions without activity, so that they expire. */
   static LeaseTimer<Long> newTimer() {
     return new LeaseTimer<>(SessionTable::report, status -> false);
   }
@@ -85,7 +85,10 @@ final class SessionTable {
     return true;
   }
 
-  /** Renews the session, and decides on a command. {@link DuplicateCheck#APPLY} uses up the command's number. */
+  /**
+   * Renews the session, and decides whether a command is new and must be applied. {@link DuplicateCheck#APPLY} uses up the
+   * command's sequence number.
+   */
   DuplicateCheck accept(long index, Header header, long number) {
     SessionState session = find(header);
     if (session == null) {

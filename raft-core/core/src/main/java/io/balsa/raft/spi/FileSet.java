@@ -23,7 +23,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** Implements {@link Snapshot#ofFiles} and {@link Snapshot#restoreFiles}. */
+/** A snapshot that consists of a directory's files. Implements {@link Snapshot#ofFiles} and {@link Snapshot#restoreFiles}. */
 final class FileSet implements Snapshot {
   private final Path directory;
   private final FileTable table;

@@ -25,7 +25,7 @@ public interface RaftRuntime {
   /** Returns random numbers for secrets, such as tokens. */
   RandomGenerator secureRandom();
 
-  /** Creates a lane. Threads have this name while they run its tasks. */
+  /** Creates a {@link Lane}: a serial executor with timers. Threads have this name while they run its tasks. */
   Lane lane(String name);
 
   /** Creates a pool for blocking or CPU-heavy work, which runs at most {@code parallelism} tasks at the same time. */
@@ -85,11 +85,11 @@ public interface RaftRuntime {
 
   /** A pool with timers that runs one task at a time. Each task sees the effects of the earlier ones. */
   interface Lane extends Pool {
-    /** Runs a task on this lane after a delay. */
+    /** Runs a task on this serial executor after a delay. */
     @CanIgnoreReturnValue
     Timer schedule(Duration delay, Runnable task);
 
-    /** Runs a task on this lane repeatedly, with this pause before each run, even if the task throws exceptions. */
+    /** Runs a task on this executor repeatedly, with this pause before each run, even if the task throws exceptions. */
     @CanIgnoreReturnValue
     Timer repeat(Duration pause, Runnable task);
   }

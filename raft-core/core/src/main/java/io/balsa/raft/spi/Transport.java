@@ -158,7 +158,10 @@ public interface Transport extends AutoCloseable {
      */
     CompletableFuture<Bytes> request(String endpoint, Bytes request, Duration timeout);
 
-    /** Like {@link Transport#checkEndpoint}. */
+    /**
+     * Throws an {@link IllegalArgumentException} if this dialer can't connect to the endpoint. By default, all endpoints are
+     * valid.
+     */
     default void checkEndpoint(String endpoint) {}
 
     /** Fails the endpoint's requests and closes its connection, so that its name is resolved again. Doesn't block. */

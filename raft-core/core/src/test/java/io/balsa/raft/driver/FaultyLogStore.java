@@ -99,7 +99,7 @@ final class FaultyLogStore implements LogStore {
     batches.forEach(batch -> batch.hardState().ifPresent(state -> commitHint = state.commitHint()));
   }
 
-  /** Returns the commit hint that was written last. */
+  /** Returns the committed entry that the node has last stored in its hard state. */
   EntryId commitHint() {
     return commitHint;
   }

@@ -104,7 +104,10 @@ final class HostMemoryTest {
     assertThat(groups.get(0).propose(Bytes.utf8("x")).join()).isInstanceOf(Outcome.Committed.class);
   }
 
-  /** The group has written nothing since the disk stalled. Its proposals come from the leader or from a follower. */
+  /**
+   * A leader must move off a host whose disk is stalled by other groups' writes, although its own group has written nothing since
+   * the stall. The group's proposals come from the leader or from a follower.
+   */
   @ParameterizedTest
   @ValueSource(ints = {0, 1})
   void groupLeavesAHostWhoseStalledDiskHasABacklogOfOtherGroups(int proposer) {

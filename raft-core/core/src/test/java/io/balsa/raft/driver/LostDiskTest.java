@@ -34,7 +34,8 @@ final class LostDiskTest {
         }
       };
 
-  // Only two voters are left, so a pause of either would cause an election with a short timeout.
+  // Uses a long election timeout. Only two voters are left, so with a short one, a pause of either
+  // would cause an election.
   private final TestCluster cluster =
       new TestCluster(
           TestCluster.config().electionTimeout(Duration.ofSeconds(2)).build(), ListMachine::new);

@@ -66,7 +66,8 @@ final class RemovedMemberTest {
   /** The other voters can commit the removal before it is durable on the leader, which applies it only afterwards. */
   @Test
   void removedLeaderWithSlowDiskReportsCommittedRequests() {
-    // A disk that stalls for an election timeout would cause a leadership transfer.
+    // Uses a long election timeout, because a disk that stalls for that long would cause a
+    // leadership transfer.
     RaftConfig patient = TestCluster.config().electionTimeout(Duration.ofSeconds(3)).build();
     try (TestCluster slow = new TestCluster(patient, ListMachine::new)) {
       Member leader = slow.leader();

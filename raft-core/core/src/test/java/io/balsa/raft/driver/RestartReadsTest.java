@@ -110,7 +110,7 @@ final class RestartReadsTest {
     setHint(member, EntryId.ZERO);
     Member leader = cluster.leaderOf(cluster.except(member));
     assertThat(leader.node.removeMember(member.id).join()).isInstanceOf(Outcome.Committed.class);
-    // A new leader doesn't replicate to the removed node.
+    // Changes the leader, because a new leader doesn't replicate to the removed node.
     leader.node.transferLeadership().join();
 
     restartWithoutState(member);

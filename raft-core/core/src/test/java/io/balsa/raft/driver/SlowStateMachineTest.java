@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 /** Flow control when the state machine applies entries more slowly than they are committed. */
 @Timeout(120)
 final class SlowStateMachineTest {
-  /** The limit in {@link GroupEventHandler}. */
+  /** The number of committed but unapplied entries beyond which {@link GroupEventHandler} rejects proposals. */
   private static final int APPLY_GAP_MAX = 50_000;
 
   /** Blocks in {@code applyAll} until the test allows it. */

@@ -44,7 +44,7 @@ final class SnapshotRateLimiterTest {
     }
   }
 
-  /** The receiver would time out between two chunks. */
+  /** Such a low rate is an invalid setting, because the receiver would time out between two chunks. */
   @Test
   void rateTooLowForOneChunkPerTimeoutIsRejected() {
     RaftConfig.Builder slow = RaftConfig.builder().snapshotBytesPerSecond(1_000);

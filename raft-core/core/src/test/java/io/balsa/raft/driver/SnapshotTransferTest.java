@@ -74,7 +74,10 @@ final class SnapshotTransferTest {
     }
   }
 
-  /** Durable state machines are captured on request, so the snapshot also connects to the next leader's log. */
+  /**
+   * The former leader completes its snapshot transfer. A durable state machine is captured on request, so the snapshot is recent
+   * enough for the next leader's log to continue from it.
+   */
   @Test
   void transferContinuesAfterLeadershipTransfer() {
     try (TestCluster cluster = new TestCluster(CONFIG, ListMachine.Durable::new)) {

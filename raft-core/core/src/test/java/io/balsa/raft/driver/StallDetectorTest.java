@@ -35,7 +35,7 @@ final class StallDetectorTest {
     logger.detachAppender(warnings);
   }
 
-  /** The thread may only lack CPU time, or apply many entries after a restart. */
+  /** The warning for a running thread comes late, because it may only lack CPU time, or apply many entries after a restart. */
   @Test
   void runningThreadIsReportedOnlyAfterFiveSeconds() {
     StallDetector detector = detectorOf(Thread.currentThread());

@@ -87,7 +87,8 @@ final class WitnessTest {
       commit(isFirst ? n2 : n1, 50);
 
       assertThat(witness.status().firstIndex()).as("the witness compacts its log").isGreaterThan(1);
-      // The last five entries are always kept. Older ones can be compacted now.
+      // Reads only the end of the log. The last five entries are always kept, but older ones can be
+      // compacted at any time.
       long last = witness.status().lastIndex();
       List<Entry> stored = witnessLog.read(GroupId.DEFAULT, last - 3, last + 1, 1 << 20);
       assertThat(stored).isNotEmpty().noneMatch(entry -> entry.kind() == Entry.Kind.COMMAND);

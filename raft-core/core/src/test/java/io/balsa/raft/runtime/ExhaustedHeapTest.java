@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Lanes and timers survive an {@link OutOfMemoryError}. Most tests fill the heap of another JVM. */
+/** Executors and timers survive an {@link OutOfMemoryError}. Most tests fill the heap of another JVM. */
 @Tag("slow")
 final class ExhaustedHeapTest {
   @Test
@@ -96,7 +96,7 @@ final class ExhaustedHeapTest {
             pending.incrementAndGet();
           } while (lane.tryExecute(task));
         } catch (OutOfMemoryError expected) {
-          // The lane has refused the last task.
+          // The heap is full, so the executor couldn't accept the last task.
         }
       }
       while (lane.waiting() > 0) {

@@ -7,7 +7,7 @@ import org.jetbrains.lincheck.Lincheck;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Lincheck interleaves two producers, the end of a lane, and workers that retire as soon as they are idle. */
+/** Lincheck interleaves two producers, the shutdown of a serial executor, and workers that retire as soon as they are idle. */
 @Tag("long")
 final class TaskQueueLincheckTest {
   @Test

@@ -15,7 +15,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Sessions whose rows are in a list. The state survives every restart; the table survives only through the rows. */
+/**
+ * A fake durable state machine that keeps its session rows in a map. Its own state survives every restart, but the session table
+ * is rebuilt from the rows.
+ */
 final class DurableReplica
     implements DurableStateMachine<String>, DurableStateMachine.SessionRows, SessionListener {
   private final Journal journal = new Journal();

@@ -262,7 +262,10 @@ final class SessionStateMachineTest {
     assertThat(durable.table()).isEqualTo(table);
   }
 
-  /** The table no longer contains the session, so a repeated batch wouldn't report its end. */
+  /**
+   * The replica can't wait for space and repeat the batch: the session has already left the table, so the state machine wouldn't
+   * be told of its end again.
+   */
   @Test
   void fullDiskAtTheEndOfASessionStopsTheReplica() {
     DurableReplica durable = new DurableReplica();

@@ -22,7 +22,10 @@ public final class FileGuard {
     this.sizeBytesMin = sizeBytesMin;
   }
 
-  /** Guards a file that never shrinks. The caller keeps it open, because some file systems renumber closed files. */
+  /**
+   * Records the identity and size of a file that never shrinks, for later checks. The caller keeps the file open, because some
+   * file systems give closed files new inode numbers.
+   */
   public static FileGuard of(Disk disk, Path path) {
     Disk.Stat stat = stat(disk, path).orElseThrow(() -> missing(path));
     return new FileGuard(disk, path, stat.key(), stat.sizeBytes());

@@ -11,7 +11,7 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.zip.CRC32C;
 
-/** The file {@code identity} in the directory of a log store: the host's encoded identity, followed by their CRC-32C. */
+/** The file {@code identity} in the directory of a log store: the host's encoded identity, followed by its CRC-32C. */
 public final class IdentityFile {
   private static final String NAME = "identity";
   private static final int BYTES_MAX = 64 << 10;
@@ -26,7 +26,7 @@ public final class IdentityFile {
     this.directory = directory;
   }
 
-  /** Implements {@link io.balsa.raft.spi.LogStore#readIdentity}. */
+  /** Returns the stored identity, or empty if none was written; see {@link io.balsa.raft.spi.LogStore#readIdentity}. */
   public Optional<Bytes> read() {
     Path path = directory.resolve(NAME);
     ByteBuffer content = ByteBuffer.allocate(BYTES_MAX);
@@ -49,7 +49,7 @@ public final class IdentityFile {
     return Optional.of(Bytes.wrap(identity));
   }
 
-  /** Implements {@link io.balsa.raft.spi.LogStore#writeIdentity}. */
+  /** Replaces the stored identity atomically and durably; see {@link io.balsa.raft.spi.LogStore#writeIdentity}. */
   public void write(Bytes identity) {
     FileCalls.run(
         "write",

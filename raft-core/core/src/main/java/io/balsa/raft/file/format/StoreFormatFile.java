@@ -162,7 +162,7 @@ public final class StoreFormatFile {
     return id;
   }
 
-  /** Returns whether the store's first file is still missing. */
+  /** Returns whether the store is still being created, so that its first data file may be missing. */
   public boolean isNew() {
     return isNew;
   }

@@ -29,7 +29,7 @@ public final class Bootstrap {
    * disk prevents a second cluster.
    */
 
-  /** How long a majority waits for a further host, in election timeouts. */
+  /** How long a majority of the first hosts waits for a further host before it bootstraps without the rest, in election timeouts. */
   private static final int WAIT_ELECTIONS = 3;
 
   private record Contact(DirectoryState state, long at) {}
@@ -51,7 +51,10 @@ public final class Bootstrap {
     postponeRetry(now);
   }
 
-  /** Returns the state that begins a new ballot. A directory that has accepted a proposal keeps its hosts. */
+  /**
+   * Returns this directory's state after it begins a new Paxos ballot. If it has already accepted a proposal, it keeps its
+   * earlier list of hosts instead of {@code hosts}.
+   */
   public static DirectoryState begin(DirectoryState own, SortedSet<NodeId> hosts) {
     Ballot next = new Ballot(own.promised().round() + 1, own.directory());
     return own.isDecided()
@@ -101,7 +104,7 @@ public final class Bootstrap {
     return decide(isReady ? propose(state, present) : state, now);
   }
 
-  /** Promises the peer's ballot if it is higher, and accepts the proposal of the promised ballot. */
+  /** Acts as a Paxos acceptor: promises the peer's ballot if it is higher, and accepts the proposal of the promised ballot. */
   private static DirectoryState follow(DirectoryState own, DirectoryState peer) {
     boolean mayTakePart =
         own.proposal().isPresent()
@@ -119,7 +122,10 @@ public final class Bootstrap {
         : state;
   }
 
-  /** Proposes the cluster that was accepted last, or a new one, once a quorum has promised this directory's ballot. */
+  /**
+   * Acts as the Paxos proposer, once a quorum has promised this directory's ballot: proposes the cluster that was accepted in the
+   * highest ballot, or else a new one.
+   */
   private DirectoryState propose(DirectoryState own, List<DirectoryState> present) {
     List<DirectoryState> promises =
         present.stream().filter(host -> host.promised().equals(own.promised())).toList();

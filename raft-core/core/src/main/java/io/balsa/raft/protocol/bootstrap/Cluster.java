@@ -24,8 +24,9 @@ public record Cluster(long id, Bytes secret, SortedMap<NodeId, Long> founders) {
   }
 
   /**
-   * Returns the identity of a fork of this cluster. All hosts of the fork derive the same new secret without communicating, and
-   * it doesn't reveal the original secret. Repeating the call after a crash changes nothing.
+   * Returns the identity of a fork: a separate cluster on copies of this cluster's directories. All hosts of the fork derive the
+   * same new secret without communicating, and it doesn't reveal the original secret. Repeating the call after a crash changes
+   * nothing.
    */
   Cluster forkedAs(long forkId) {
     if (forkId == id) {

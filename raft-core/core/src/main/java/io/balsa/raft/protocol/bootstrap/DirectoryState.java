@@ -25,7 +25,7 @@ public record DirectoryState(
     Optional<Cluster> proposal,
     boolean isDecided) {
 
-  /** An attempt to bootstrap. Only the directory {@code owner} proposes a cluster in it. */
+  /** A Paxos ballot: one attempt to bootstrap a cluster. Only the directory with the id {@code owner} may propose in it. */
   public record Ballot(long round, long owner) {
     static final Ballot NONE = new Ballot(0, 0);
 
@@ -56,7 +56,10 @@ public record DirectoryState(
     return new HostIdentity(cluster().map(Cluster::id).orElse(0L), directory);
   }
 
-  /** Returns this decided directory as a part of a copy of its cluster, which has another id. */
+  /**
+   * Returns this state with another cluster id, for a copied directory that becomes part of a separate cluster. The directory
+   * must already belong to a cluster.
+   */
   public DirectoryState forkedAs(long id) {
     Optional<Cluster> copy = cluster().map(original -> original.forkedAs(id));
     return new DirectoryState(node, directory, origin, hosts, promised, accepted, copy, isDecided);

@@ -13,7 +13,10 @@ final class MinRoundTrip {
   private long currentNanos = Distances.UNKNOWN;
   private int samples;
 
-  /** Whether {@link #previousNanos} precedes the peer's restart, and must expire even if the link is never quiet. */
+  /**
+   * Whether the previous window's minimum was measured before the peer restarted, perhaps at another location. It must then
+   * expire even if the link is always busy.
+   */
   private boolean mayHaveMoved;
 
   long nanos() {

@@ -24,7 +24,7 @@ public final class ElectionTimer {
   /** The number of election timeouts for which a candidate waits at least. */
   private int voteTimeouts = 1;
 
-  /** Whether the timer was prolonged since the last contact with a leader. */
+  /** Whether the timer was already restarted once because this process was suspended, since the last contact with a leader. */
   private boolean isProlonged;
 
   /** The last leader, if its process is known to have ended. Elections then don't wait for this leader's vote. */
@@ -43,7 +43,7 @@ public final class ElectionTimer {
     deadline = now + 2 * retryNanos + random.nextLong(timeoutNanos);
   }
 
-  /** Schedules an early retry. This is safe only without an active leader, which frequent retries could disrupt. */
+  /** Schedules an early retry of the election. This is safe only without an active leader, which frequent retries could disrupt. */
   public void restartSoon(long now) {
     deadline = now + retryNanos + random.nextLong(retryNanos);
   }

@@ -28,13 +28,16 @@ public final class LeaderStickiness {
     this.expiresAt = mayHavePromised ? now + electionTimeoutNanos : now;
   }
 
-  /** Renews the promise when the node responds to its leader. */
+  /** Renews the promise to vote for no other node, when this node responds to its leader. */
   public void onLeaderContact(NodeId newLeader, long now) {
     leader = Optional.of(newLeader);
     expiresAt = now + electionTimeoutNanos;
   }
 
-  /** Returns whether a vote for the candidate would break the promise. The node may always vote for its leader. */
+  /**
+   * Returns whether a vote for the candidate would break the promise on which the leader's lease relies. The node may always vote
+   * for its leader.
+   */
   public boolean blocksVoteFor(NodeId candidate, long now) {
     return hasLeases && now - expiresAt < 0 && !leader.equals(Optional.of(candidate));
   }

@@ -40,7 +40,10 @@ public final class LogSizes {
 
   private long baseBytes;
 
-  /** The last index of each granule, ascending. {@link #pointBytes} contains the log's size up to each index. */
+  /**
+   * The last index of each range of entries with a recorded size, ascending. {@link #pointBytes} has the log's size up to each
+   * index.
+   */
   private long[] pointIndexes = new long[POINTS_MIN];
 
   private long[] pointBytes = new long[POINTS_MIN];
@@ -61,7 +64,8 @@ public final class LogSizes {
   }
 
   /**
-   * Replaces all estimates by the sizes of ranges of about one merged granule.
+   * Replaces all estimates with real sizes, which it measures for ranges of up to {@link #MERGED_BYTES_MAX}, or for single larger
+   * entries.
    *
    * @param sizeBytes returns the size of the entries from one index (inclusive) to another (exclusive)
    */

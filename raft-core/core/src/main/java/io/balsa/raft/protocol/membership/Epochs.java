@@ -17,7 +17,7 @@ public final class Epochs {
   private Epochs() {}
 
   /**
-   * Returns the first term of a recovery.
+   * Returns the term in which a group continues after a recovery or restore: the start of a branch of the next epoch.
    *
    * @param epoch the latest epoch that the group is known to have had
    * @param name selects the branch. Names that differ only in the last character, or in two last digits, never share one
@@ -31,7 +31,7 @@ public final class Epochs {
     return term / TERMS_PER_EPOCH;
   }
 
-  /** Returns whether the terms belong to different branches of one epoch. */
+  /** Returns whether the terms come from two recoveries that didn't know of each other: from different branches of one epoch. */
   public static boolean areRivals(long term, long other) {
     return of(term) == of(other) && term / TERMS_PER_BRANCH != other / TERMS_PER_BRANCH;
   }

@@ -51,8 +51,8 @@ public final class MemberVersions {
     }
     int lowest = versions.initialMax().getAsInt();
     for (NodeId member : current.members()) {
-      // Stops at version 0, which needs no reports. None are recorded if all members have version
-      // 0.
+      // Waits for no further reports once the lowest version is 0. They might never appear, because
+      // no versions are recorded while all members have version 0.
       if (lowest > 0 && !current.isWitness(member)) {
         Integer reported = versions.members().get(member);
         if (reported == null) {
@@ -64,7 +64,10 @@ public final class MemberVersions {
     return versions.withFinalized(lowest);
   }
 
-  /** Returns false for a learner that is about to stop because of its version, and so must not become a voter. */
+  /**
+   * Returns whether a learner's state machine is new enough for the group's version. Otherwise, the learner is about to stop, and
+   * must not become a voter.
+   */
   public static boolean isRecentEnough(Membership current, NodeId learner, Progress progress) {
     return current.isWitness(learner) || progress.version().orElse(0) >= current.version();
   }

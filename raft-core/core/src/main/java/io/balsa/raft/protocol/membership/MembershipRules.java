@@ -43,7 +43,7 @@ public final class MembershipRules {
         change.group().isEmpty() ? current.group() : change.group());
   }
 
-  /** Omits the default priority, so that memberships with the same priorities are equal. */
+  /** Returns the election priorities after the change. Omits the default 0, so that memberships with the same priorities are equal. */
   private static SortedMap<NodeId, Integer> priorities(
       Membership current, MembershipChange change) {
     SortedMap<NodeId, Integer> priorities = merge(current.priorities(), change.priorities());

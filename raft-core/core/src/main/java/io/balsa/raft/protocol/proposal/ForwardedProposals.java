@@ -24,7 +24,10 @@ public final class ForwardedProposals {
   /** The consecutive proposals of one message. */
   public record Range(long firstProposalId, int count) {}
 
-  /** Counts the entries that have the term and the first command of at least one pending request. */
+  /**
+   * Counts the log entries that have the same term and command as the first proposal of a pending request. If such an entry
+   * arrives, the request can't be declared lost.
+   */
   private static final class Matches {
     final long fingerprint;
     int requests;
@@ -87,7 +90,7 @@ public final class ForwardedProposals {
     return term << Integer.SIZE | crc.getValue();
   }
 
-  /** Must be called for each entry that is appended to this node's log. */
+  /** Notes whether the entry could belong to a pending request. Must be called for each entry that is appended to this node's log. */
   public void onAppended(Entry entry) {
     if (requests.isEmpty()) {
       return;
@@ -102,7 +105,10 @@ public final class ForwardedProposals {
     }
   }
 
-  /** Must be called if the log advances without revealing the commands, as with a snapshot. */
+  /**
+   * Assumes that any pending request may have been appended, so that none is declared lost. Must be called if the log advances
+   * without revealing the commands, as with a snapshot.
+   */
   public void onUnknownEntries() {
     matchesByFingerprint.values().forEach(matches -> matches.entries++);
   }

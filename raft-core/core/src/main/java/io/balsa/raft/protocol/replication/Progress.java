@@ -91,7 +91,7 @@ public final class Progress {
   /** The version of the follower's state machine, once it has reported one. */
   private OptionalInt version = OptionalInt.empty();
 
-  /** The id of the follower's data directory when it sent its last trusted acknowledgement; 0 if there is none. */
+  /** The id of the follower's data directory at its last acknowledgement that counts for quorums; 0 if there is none. */
   private long directory;
 
   /** @param now the time that counts as the first contact; the follower then has an election timeout to respond */
@@ -119,13 +119,13 @@ public final class Progress {
   }
 
   /**
-   * Returns the match index that counts for quorums (Figure 2); 0 while the follower's acknowledgements aren't trusted.
+   * Returns the match index that counts for quorums (Figure 2); 0 until the follower has acknowledged the index of {@link #trustFrom}.
    */
   public long matchIndex() {
     return acknowledged >= trustedFrom ? acknowledged : 0;
   }
 
-  /** Returns the last acknowledged index, even if it isn't trusted. */
+  /** Returns the last acknowledged index, even if it doesn't count for quorums yet; see {@link #trustFrom}. */
   public long acknowledged() {
     return acknowledged;
   }
@@ -141,14 +141,14 @@ public final class Progress {
     heartbeatCommit = EntryId.ZERO;
   }
 
-  /** Records the directory from which an acknowledgement came, if it is trusted. */
+  /** Records the id of the data directory from which an acknowledgement came, unless that is outdated or doesn't count for quorums. */
   public void onDirectory(long id, long acknowledgedIndex) {
     if (acknowledgedIndex >= Math.max(trustedFrom, acknowledged)) {
       directory = id;
     }
   }
 
-  /** Returns the id of the follower's data directory when it sent its last trusted acknowledgement; 0 if there is none. */
+  /** Returns the id of the follower's data directory at its last acknowledgement that counts for quorums; 0 if there is none. */
   public long directory() {
     return directory;
   }
@@ -183,12 +183,15 @@ public final class Progress {
     return isRecovering;
   }
 
-  /** Returns whether the follower might delay requests as the leader, even if it has the whole log. */
+  /** Returns whether the follower may be behind in applying entries, so that as the leader it would delay requests. */
   public boolean isLagging() {
     return isLagging || isRecovering;
   }
 
-  /** Records the report in a heartbeat response. A follower that awaits a snapshot has yet to restore it. */
+  /**
+   * Records whether the follower has reported a lag in applying entries. A follower that awaits a snapshot also counts as
+   * lagging, because it has yet to restore it.
+   */
   public void onLagReported(boolean lagging, long now) {
     if (isLagging) {
       caughtUpAt = now;

@@ -58,7 +58,7 @@ final class HostFailureDetectorTest {
     assertThat(tickUntilSilent(60)).isEqualTo(110);
   }
 
-  /** Messages that arrived during a pause of this host may still be queued. */
+  /** A host's own pause doesn't count as its peers' silence, because their heartbeats may still be queued. */
   @Test
   void pausedHostDoesNotReportOthersAsSilent() {
     detector.monitor(N2, 0);

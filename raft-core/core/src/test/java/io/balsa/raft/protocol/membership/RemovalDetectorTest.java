@@ -32,7 +32,10 @@ final class RemovalDetectorTest {
     assertThat(detector.isRemoved()).isFalse();
   }
 
-  /** The node may be the only one that can win an election (thesis §4.2.2). */
+  /**
+   * A node counts as removed only once its removal is committed. Until then, it may be the only one that can win an election
+   * (thesis §4.2.2).
+   */
   @Test
   void ownUncommittedRemovalIsNotEnough() {
     history.append(entry(2, 10, "n1", "n2"));

@@ -56,7 +56,7 @@ class ProgressTest {
     assertThat(progress.isPaused()).as("after a heartbeat response").isFalse();
   }
 
-  /** The acknowledged entry was known before, so the message may be a duplicate from before the probe. */
+  /** An acknowledgement of an entry that was already acknowledged doesn't answer the probe, because it may be an old duplicate. */
   @Test
   void oldAcknowledgementDoesNotCompleteProbe() {
     Progress progress = replicatingFrom(10, 4);

@@ -33,7 +33,10 @@ final class AvailableMemory {
     return Math.max(0, bytes);
   }
 
-  /** Includes the group's ancestors, which may have lower limits. A container finds its own group at the mount point. */
+  /**
+   * Returns the memory that a cgroup has left, including the limits of its ancestors, which may be lower. A container finds its
+   * own cgroup at the mount point.
+   */
   private static long left(Path mount, String group, String limitFile, String usageFile)
       throws IOException {
     long bytes = Long.MAX_VALUE;

@@ -70,7 +70,8 @@ public class Database {
 
   private volatile boolean isReplaced;
 
-  // Guarded by this object.
+  // The options of the running manual compactions, through which they can be cancelled. Guarded by
+  // this object.
   private final List<CompactRangeOptions> runningReclaims = new ArrayList<>();
   private boolean reclaimsCancelled;
 
@@ -196,13 +197,13 @@ public class Database {
     }
   }
 
-  /** Ends all reclaims without an error, because the files are about to be deleted. */
+  /** Ends all manual compactions of {@link #reclaim} without an error, because the files are about to be deleted. */
   synchronized void onReplaced() {
     isReplaced = true;
     runningReclaims.forEach(reclaim -> reclaim.setCanceled(true));
   }
 
-  /** Cancels running reclaims and rejects further ones. */
+  /** Cancels the running manual compactions of {@link #reclaim}, and rejects further ones. */
   synchronized void cancelReclaims() {
     reclaimsCancelled = true;
     runningReclaims.forEach(reclaim -> reclaim.setCanceled(true));
@@ -313,7 +314,10 @@ public class Database {
     }
   }
 
-  /** Returns the sums over a column family's files. May read each file, but only if the files have changed since the last call. */
+  /**
+   * Returns the summed statistics of a column family's SST files. May read each file, but only if the files have changed since
+   * the last call.
+   */
   public final FileTotals fileTotals(ColumnFamilyHandle column) {
     try {
       long version = db.getLongProperty(column, "rocksdb.current-super-version-number");

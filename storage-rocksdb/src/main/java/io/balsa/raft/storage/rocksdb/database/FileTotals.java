@@ -8,7 +8,7 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
 /**
- * The sums over the table files of a column family.
+ * The statistics of a column family's SST files, summed over all files.
  *
  * @param version changes whenever the column family's files do
  */

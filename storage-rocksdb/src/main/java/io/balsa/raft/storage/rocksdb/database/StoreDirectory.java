@@ -44,7 +44,10 @@ final class StoreDirectory implements AutoCloseable {
       Pattern.compile("(db-([1-9][0-9]{0,17}))(?: ([0-9a-f]{8}))?\n?");
   private static final Pattern LEFTOVER = Pattern.compile("(db|capture)-[0-9]+([.]tmp)?");
 
-  /** Numbers the captures of the whole process, because a capture may be deleted after its store was opened again. */
+  /**
+   * Numbers the directories of captured snapshots across the whole process, so that names stay unique. A snapshot may be deleted
+   * after its store was opened again.
+   */
   private static final AtomicLong CAPTURES = new AtomicLong();
 
   private final Disk disk;

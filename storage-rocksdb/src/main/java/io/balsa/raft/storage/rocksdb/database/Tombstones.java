@@ -28,7 +28,7 @@ public final class Tombstones {
 
   private static final int RANGES_MAX = 64;
 
-  /** The slow scans, as disjoint ranges by their first keys. Guarded by this object. */
+  /** The key ranges in which scans have skipped many tombstones: disjoint, and by their first keys. Guarded by this object. */
   private final NavigableMap<byte[], Skips> skips = new TreeMap<>(Arrays::compareUnsigned);
 
   /** One range that covers all slow scans for which {@link #skips} had no room. Guarded by this object. */

@@ -29,7 +29,7 @@ final class LogDatabase implements AutoCloseable {
   private static final long INFO_LOG_BYTES_MAX = 1024 * 1024;
   private static final int BLOCK_BYTES = 16 * 1024;
 
-  /** Small, because the host's entry cache contains the recent entries. */
+  /** The size of RocksDB's block cache. It is small, because the host's entry cache contains the recent entries. */
   private static final long BLOCK_CACHE_BYTES = 8 << 20;
 
   private final Cache cache;

@@ -63,7 +63,7 @@ public final class RocksLogStore implements LogStore {
   private final IdentityFile identityFile;
   private final LiveFiles liveFiles;
 
-  /** Guarded by {@code this}. */
+  /** Detects that another program has deleted or changed RocksDB's write-ahead log. Guarded by {@code this}. */
   private final WalGuard wal;
 
   private RocksLogStore(LogDatabase database, WriteMark mark) {
@@ -353,7 +353,10 @@ public final class RocksLogStore implements LogStore {
     }
   }
 
-  /** Writes durably. Synchronized, so that the {@link WriteMark} never includes a write that isn't durable yet. */
+  /**
+   * Writes durably. Synchronized, so that the record of the last acknowledged write ({@link WriteMark}) never includes a write
+   * that isn't durable yet.
+   */
   private synchronized void write(WriteBatch batch) {
     try {
       db.write(database.synced(), batch);

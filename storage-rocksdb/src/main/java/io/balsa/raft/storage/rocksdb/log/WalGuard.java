@@ -41,7 +41,7 @@ final class WalGuard {
     return currentSize() == sizeBytes || followNewest();
   }
 
-  /** Returns whether RocksDB has begun a newer file. */
+  /** Switches to the newest write-ahead log file, and returns whether RocksDB has begun a newer one. */
   boolean followNewest() {
     Optional<Path> newer =
         FileCalls.call("list", directory, () -> WalTail.walFiles(directory)).stream()

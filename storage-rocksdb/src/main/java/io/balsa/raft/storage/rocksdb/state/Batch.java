@@ -9,6 +9,6 @@ public interface Batch extends View {
 
   void delete(Bytes key);
 
-  /** Returns the command's entry, with its id and time. Throws {@link IllegalStateException} at the end of a session. */
+  /** Returns the command's entry, with its id and time. Throws {@link IllegalStateException} within {@code onSessionEnded}. */
   Entry entry();
 }

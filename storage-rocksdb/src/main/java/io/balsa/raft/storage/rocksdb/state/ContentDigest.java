@@ -32,7 +32,10 @@ final class ContentDigest implements LongSupplier {
         });
   }
 
-  /** Includes changes that aren't written yet, because a comparison can begin within a batch. Call it before the scan. */
+  /**
+   * Adds the changes that aren't written to the database yet, because a comparison of replicas can begin within a batch. Call it
+   * before the scan.
+   */
   void include(Rows pending) {
     pending.forEachChangedKey(
         key -> {
@@ -57,7 +60,7 @@ final class ContentDigest implements LongSupplier {
     return value.orElseThrow(CancellationException::new);
   }
 
-  /** Returns empty unless the scan has finished. */
+  /** Returns the digest of all rows; empty until the background scan has finished. */
   OptionalLong value() {
     return value;
   }

@@ -153,8 +153,8 @@ public abstract class RocksStateMachine<R>
       results.refuse(e.reason());
       return;
     } catch (Bytes.OutOfBoundsException | BufferUnderflowException e) {
-      // Refusing is deterministic: RocksDB verifies checksums, so local corruption can't be the
-      // cause.
+      // Refuses a command that has read beyond the end of its payload or of a row. All replicas do
+      // the same: RocksDB verifies checksums, so local corruption can't be the cause.
       results.refuse(
           "the command of " + command.payload().size() + " bytes, or a row, is too short");
       return;
@@ -214,8 +214,8 @@ public abstract class RocksStateMachine<R>
   }
 
   /**
-   * Scans all rows in the background. The replicas need this only if their writes have differed. Override this method if equal rows can
-   * have different bytes.
+   * Computes a digest of all rows in the background. The replicas compare it only if the digests of their writes have differed.
+   * Override this method if equal rows can have different bytes.
    */
   @Override
   public Optional<LongSupplier> captureDigest(int version) {

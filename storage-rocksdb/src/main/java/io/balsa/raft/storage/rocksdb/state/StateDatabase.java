@@ -42,7 +42,7 @@ final class StateDatabase extends Database {
     super(path, create, options, families);
   }
 
-  /** Records a finished scan. Never blocks. */
+  /** Records how many tombstones a finished scan has skipped, which may start a compaction in the background. Never blocks. */
   void onScanned(RowRange range, long rows, long tombstones) {
     policy.onScanned(range, rows, tombstones);
     if (uncheckedSkips.addAndGet(tombstones) >= TOMBSTONES_MIN
@@ -52,7 +52,7 @@ final class StateDatabase extends Database {
     }
   }
 
-  /** Rewrites the ranges that are due, if this much free space suffices. Blocks. */
+  /** Compacts the key ranges with too many tombstones, if {@code usableBytes} of free disk space suffice. Blocks. */
   void reclaimExcess(long usableBytes) {
     if (!tryRetain()) {
       return;

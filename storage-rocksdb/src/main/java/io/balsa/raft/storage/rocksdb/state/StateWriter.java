@@ -18,7 +18,7 @@ final class StateWriter implements SessionRows {
   /** The changes that aren't written yet. On a full disk, they wait here for the repeated call. */
   private @Nullable Rows pending;
 
-  /** The scan of the state that is the base of the {@link WriteDigest}. */
+  /** The background digest of all rows of the state from which the {@link WriteDigest} counts the writes. */
   private @Nullable ContentDigest scan;
 
   private EntryId applied = EntryId.ZERO;

@@ -63,7 +63,7 @@ final class WriteDigest {
     parts = commands;
   }
 
-  /** Makes the current state the base. */
+  /** Folds all writes so far into {@link #base}, so that further writes are counted from the current state. */
   void moveBase() {
     base = value();
     commands = 0;
@@ -71,8 +71,8 @@ final class WriteDigest {
   }
 
   /**
-   * Replaces the base with a digest of its content, so that replicas that have reached this state by different writes have equal
-   * digests again.
+   * Replaces the digest of the earlier state ({@link #base}) with a digest of that state's rows. Replicas that have reached the
+   * state by different writes then have equal digests again.
    */
   void setBase(long content) {
     base = content;

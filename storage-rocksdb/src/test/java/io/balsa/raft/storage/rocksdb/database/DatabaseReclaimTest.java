@@ -20,7 +20,7 @@ import org.rocksdb.CompactionJobInfo;
 import org.rocksdb.DBOptions;
 import org.rocksdb.RocksDB;
 
-/** A rewrite can take minutes, so it must end when its database is no longer needed. */
+/** A manual compaction that drops deleted rows can take minutes, so it must end when its database is no longer needed. */
 @Timeout(60)
 final class DatabaseReclaimTest {
   static {

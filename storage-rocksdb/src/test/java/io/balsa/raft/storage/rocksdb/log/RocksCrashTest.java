@@ -91,7 +91,10 @@ final class RocksCrashTest {
     }
   }
 
-  /** Only the torn write is removed. The {@link WriteMark} was lost in the power failure. */
+  /**
+   * Recovery removes only the torn write. The power failure has also lost the record of the last acknowledged write ({@link
+   * WriteMark}).
+   */
   @Test
   void truncatedWalYieldsWritesBeforeTheCut() throws Exception {
     History history = history(21);
@@ -111,7 +114,7 @@ final class RocksCrashTest {
     }
   }
 
-  /** The {@link WriteMark} distinguishes a damaged last record from a torn one (trap D3). */
+  /** The record of the last acknowledged write ({@link WriteMark}) tells a damaged end of the log from a torn write (trap D3). */
   @Test
   void acknowledgedWriteIsNeverTreatedAsTorn() throws Exception {
     History history = history(22);
@@ -138,7 +141,7 @@ final class RocksCrashTest {
     assertThat(refused).isGreaterThan(replay.cases() * 7 / 8);
   }
 
-  /** A file that is too long can't be the {@link WriteMark}. */
+  /** The store refuses to open if the file with the last acknowledged write ({@link WriteMark}) is too long to be its own. */
   @Test
   void foreignMarkFileIsRefused() throws Exception {
     History history = history(3);
@@ -150,7 +153,7 @@ final class RocksCrashTest {
         .hasMessageContaining("MARK is damaged: its size is 41 bytes");
   }
 
-  /** Without a valid {@link WriteMark}, recovery relies only on the records of the write-ahead log. */
+  /** Without a valid record of the last acknowledged write ({@link WriteMark}), recovery relies only on the write-ahead log. */
   @Test
   void missingOrDamagedMarkIsAccepted() throws Exception {
     History history = history(25);
@@ -238,7 +241,7 @@ final class RocksCrashTest {
         walSizes.add(Files.size(Directories.wal(directory)));
         states.add(log.copy());
       }
-      // A copy, because closing the store empties its write-ahead log.
+      // Returns a copy of the directory, because closing the store empties its write-ahead log.
       return new History(image(directory), states, walSizes);
     }
   }

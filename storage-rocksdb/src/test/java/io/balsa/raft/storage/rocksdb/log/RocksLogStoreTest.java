@@ -80,7 +80,7 @@ final class RocksLogStoreTest extends LogStoreContract {
         .hasMessageContaining("was replaced");
   }
 
-  /** Trap D9. */
+  /** A second store must not open a directory that is in use (trap D9). */
   @Test
   void directoryInUseIsRefused() {
     assertThatThrownBy(() -> RocksLogStore.at(directory()))

@@ -85,8 +85,8 @@ final class SmallFilesTest {
     }
 
     /**
-     * Simulates another start and clean stop without new writes. Until this stop, the recovered mark may be only in the page
-     * cache.
+     * Simulates another start and clean stop without new writes. Until this stop, the recovered sequence number may be only in
+     * the page cache.
      */
     private static void stopAnother(Disk disk, long last) {
       LogDirectory directory = new LogDirectory(disk, DIRECTORY);

@@ -86,7 +86,10 @@ final class RocksSessionsTest {
     }
   }
 
-  /** The table in memory lists the first command as applied, but its write was discarded with the batch. */
+  /**
+   * After a failed batch, the same session wrapper must not be opened again: its table in memory lists the first command as
+   * applied, but that command's write was discarded with the batch.
+   */
   @Test
   void sessionsOfAFailedBatchAreNotUsedAgain() {
     try (host;

@@ -56,7 +56,7 @@ final class RocksStateMachineTest {
 
   @TempDir Path dir;
 
-  /** A command is the number of a script. */
+  /** A state machine that runs the test's lambdas, called scripts. Each command is the position of a script in the list. */
   private static final class Scripted extends RocksStateMachine<String>
       implements StateMachine.Results<String> {
     final List<Consumer<Batch>> scripts = new ArrayList<>();
@@ -75,7 +75,7 @@ final class RocksStateMachineTest {
       return this;
     }
 
-    /** Applies the scripts without a result in one batch, as the node does. */
+    /** Applies all scripts that have no result yet in one batch, as the node does. */
     void run() {
       List<Entry> commands = new ArrayList<>();
       for (int i = results.size(); i < scripts.size(); i++) {
@@ -414,7 +414,7 @@ final class RocksStateMachineTest {
     }
   }
 
-  /** The next files of the database are links to {@code /dev/full}. */
+  /** Simulates a full disk by creating the database's next files as links to {@code /dev/full}. */
   @Test
   void batchWaitsForDiskSpaceAndIsAppliedOnce() throws IOException {
     Path full = Path.of("/dev/full");
