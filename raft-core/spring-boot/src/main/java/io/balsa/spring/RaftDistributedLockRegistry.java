@@ -48,7 +48,7 @@ public class RaftDistributedLockRegistry implements RenewableLockRegistry<Distri
       this.name = name;
     }
 
-    /** See {@link FencedLock#token}. */
+    /** Returns the fencing token with which the current thread holds this lock; see {@link FencedLock#token}. */
     public long token() {
       return lock.token();
     }

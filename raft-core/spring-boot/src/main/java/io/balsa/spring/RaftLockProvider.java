@@ -72,7 +72,10 @@ public class RaftLockProvider implements ExtensibleLockProvider {
       this.holder = holder;
     }
 
-    /** Waits for the request. Returns empty also if the lease may have ended before the response arrived. */
+    /**
+     * Waits for the lease request, and returns this lock if it was granted. Returns empty if it was denied, or if the lease may
+     * have ended before the response arrived.
+     */
     Optional<SimpleLock> ifGranted(CompletableFuture<Boolean> request) {
       return await(request) && !isOverdue() ? Optional.of(this) : Optional.empty();
     }

@@ -54,7 +54,8 @@ final class ShedLockStarterTest {
   @Test
   void wrappedProviderReplacesTheStarters() {
     try (var context = start(LongJobs.class, Application.class)) {
-      // With a second bean, even a primary one, ShedLock fails each job that doesn't name its own.
+      // There must be only one LockProvider bean. With a second, even if one is primary, ShedLock
+      // fails each job that doesn't name its provider.
       assertThat(context.getBeanNamesForType(LockProvider.class)).containsExactly("keptAlive");
       LockProvider jobs = context.getBean(LockProvider.class);
       SimpleLock running = lock(jobs, "job").orElseThrow();

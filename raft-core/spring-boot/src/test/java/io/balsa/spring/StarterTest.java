@@ -87,7 +87,7 @@ final class StarterTest {
     return registry.get(name).tag("group", "balsa.locks").gauge().value();
   }
 
-  /** Spring Boot 3 and 4 have different health indicators, which both have this method. */
+  /** Returns the Raft health indicator's result. Calls it by reflection, because its interface differs between Spring Boot 3 and 4. */
   private static String health(ConfigurableApplicationContext context) throws Exception {
     Object indicator = context.getBean("raftHealthIndicator");
     Class<?> type = indicator.getClass().getInterfaces()[0];

@@ -17,7 +17,8 @@ import org.junit.platform.launcher.TestPlan;
 public final class FailedTestOutput implements TestExecutionListener {
   private static final int BYTES_MAX = 256 << 10;
 
-  // Static, because a logger may keep a stream for longer than one run of JUnit lasts.
+  // The output that is held back. It is static, because a logger may keep a stream for longer than
+  // one run of JUnit lasts.
   private static final OutputTail TAIL = new OutputTail(BYTES_MAX);
   private static final PrintStream HELD = new PrintStream(TAIL, true, StandardCharsets.UTF_8);
   private static volatile PrintStream console = System.out;

@@ -24,7 +24,7 @@ public enum Prerequisite {
     this.programs = programs;
   }
 
-  /** Ends the running test unless the caller has found the programs. */
+  /** Skips the running test if the programs aren't installed, or fails it if {@code balsa.test.require} names them. */
   public void assume(boolean isInstalled) {
     if (!isAvailable(isInstalled)) {
       Assumptions.abort(advice());

@@ -20,7 +20,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Checks that the traps are complete and that every test named in the documents exists. */
+/**
+ * Checks that the list of known implementation pitfalls in docs/internals/traps.md is complete, and that every test named in the
+ * documents exists.
+ */
 final class TrapsTest {
   private static final Path DOCS = HouseRulesTest.ROOT.resolve("docs/internals");
   private static final Path TRAPS_LIST = DOCS.resolve("traps.md");
@@ -28,7 +31,7 @@ final class TrapsTest {
 
   private static final List<PlantedBug> BUGS = PlantedBug.all();
 
-  /** The number of traps per letter. */
+  /** The expected number of pitfalls in docs/internals/traps.md, by the letter with which their ids begin. */
   private static final Map<String, Integer> TRAPS =
       Map.of("V", 20, "L", 27, "R", 15, "M", 20, "S", 14, "D", 12, "T", 9);
 

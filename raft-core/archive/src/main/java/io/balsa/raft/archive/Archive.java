@@ -51,13 +51,13 @@ public final class Archive {
     return envelope.hasKey();
   }
 
-  /** Reads which timeline owns the archive. */
+  /** Reads which {@link Timeline} (one cluster's log in the archive) is the owner, from which a restore reads by default. */
   @Internal
   public Ownership ownership() throws IOException {
     return new Ownership(this);
   }
 
-  /** Returns the ids of all timelines, also of those whose head is damaged or missing. */
+  /** Returns the id of every {@link Timeline} (archived log), even if its {@link TimelineHead} record is damaged or missing. */
   @Internal
   public SortedSet<String> timelineIds() throws IOException {
     SortedSet<String> ids = new TreeSet<>();
@@ -90,14 +90,15 @@ public final class Archive {
     return timelines;
   }
 
-  /** Like {@link #readAt}, for the present owner. */
+  /** Returns a reader for the {@link Timeline} (archived log) that owns the archive now. Fails like {@link #readAt}. */
   @Internal
   public TimelineReader readLatest() throws IOException {
     return read(ownership().lineage().get(0));
   }
 
   /**
-   * Returns a reader for the timeline that owned the archive at this time, or else for the first.
+   * Returns a reader for the {@link Timeline} (archived log) that owned the archive at this time. If the time precedes all
+   * owners, returns a reader for the first owner.
    *
    * @throws IOException if the archive is empty, or if it is uncertain which timeline has the latest data
    */
@@ -110,8 +111,8 @@ public final class Archive {
         && startMillis(lineage.get(chosen), ownership) > timeMillis) {
       chosen++;
     }
-    // Refuses to choose if an earlier owner also covers the requested time. That can happen after
-    // an ownership conflict, or with a wrong clock.
+    // Refuses to choose a timeline if a former owner of the archive also covers the requested time.
+    // That can happen after an ownership conflict, or with a wrong clock.
     for (String earlier : lineage.subList(chosen + 1, lineage.size())) {
       if (ownership
           .head(earlier)

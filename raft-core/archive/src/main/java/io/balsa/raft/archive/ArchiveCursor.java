@@ -33,7 +33,7 @@ public final class ArchiveCursor {
 
   private long checkedIndex;
 
-  /** The group's version in the restored state. */
+  /** The group's finalized application version, as of the snapshot and entries that were restored so far. */
   private Versions versions = Versions.NONE;
 
   /**
@@ -184,8 +184,8 @@ public final class ArchiveCursor {
   }
 
   /**
-   * Returns the given membership with the version that the archived group had reached. A group that still counted as new remains
-   * new.
+   * Returns the given membership with the finalized application version of the archived group. If that group was new, and had yet
+   * to settle on its first version, the result says so too.
    */
   Membership withVersion(Membership members) {
     return members.withVersions(versions);

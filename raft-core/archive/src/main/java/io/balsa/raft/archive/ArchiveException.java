@@ -40,7 +40,7 @@ public final class ArchiveException extends IOException {
     return object;
   }
 
-  /** Returns the latest moment before the object that can be restored, if a restore has found one. */
+  /** Returns the latest restorable moment before the damaged or missing object, if a restore has found one. */
   public Optional<LogPoint> restorable() {
     return Optional.ofNullable(restorable);
   }

@@ -89,17 +89,17 @@ public final class Archiver implements AutoCloseable {
   private long failures;
   private boolean isClosed;
 
-  /** How a leader begins a timeline in an archive that has others. */
+  /** How a new {@link Timeline} (a group's log) becomes the owner of an archive that already contains other timelines. */
   @Internal
   public enum Mode {
-    /** The new timeline becomes the archive's owner only if the other timelines stay silent. */
+    /** The new timeline becomes the archive's owner only if the other timelines write nothing to the archive for a while. */
     BEGIN,
     /**
      * The new timeline owns the archive at once, because the other timelines are known to have ended. If one of them continues,
      * both archivers report a conflict.
      */
     SUCCEED,
-    /** The new timeline owns the archive at once, and fences the other timelines. */
+    /** The new timeline owns the archive at once. Clusters with other timelines stop uploading. */
     TAKE_OVER
   }
 
@@ -182,7 +182,10 @@ public final class Archiver implements AutoCloseable {
     return archiver;
   }
 
-  /** Uploads a snapshot whenever the newest one precedes this index, because a restore must not rely on what came before. */
+  /**
+   * Makes the archiver upload a snapshot whenever the newest archived one precedes the supplied index. Use it if a restore must
+   * not rely on the snapshots and entries before that index.
+   */
   @Internal
   public void requireSnapshotFrom(LongSupplier index) {
     snapshotIndexMin = index;
@@ -338,12 +341,12 @@ public final class Archiver implements AutoCloseable {
         && nanos < handoverEndNanos;
   }
 
-  /** Returns the group's target if uploading it is another node's job; empty while this node is responsible. */
+  /** Returns the {@link Target} (the timeline to archive) while another node should upload it; empty while this node should. */
   synchronized Optional<Target> followed() {
     return target.get().filter(any -> wanted.isEmpty());
   }
 
-  /** Returns the current target if it still names this timeline, and otherwise empty. */
+  /** Returns the current {@link Target} if the group still archives this timeline; empty if it no longer does. */
   Optional<Target> targetOf(Timeline timeline) {
     return target.get().filter(now -> now.timeline().equals(timeline));
   }
@@ -365,8 +368,9 @@ public final class Archiver implements AutoCloseable {
   }
 
   /**
-   * Records the timestamp of the proof that this node has read from the archive. The proof counts as fresh only if the timestamp
-   * has changed since the previous read, because the leader's clock may be wrong.
+   * Records the timestamp of the leader's latest proof (its confirmation that the archive is restorable), which this node has
+   * read from the archive. The proof counts as fresh only if the timestamp has changed since the previous read, because the
+   * leader's clock may be wrong.
    */
   synchronized void onProofSeen(Timeline timeline, long millis) {
     if (known.equals(Optional.of(timeline))) {

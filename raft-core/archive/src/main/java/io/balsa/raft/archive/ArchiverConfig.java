@@ -45,13 +45,19 @@ public record ArchiverConfig(
         uploadInterval, snapshotInterval, snapshotLogBytes, value, bufferBytes);
   }
 
-  /** Returns the time between two proofs that the archive can be restored: 60 upload intervals, or one snapshot interval. */
+  /**
+   * Returns the time between the leader's checks that the archive can be restored: 60 upload intervals or one snapshot interval,
+   * whichever is shorter.
+   */
   public Duration proofInterval() {
     return Collections.min(
         List.of(uploadInterval.multipliedBy(UPLOADS_PER_PROOF), snapshotInterval));
   }
 
-  /** Returns the age at which a proof is too old: two minutes by default. */
+  /**
+   * Returns how old the leader's last confirmation that the archive is restorable may get before the archiver reports an error:
+   * two minutes by default.
+   */
   public Duration proofAgeMax() {
     return uploadInterval.multipliedBy(2 * UPLOADS_PER_PROOF);
   }

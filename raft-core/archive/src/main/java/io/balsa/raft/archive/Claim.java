@@ -19,16 +19,16 @@ record Claim(long epoch, Kind kind, String timeline) {
 
   enum Kind {
     /**
-     * The timeline isn't the owner yet, and waits for the other timelines to stay silent. A heartbeat of any of them voids the
-     * claim.
+     * The timeline doesn't own the archive yet, and waits to see whether other timelines are still written. A heartbeat of any of
+     * them voids the claim.
      */
     PENDING,
     /**
-     * The timeline presumes to be the owner, because the other timelines have stayed silent. A heartbeat of any of them contests
-     * the claim.
+     * The timeline presumes that it owns the archive, because no other timeline is being written. A later heartbeat of another
+     * timeline is an ownership conflict.
      */
     PRESUMED,
-    /** An operator has ordered the takeover. The claim fences the other timelines. */
+    /** An operator has made the timeline the archive's owner. Clusters with other timelines stop uploading. */
     ORDERED
   }
 

@@ -6,17 +6,23 @@ import java.util.OptionalLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Claims the archive for the timeline of a session, and checks that it may go on writing. Used by one thread at a time. Blocks. */
+/**
+ * Claims the ownership of the archive for this cluster's {@link Timeline} (its archived log), and checks that the cluster may go
+ * on uploading. Used by one thread at a time. Blocks.
+ */
 final class Claimant {
   private static final Logger logger = LoggerFactory.getLogger(Claimant.class);
 
-  /** How long all other timelines must be silent, in upload intervals: more than two of their heartbeats. */
+  /**
+   * How long no other cluster may write to the archive before this cluster becomes its owner, in upload intervals. It spans more
+   * than two of the heartbeats that a running cluster writes there.
+   */
   private static final int SILENT_UPLOADS = 5 * ArchiverConfig.UPLOADS_PER_PROOF / 2;
 
   private final UploadSession session;
   private final String id;
 
-  /** When this session first found its pending claim to be valid. */
+  /** When this upload session began to wait for the ownership of the archive; see {@link #SILENT_UPLOADS}. */
   private OptionalLong waitingSince = OptionalLong.empty();
 
   Claimant(UploadSession session) {
@@ -24,15 +30,16 @@ final class Claimant {
     this.id = session.timeline.id();
   }
 
-  /** Makes the timeline the owner, and fences all others. */
+  /** Makes this cluster's {@link Timeline} (its archived log) the archive's owner. Clusters with other timelines stop uploading. */
   void takeOver(Ownership now) throws IOException {
     put(now, Claim.Kind.ORDERED);
     logger.info("archive: timeline {} has taken over, as requested", id);
   }
 
   /**
-   * Writes a claim if this timeline has none, or if its pending claim has waited long enough. Returns the description of an
-   * ownership conflict, if there is one. Only an operator can resolve such a conflict, but uploading continues.
+   * Writes a {@link Claim} to the archive's ownership if this cluster's timeline has none, or if its pending claim has waited
+   * long enough. Returns the description of an ownership conflict, if there is one. Only an operator can resolve such a conflict,
+   * but uploading continues.
    *
    * @throws RefusedException if the timeline must not be written
    */

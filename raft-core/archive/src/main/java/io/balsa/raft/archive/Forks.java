@@ -17,14 +17,21 @@ final class Forks {
   private Optional<LogPoint> first;
   private @Nullable ArchivedObject previous;
 
-  /** @param known entries of the log that may have no segment of their own */
+  /**
+   * Begins a search for the point at which two different logs were written to the reader's timeline.
+   *
+   * @param known entries of the log that may have no segment of their own
+   */
   Forks(TimelineReader reader, List<Position> known) throws IOException {
     this.reader = reader;
     this.known = known;
     this.first = marked(reader);
   }
 
-  /** Returns the last entry before the fork, if a marker or the segments after an index reveal one. */
+  /**
+   * Returns the last entry before a fork (the point after which the timeline contains two different logs), if a marker object or
+   * the segments after the index reveal one.
+   */
   static Optional<LogPoint> find(TimelineReader reader, long afterIndex) throws IOException {
     Forks forks = new Forks(reader, List.of());
     reader.forEachSegment(afterIndex, forks::compare);
@@ -77,8 +84,8 @@ final class Forks {
   }
 
   /**
-   * Returns the last entry that precedes all objects of foreign writers, but at most {@code latest}. A writer is foreign if the
-   * group has never recorded it.
+   * Returns the last entry that precedes all objects from another cluster's leaders, but at most {@code latest}. Such an object
+   * names a {@link Writer} that this group has never recorded.
    */
   static LogPoint beforeForeign(TimelineReader reader, List<Writer> recorded, LogPoint latest)
       throws IOException {

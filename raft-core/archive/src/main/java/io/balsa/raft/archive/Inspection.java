@@ -12,7 +12,7 @@ import java.util.Set;
  * fork. The constructor blocks; the result is immutable.
  */
 final class Inspection {
-  /** The newest snapshot, unless it is incomplete. */
+  /** The newest snapshot in the archive; empty if there is none, or it is incomplete. */
   final Optional<ArchivedObject> snapshot;
 
   /** The segments after the newest snapshot. */
@@ -27,6 +27,8 @@ final class Inspection {
   private final Set<Writer> writers = new HashSet<>();
 
   /**
+   * Lists the archived segments after the newest snapshot, and searches for objects from a different log (a fork).
+   *
    * @param gap an entry of the leader's log, before which the archive may lack entries
    * @param comparedIndex the objects through this entry are known to be from this log; 0 if none is
    */

@@ -17,7 +17,7 @@ public final class LogTimes {
   private LogTimes() {}
 
   /**
-   * The place of a time in a log.
+   * The two points of a log between which a given time lies.
    *
    * @param before the last point that is certainly not later than the time
    * @param after the first point that is certainly later
@@ -26,6 +26,8 @@ public final class LogTimes {
   public record Span(Optional<LogPoint> before, Optional<LogPoint> after, boolean isResolved) {}
 
   /**
+   * Finds the two points of the log between which a time lies, ignoring timestamps from wrong clocks.
+   *
    * @param points some entries or revisions, in the order of the log
    * @param nowMillis the time of the latest clock, which no correct point exceeds
    */

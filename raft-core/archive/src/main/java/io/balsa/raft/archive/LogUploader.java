@@ -73,7 +73,11 @@ final class LogUploader {
     this.segment = new OpenSegment(uploads, session.config.objectBytes());
   }
 
-  /** @param head the stored head of the timeline; empty if the timeline is new */
+  /**
+   * Starts to upload the log, after the end that the archive has recorded, if any.
+   *
+   * @param head the stored head of the timeline; empty if the timeline is new
+   */
   void start(Optional<TimelineHead> head) {
     head.ifPresent(uploads::resume);
     new Workflow<>(session, this::handle).enter(head.isEmpty() ? State.BEGINNING : State.POLLING);

@@ -28,7 +28,10 @@ final class MachineReplay<S> implements ArchiveVerifier.Replay<S> {
     cursor = timeline.restoreSnapshot(machine, snapshot);
   }
 
-  /** Accepts a log that ends early, because a snapshot can be uploaded before the entries that it covers. */
+  /**
+   * Replays the archived entries through the index. The archived log may end earlier, because a snapshot can be uploaded before
+   * the entries that it covers.
+   */
   @Override
   public LogPoint advance(long lastIndex) throws IOException {
     return Objects.requireNonNull(cursor, "no snapshot was restored")

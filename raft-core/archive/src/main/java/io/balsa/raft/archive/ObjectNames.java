@@ -61,7 +61,7 @@ record ObjectNames(String id) {
     return kind + id + "/";
   }
 
-  /** Returns the prefix of the objects that end with this entry. */
+  /** Returns the common name prefix of the objects of this kind whose last log entry has this index. */
   String prefix(String kind, long index) {
     StringBuilder digits = new StringBuilder(HexFormat.of().toHexDigits(index));
     return prefix(kind) + (kind.equals(LOG) ? digits.insert(13, '/').insert(10, '/') : digits);

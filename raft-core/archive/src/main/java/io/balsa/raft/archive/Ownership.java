@@ -21,7 +21,7 @@ public final class Ownership {
   private final Archive archive;
   private final SortedSet<String> ids;
 
-  /** All claims in the archive, in the order of their epochs. */
+  /** Every {@link Claim} to the archive's ownership, in the order of the claims' epochs. */
   private final List<Claim> claims;
 
   private final Map<String, TimelineHead> heads = new TreeMap<>();
@@ -30,13 +30,16 @@ public final class Ownership {
   public enum Role {
     /** The current owner, from which a restore reads by default. */
     OWNER,
-    /** A timeline that will become the owner if the other timelines stay silent. Until then, a restore must name its timeline. */
+    /**
+     * A timeline that will become the archive's owner if no other timeline is written for a while. Until then, a restore must
+     * specify which timeline to read.
+     */
     CANDIDATE,
     /** A former owner. A restore to a moment of its ownership reads from it. */
     FORMER,
     /** A timeline that began while another one was still being written, as in a test of a restore. It has never owned the archive. */
     REHEARSAL,
-    /** A timeline whose claim is missing or damaged. */
+    /** A timeline whose {@link Claim} to the archive's ownership is missing or damaged. */
     UNKNOWN
   }
 
@@ -65,14 +68,14 @@ public final class Ownership {
     }
   }
 
-  /** Returns the ids of all timelines, in the order of their latest claims. */
+  /** Returns the ids of all timelines, in the order in which they last claimed the archive's ownership. */
   public List<String> timelines() {
     return ids.stream()
         .sorted(Comparator.comparing(id -> claimOf(id).map(Claim::epoch).orElse(0L)))
         .toList();
   }
 
-  /** Returns the head of a timeline, unless it is missing or damaged. */
+  /** Returns the record of how far a timeline was uploaded; empty if this record is missing or damaged. */
   public Optional<TimelineHead> head(String timeline) {
     return Optional.ofNullable(heads.get(timeline));
   }
@@ -182,7 +185,7 @@ public final class Ownership {
         .map(id -> "timeline %s has continued after %s took over".formatted(id, owner.timeline()));
   }
 
-  /** Returns the epoch of the owner; 0 if there is none. */
+  /** Returns the epoch of the owner's {@link Claim}, which rises with each takeover of the archive; 0 if there is no owner. */
   long epoch() {
     return claims.stream()
         .filter(claim -> !claim.isPending())
@@ -196,7 +199,7 @@ public final class Ownership {
     return claims.stream().filter(claim -> !claim.isPending() && claim.epoch() == epoch).toList();
   }
 
-  /** Returns the claim by which a timeline last became the owner, or else its latest pending one. */
+  /** Returns the {@link Claim} by which a timeline last became the archive's owner, or else its latest pending claim. */
   Optional<Claim> claimOf(String timeline) {
     return claims.stream()
         .filter(claim -> claim.timeline().equals(timeline))
@@ -208,7 +211,7 @@ public final class Ownership {
         .anyMatch(later -> later.kind() == Claim.Kind.ORDERED && later.epoch() > former.epoch());
   }
 
-  /** Returns the heartbeats of all timelines but one; 0 for those without a head. */
+  /** Returns the last {@linkplain TimelineHead#beat heartbeat} of each timeline except the given one, by id; 0 if none is stored. */
   SortedMap<String, Long> beatsExcept(String timeline) {
     SortedMap<String, Long> beats = new TreeMap<>();
     Stream.concat(ids.stream(), owners().stream().map(Claim::timeline))

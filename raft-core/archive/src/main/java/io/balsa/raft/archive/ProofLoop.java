@@ -60,12 +60,12 @@ final class ProofLoop {
     OUTDATED
   }
 
-  /** The upload of a snapshot. */
+  /** The progress of uploading a snapshot to the archive. */
   private enum Upload {
     IDLE,
-    /** Running, or waiting for its next attempt. */
+    /** The snapshot upload is running, or waits for its next attempt. */
     RUNNING,
-    /** Finished, but not yet seen by a check. */
+    /** The snapshot is uploaded, but no check of the archive has seen it yet. */
     FINISHED
   }
 
@@ -78,7 +78,11 @@ final class ProofLoop {
 
   private record Passed(long nanos, long index) {}
 
-  /** @param end the last entry that was uploaded before the inspection */
+  /**
+   * The result of one check of the archive: its listed objects, and any conflict about its ownership.
+   *
+   * @param end the last entry that was uploaded before the inspection
+   */
   private record Finding(LogPoint end, Inspection listed, Optional<String> conflict) {}
 
   /** @param heartbeat schedules a rewrite of the timeline's head */
@@ -94,7 +98,11 @@ final class ProofLoop {
     return provenMillis;
   }
 
-  /** @param afterGap the first known entry of this upload, if the archive may lack earlier ones */
+  /**
+   * Records that the log is uploaded through {@code last}. Checks the archive at once after a gap, or if a snapshot is required.
+   *
+   * @param afterGap the first known entry of this upload, if the archive may lack earlier ones
+   */
   void onUploaded(LogPoint last, Optional<Position> afterGap) {
     boolean needsSnapshot = isSnapshotRequired(uploaded, last);
     uploaded = last;
@@ -238,8 +246,8 @@ final class ProofLoop {
       return;
     } else {
       passed.add(new Passed(session.node.runtime().nanoTime(), finding.end().index()));
-      // Doesn't replace a proof that still waits for its entries to be uploaded. With slow uploads,
-      // no proof would ever complete.
+      // Doesn't replace a pending proof of restorability that still waits for its entries to be
+      // uploaded. With slow uploads, no proof would ever complete.
       if (pending.isEmpty() && checkedIndex.isPresent()) {
         pending = Optional.of(new LogPoint(committed.get(), millis));
       }

@@ -23,7 +23,12 @@ final class ProofWatch {
     this.archiver = archiver;
   }
 
-  /** @param followed the timeline that another node should be writing */
+  /**
+   * Tests this node's access to the object store until that has passed once. Afterwards, reads when the leader last confirmed
+   * that the archive is restorable.
+   *
+   * @param followed the timeline that another node should be writing
+   */
   void poll(Optional<Archiver.Target> followed) {
     if (!isBusy && !isProbed) {
       run(
@@ -57,7 +62,11 @@ final class ProofWatch {
     return head.map(TimelineHead::provenMillis);
   }
 
-  /** @param about the result is dropped if this node no longer follows this timeline */
+  /**
+   * Runs a blocking call of the object store in the background, reports its outcome, and passes its result to {@code next}.
+   *
+   * @param about the result is dropped if this node no longer follows this timeline
+   */
   private <T> void run(
       String action, @Nullable Timeline about, Callable<T> call, Consumer<T> next) {
     isBusy = true;

@@ -80,7 +80,7 @@ final class ReadAhead {
     }
   }
 
-  /** Like {@link Archive#get}. */
+  /** Reads and decodes an object like {@link Archive#get}, but uses its prefetched bytes if there are any. */
   <T> T get(String name, Function<ByteBuffer, T> decoder) throws IOException {
     if (archive.readAhead.isEmpty()) {
       return archive.get(name, decoder);

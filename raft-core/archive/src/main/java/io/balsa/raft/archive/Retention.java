@@ -22,7 +22,7 @@ final class Retention {
     this.archive = session.archiver.archive;
   }
 
-  /** Starts a pass, unless one is running. */
+  /** Starts to delete the archive's expired objects, unless a deletion is already running. */
   void run() {
     if (!isRunning) {
       isRunning = true;

@@ -28,7 +28,7 @@ final class Runs {
         .orElse(from);
   }
 
-  /** Returns the last entry of any segment, or else the given one. */
+  /** Returns the last entry that the listed segments contain, or {@code none} if there are no segments. */
   LogPoint lastOr(LogPoint none) {
     return runs.isEmpty() ? none : runs.getLast().last();
   }

@@ -24,7 +24,7 @@ final class SessionStart {
   private enum State {
     /** Checks that an entry of this term is applied. While the log is replayed, the state may name a former timeline. */
     CATCHING_UP,
-    /** Lets the group record this leader as a writer. */
+    /** Has the group record this leader as a {@link Writer} of the archive, in its replicated state. */
     REGISTERING,
     /** Pauses until the group may have made progress. */
     WAITING,
@@ -33,9 +33,9 @@ final class SessionStart {
      * writer, its marker identifies the timeline's only location.
      */
     MARKING_ORIGIN,
-    /** Checks the location and the stored head, and claims the archive. */
+    /** Checks that the archive is in the right location and contains this group's log, and claims its ownership. */
     OPENING,
-    /** The uploader has taken over. */
+    /** All checks have passed, and the {@link LogUploader} is running. */
     UPLOADING
   }
 
@@ -120,7 +120,10 @@ final class SessionStart {
     return State.UPLOADING;
   }
 
-  /** Refuses a head that a copy of the group has written. */
+  /**
+   * Fails if the archive's {@link TimelineHead} describes another log than this node's, as happens if a cluster was started from
+   * a copied disk. Otherwise, returns the head.
+   */
   private CompletableFuture<Optional<TimelineHead>> requireOwnLog(Optional<TimelineHead> head) {
     if (head.isEmpty()) {
       return CompletableFuture.completedFuture(head);
@@ -154,7 +157,11 @@ final class SessionStart {
     return head.writer().isForeignTo(session.writers());
   }
 
-  /** @param entries the log from {@code end} on, or its last applied entry if it is shorter; empty if that entry was compacted */
+  /**
+   * Returns whether the archive's last entry, {@code end}, can't be an entry of this node's log.
+   *
+   * @param entries the log from {@code end} on, or its last applied entry if it is shorter; empty if that entry was compacted
+   */
   private boolean contradictsLog(Position end, List<Entry> entries) {
     if (!entries.isEmpty()) {
       return !Position.of(entries.get(0)).equals(end);

@@ -22,7 +22,10 @@ final class SnapshotDownload extends InputStream {
     this.manifest = manifest;
   }
 
-  /** Throws the failure of a part, even if the state machine wraps or ignores it. */
+  /**
+   * Restores the state machine from the snapshot. If the download of a part fails, throws that exception, even if the state
+   * machine wraps or ignores it.
+   */
   void restore(StateMachine<?> machine) throws IOException {
     try {
       machine.restore(manifest.meta(), new DataInputStream(new BufferedInputStream(this)));

@@ -42,7 +42,7 @@ final class SnapshotUpload {
     this.session = session;
   }
 
-  /** Runs on the apply thread. */
+  /** Keeps the captured snapshot for the upload, or releases it if the upload was cancelled. Runs on the apply thread. */
   synchronized SnapshotMeta onCaptured(SnapshotMeta meta, Snapshot captured) {
     snapshot = captured;
     if (isReleased || session.isStopped()) {

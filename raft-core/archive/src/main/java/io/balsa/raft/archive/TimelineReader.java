@@ -55,7 +55,10 @@ public final class TimelineReader {
     return archive.get(names.head(), ObjectCodec::head);
   }
 
-  /** Returns the head, unless it is missing or damaged. Fails if the key is wrong. */
+  /**
+   * Reads the record of how far this timeline was uploaded; empty if it is missing or damaged. Fails if the encryption key is
+   * wrong.
+   */
   Optional<TimelineHead> intactHead() throws IOException {
     Optional<Bytes> object =
         archive.store.get(names.head()).filter(found -> Envelope.isIntact(names.head(), found));
@@ -236,7 +239,7 @@ public final class TimelineReader {
     return manifest(snapshot).meta();
   }
 
-  /** Returns a cursor for a state that already contains this timeline's entries up to the index. */
+  /** Returns a cursor for the entries after the index, for a state machine that has already applied the entries through it. */
   public ArchiveCursor after(long index) throws IOException {
     return new ArchiveCursor(
         this,
@@ -244,7 +247,7 @@ public final class TimelineReader {
         fork(snapshots(), index));
   }
 
-  /** Returns whether two logs have written this timeline, as far as a restore of its end would notice. */
+  /** Returns whether this timeline contains entries of two different logs, as far as a restore of its latest state would notice. */
   public boolean isForked() throws IOException {
     return !fork(snapshots(), Long.MAX_VALUE).equals(LogPoint.LATEST);
   }

@@ -26,7 +26,10 @@ final class UploadQueue {
   private long queuedBytes;
   private long startMillis;
 
-  /** The {@link TimelineHead#provenMillis} of the latest head that this session has written or resumed from. */
+  /**
+   * The time at which the archive was last confirmed to be restorable, according to the latest {@link TimelineHead} that this
+   * session has written or resumed from.
+   */
   private long writtenProofMillis;
 
   private boolean isHeartbeatDue;
@@ -44,12 +47,12 @@ final class UploadQueue {
     this.proofs = new ProofLoop(session, this::writeHeartbeat);
   }
 
-  /** Begins a new timeline at this time. */
+  /** Sets the start time of a {@link Timeline} that the archive doesn't contain yet. */
   void begin(long timeMillis) {
     startMillis = timeMillis;
   }
 
-  /** Continues a timeline after its stored head. */
+  /** Resumes uploading after the last entry that the archive's {@link TimelineHead} records. */
   void resume(TimelineHead head) {
     startMillis = head.startMillis();
     end = new Position(head.endTerm(), head.end());
@@ -127,7 +130,7 @@ final class UploadQueue {
         this::uploadFirst);
   }
 
-  /** Runs on the pool. */
+  /** Uploads the segment, if any, and then records its end in the {@link TimelineHead}. Blocks, so it runs on the archiver's pool. */
   private LogPoint put(Upload upload, long provenMillis) throws IOException {
     LogPoint last = upload.last().point();
     Bytes body = upload.body();

@@ -17,7 +17,10 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The work of an archiver during one leadership. Decisions run on its lane, and calls of the store on its pool. */
+/**
+ * The work of an archiver during one leadership. Its decisions run on the archiver's lane (a serial executor), and its blocking
+ * calls of the object store on a thread pool.
+ */
 final class UploadSession {
   static final String READ = "read the log";
   static final int READS_PER_UPLOAD = 25;
@@ -47,7 +50,10 @@ final class UploadSession {
     this.registration = new WriterRegistration(this);
   }
 
-  /** Checks that the timeline belongs in this location, and returns its head unless that is missing or damaged. Blocks. */
+  /**
+   * Checks that the group's {@link Timeline} may be written to this archive. Returns the record of how far it was uploaded,
+   * unless that is missing or damaged. Blocks.
+   */
   Optional<TimelineHead> open() throws IOException {
     if (!archiver.isRelocationRequested()) {
       requireLocation();
@@ -80,7 +86,7 @@ final class UploadSession {
     }
   }
 
-  /** Claims the archive before the first write. Blocks. */
+  /** Claims the ownership of the archive for this group's {@link Timeline}, before the first upload. Blocks. */
   void claim() throws IOException {
     if (archiver.isRelocationRequested()) {
       markOrigin(registration.firstWriter());
@@ -160,8 +166,8 @@ final class UploadSession {
   }
 
   /**
-   * Returns the writers that the group has recorded for this timeline. Empty if the group has no registry, or has switched to
-   * another timeline.
+   * Returns the leaders that the group has recorded as uploaders of this timeline. Empty if the group has no registry, or has
+   * switched to another timeline.
    */
   List<Writer> writers() {
     return archiver
@@ -184,7 +190,10 @@ final class UploadSession {
     Optional.ofNullable(upload).ifPresent(SnapshotUpload::release);
   }
 
-  /** Passes the result of a step to the lane, or reports its failure and calls {@code retry} after a pause. */
+  /**
+   * Passes the result of a step to {@code next}, on the archiver's lane. If the step fails, reports that, and calls {@code retry}
+   * after a pause. A {@link RefusedException} ends the session instead.
+   */
   <T> void then(String action, CompletableFuture<T> step, Consumer<T> next, Runnable retry) {
     var unused =
         step.whenCompleteAsync(
@@ -244,7 +253,8 @@ final class UploadSession {
   void putVerified(String name, Bytes body) throws IOException {
     Bytes object = put(name, body);
     Optional<Bytes> stored = archiver.archive.store.get(name);
-    // Another leader may have written the same object, with another nonce.
+    // Accepts any intact object, because another leader may have written the same object with
+    // another encryption nonce.
     if (stored.filter(found -> found.equals(object) || Envelope.isIntact(name, found)).isEmpty()) {
       archiver.archive.store.delete(name); // Its name would claim that it can be restored.
       throw new ArchiveException(name, "differs from what was just written: the store is faulty");

@@ -28,7 +28,10 @@ public record Writer(long term, long nonce) {
     CompletableFuture<?> add(Writer writer);
   }
 
-  /** Returns the writers with this one at the end, unless its term is too old. Keeps the first and the last 31. */
+  /**
+   * Returns the list with this writer appended, or unchanged unless this writer's term is higher than the last one's. A full list
+   * keeps its first writer and the last 31.
+   */
   public List<Writer> addedTo(List<Writer> writers) {
     if (!writers.isEmpty() && writers.get(writers.size() - 1).term() >= term) {
       return writers;

@@ -47,13 +47,16 @@ final class WriterRegistration {
     return settled.get(0);
   }
 
-  /** Returns whether the writer is that of an earlier term. Such a session must end if its node continues to lead. */
+  /**
+   * Returns whether this session uploads under the {@link Writer} identity of an earlier term's leader. Such a session must end
+   * if its node continues to lead.
+   */
   boolean hasEarlierWriter() {
     Writer own = writer();
     return !own.equals(Writer.NONE) && own.term() < session.term;
   }
 
-  /** Returns the writer that this node proposes in a term. */
+  /** Returns the {@link Writer} identity that this node asks the group to record for this term. It is created once per term. */
   Writer candidate(long term) {
     if (candidate.term() != term) {
       candidate = new Writer(term, session.node.runtime().secureRandom().nextLong());
@@ -61,7 +64,10 @@ final class WriterRegistration {
     return candidate;
   }
 
-  /** Returns whether the session has its writer. Otherwise, proposes the candidate unless a proposal is pending. */
+  /**
+   * Returns true once the group has recorded a {@link Writer} identity under which this session may upload. Otherwise, proposes
+   * this leader's identity, unless a proposal is pending.
+   */
   boolean poll(Writer.Registry registry, NodeStatus now) {
     polls++;
     Writer proposed = candidate(now.term());

@@ -10,12 +10,12 @@ import java.util.Optional;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** The parts of one value that are marked with {@link Since}. */
+/** Finds the fields, enum constants and subtypes in a value that later application versions have added; see {@link Since}. */
 final class Additions {
-  /** A version that knows all additions. */
+  /** A version that is at least as high as any {@link Since}, so that no field is excluded. */
   static final int ALL = Integer.MAX_VALUE;
 
-  /** The versions of an enum's constants, by their ordinals. */
+  /** The {@link Since} versions of an enum's constants, by their ordinals. */
   private static final ClassValue<int[]> OF_CONSTANTS =
       new ClassValue<>() {
         @Override
@@ -53,6 +53,8 @@ final class Additions {
   }
 
   /**
+   * Searches the value for parts that are marked with {@link Since}.
+   *
    * @param version fields above this version are noted, but their contents aren't
    * @throws IllegalArgumentException if the value is nested too deeply, or has a cycle
    */
@@ -62,7 +64,10 @@ final class Additions {
     visit(value, 0);
   }
 
-  /** Returns the newest addition that the value uses. A field is unused while it is null, 0, false or empty. */
+  /**
+   * Returns the part with the highest {@link Since} version that the value uses. A field is unused while it is null, 0, false or
+   * empty.
+   */
   Addition newest() {
     return newest;
   }

@@ -48,7 +48,11 @@ final class ExceptionType {
     }
   }
 
-  /** @throws IllegalArgumentException if a field can't be stored whole */
+  /**
+   * Adds the exception's fields to the result, except those that are null or newer than the finalized version.
+   *
+   * @throws IllegalArgumentException if a field can't be stored whole
+   */
   void encodeFields(Throwable thrown, Release release, MethodResult.Builder result) {
     fields.forEach(
         (field, type) -> {

@@ -50,7 +50,11 @@ interface FullCodec extends Codec {
    */
   @FunctionalInterface
   interface Sharing {
-    /** @throws IllegalArgumentException to refuse the copy */
+    /**
+     * Returns which of the two equivalent elements the result of the round trip should contain.
+     *
+     * @throws IllegalArgumentException to refuse the copy
+     */
     @Nullable Object choose(@Nullable Object original, @Nullable Object copy);
   }
 

@@ -37,7 +37,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** See {@link Codec#json()}. */
+/** The default codec, which writes JSON with Jackson; see {@link Codec#json()}. */
 final class JsonCodec implements FullCodec {
   static final JsonCodec DEFAULT = new JsonCodec(fieldMapper());
 
@@ -46,7 +46,7 @@ final class JsonCodec implements FullCodec {
   private final Map<Integer, JsonCodec> versions = new ConcurrentHashMap<>();
   private final Map<Type, JavaType> resolved = new ConcurrentHashMap<>();
 
-  /** @param settings belongs to the codec afterwards */
+  /** @param settings the mapper to use. The codec reconfigures it, so the caller must not use it afterwards */
   JsonCodec(ObjectMapper settings) {
     this(settings, Additions.ALL);
   }

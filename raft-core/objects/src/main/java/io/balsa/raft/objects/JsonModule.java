@@ -98,7 +98,7 @@ final class JsonModule extends SimpleModule {
   }
 
   private static final class Readers extends BeanDeserializerModifier {
-    /** Overrides the mapper's settings for single classes. */
+    /** Makes every class reject unknown properties, even if the application's mapper is set to ignore them for that class. */
     @Override
     public BeanDeserializerBuilder updateBuilder(
         DeserializationConfig config, BeanDescription bean, BeanDeserializerBuilder builder) {
@@ -201,7 +201,10 @@ final class JsonModule extends SimpleModule {
     return ordered;
   }
 
-  /** Abbreviates long keys, whose texts would otherwise be a second copy of a set. */
+  /**
+   * Returns the text by which a map key or set element is sorted. Abbreviates long JSON texts, which would otherwise take as much
+   * memory as a second copy of the set.
+   */
   private String sortKey(Object key) {
     if (key instanceof String text) {
       return text;

@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
 public final class LeaderTask implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(LeaderTask.class);
 
-  /** A task that is still running after this time is reported, and then again each time this time has passed. */
+  /** The interval between log messages about a task that keeps running after its leadership has ended. */
   private static final Duration PATIENCE = Duration.ofSeconds(10);
 
   private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
@@ -168,7 +168,7 @@ public final class LeaderTask implements AutoCloseable {
     return isClosed;
   }
 
-  /** Returns the next term of this node, or null after {@link #close}. */
+  /** Waits until this node leads in a term after {@code done}, and returns that term. Returns null after {@link #close}. */
   private synchronized @Nullable LeaderTerm awaitTermAfter(@Nullable LeaderTerm done) {
     while (!isClosed && (leading == null || leading == done)) {
       try {
@@ -180,13 +180,13 @@ public final class LeaderTask implements AutoCloseable {
     return isClosed ? null : leading;
   }
 
-  /** Returns the exception after which the task must start again, or null if the task has returned. */
+  /** Runs the task once. Returns the exception after which the task must start again, or null if the task has returned. */
   private @Nullable Throwable run(LeaderTerm term) {
     if (!begin(term)) {
       return null;
     }
     try {
-      // The state now contains all commands of earlier leaders.
+      // Waits until the state contains all commands of earlier leaders.
       node.readBarrier().get();
       if (term.isCurrent()) {
         body.run(term);

@@ -19,7 +19,7 @@ record MapChange<K, V>(K key, Optional<V> value) {
       new ClassValue<>() {
         @Override
         protected List<Field> computeValue(Class<?> type) {
-          // The equals that the compiler generates is final.
+          // Detects a record's generated equals by its modifier: the compiler makes it final.
           boolean isGenerated =
               Arrays.stream(type.getDeclaredMethods())
                   .anyMatch(

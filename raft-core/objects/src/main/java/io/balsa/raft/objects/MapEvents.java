@@ -31,15 +31,18 @@ public final class MapEvents<K, V> {
   }
 
   /**
-   * Selects the changes of one key instead. The hosts can tell apart strings, integers, enums, {@code UUID}s, {@code Bytes}, and
-   * records of these. With other keys, they send more changes, which this process discards.
+   * Returns a selection of only this key's changes. The hosts can tell apart strings, integers, enums, {@code UUID}s, {@code
+   * Bytes}, and records of these. With other keys, they send more changes, which this process discards.
    */
   public MapEvents<K, V> key(K key) {
     return new MapEvents<>(
         selected.key(MapChange.eventKey(key)), map -> map.withKey(key), key::equals, keyType);
   }
 
-  /** Selects the changes of all keys with a prefix instead. Throws an {@link IllegalStateException} unless the keys are strings. */
+  /**
+   * Returns a selection of the changes of all keys with this prefix. Throws an {@link IllegalStateException} unless the keys are
+   * strings.
+   */
   public MapEvents<K, V> prefix(String prefix) {
     if (keyType != String.class) {
       throw new IllegalStateException(
@@ -62,7 +65,7 @@ public final class MapEvents<K, V> {
   }
 
   /**
-   * Like {@link #follow}, without reading the entries.
+   * Delivers the selected changes from now on. Unlike {@link #follow}, doesn't read the entries first.
    *
    * @param onReset runs at the start, and after each gap. Changes before it may be missing; the later ones are complete
    */

@@ -7,10 +7,10 @@ import java.util.Optional;
 interface MapOperations<K, V> {
   record Entry<K, V>(K key, V value) {}
 
-  /** Returns the previous value. */
+  /** Sets the key's value, and returns the previous one. */
   Optional<V> put(K key, V value);
 
-  /** Returns the previous value. */
+  /** Removes the key, and returns its previous value. */
   Optional<V> remove(K key);
 
   boolean putIfAbsent(K key, V value);
@@ -29,7 +29,7 @@ interface MapOperations<K, V> {
   @Query
   List<Entry<K, V>> withKey(K key);
 
-  /** Only for keys that are strings. */
+  /** Returns the entries whose keys begin with the prefix. The keys must be strings. */
   @Query
   List<Entry<K, V>> withPrefix(String prefix);
 }

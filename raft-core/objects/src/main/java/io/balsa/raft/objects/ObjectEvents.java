@@ -30,12 +30,12 @@ public final class ObjectEvents<T, E> {
     this.values = proxies.operations().eventsOf(topic);
   }
 
-  /** Selects the events of one key instead. */
+  /** Returns a selection of this key's events. It replaces any key or prefix that was selected before. */
   public ObjectEvents<T, E> key(String key) {
     return new ObjectEvents<>(selected.key(topic.encodeKey(key)), proxies, decoder, topic);
   }
 
-  /** Selects the events of all keys with a prefix instead. */
+  /** Returns a selection of the events of all keys with this prefix. It replaces any key or prefix that was selected before. */
   public ObjectEvents<T, E> prefix(String prefix) {
     return new ObjectEvents<>(selected.prefix(topic.encodeKey(prefix)), proxies, decoder, topic);
   }
@@ -61,7 +61,7 @@ public final class ObjectEvents<T, E> {
   }
 
   /**
-   * Like {@link #follow}, without a query.
+   * Delivers the selected events from now on. Unlike {@link #follow}, doesn't query the state first.
    *
    * @param onReset runs at the start, and after each gap. Events before it may be missing; the later ones are complete
    */

@@ -113,7 +113,7 @@ final class ObjectState {
     }
   }
 
-  /** Like {@link #apply}, without a result. */
+  /** Runs a task that changes the object and has no result. Handles a lack of memory like {@link #apply}. */
   void change(Runnable task) {
     var unused =
         apply(
@@ -238,8 +238,8 @@ final class ObjectState {
   }
 
   /**
-   * Tests the reload that the finalization will need, by reloading the state now. That has the same effect as a restart from a
-   * snapshot.
+   * Saves and reloads the state now, to test the reload that finalizing the upgrade will need. That has the same effect as a
+   * restart from a snapshot.
    */
   void rehearseFinalization() {
     if (needsReload(release.finalized(), release.own())) {

@@ -42,11 +42,15 @@ final class Operation {
   /** The type of the method's result; null for {@code void}. */
   private final @Nullable ValueType result;
 
-  /** @param digest of a command's value, or of its exception without the message, which can differ between JVMs */
+  /**
+   * The encoded result or exception of a call, with the digest by which replicas compare it.
+   *
+   * @param digest of a command's value, or of its exception without the message, which can differ between JVMs
+   */
   record Reply(Bytes encoded, long digest) {}
 
   /**
-   * @param writable see {@link ValueType#decodeReply}
+   * @param writable the classes that a caller can pass to commands; see {@link ValueType#decodeReply}
    * @throws InvalidConfigException if the method can't be replicated
    */
   Operation(String object, Method method, ValueType.Factory types, TypeGraph writable) {

@@ -26,12 +26,12 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** See {@link Codec#protobuf()}. */
+/** The codec for protobuf messages in their binary format; see {@link Codec#protobuf()}. */
 final class ProtobufCodec implements FullCodec {
   static final ProtobufCodec INSTANCE =
       new ProtobufCodec(new JsonCodec(JsonCodec.fieldMapper().registerModule(module())));
 
-  /** The limit of protobuf's parser. */
+  /** The deepest nesting of messages that protobuf's parser accepts. */
   private static final int DEPTH_MAX = 100;
 
   private final FullCodec others;
@@ -132,7 +132,11 @@ final class ProtobufCodec implements FullCodec {
         .getParserForType();
   }
 
-  /** @param writable the only messages that must have no unknown fields; null for all */
+  /**
+   * Returns the message, after checking that it has no unknown fields or enum values.
+   *
+   * @param writable the only messages that must have no unknown fields; null for all
+   */
   private static Message known(Message message, @Nullable TypeGraph writable) throws IOException {
     requireKnown(message, writable, 0);
     return message;

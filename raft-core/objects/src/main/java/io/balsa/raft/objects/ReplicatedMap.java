@@ -69,7 +69,7 @@ public final class ReplicatedMap<K, V> {
     return new Operations<>(name, type, new ValueType.Factory(codec, Map.of("K", key, "V", value)));
   }
 
-  /** Returns the previous value. */
+  /** Sets the key's value, and returns the previous one. */
   public CompletableFuture<Optional<V>> put(K key, V value) {
     return map.async(on -> on.put(findable(key), value));
   }
@@ -93,7 +93,7 @@ public final class ReplicatedMap<K, V> {
     return map.async(on -> on.replace(key, expected, value));
   }
 
-  /** Returns the removed value. */
+  /** Removes the key, and returns its previous value. */
   public CompletableFuture<Optional<V>> remove(K key) {
     return map.async(on -> on.remove(key));
   }

@@ -45,7 +45,7 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
   private final int version;
   private final int versionOfAllCommands;
 
-  /** The digest of the latest reply. */
+  /** The digest of the latest method call's result, which replicas compare to detect divergence. */
   private long resultDigest;
 
   private boolean isCompared = TypedMachine.class.desiredAssertionStatus();
@@ -183,7 +183,7 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
             .formatted(data, cause.getMessage()));
   }
 
-  /** If assertions are enabled, as in tests, also checks that the query leaves this replica the same as the others. */
+  /** Runs a query method. If assertions are enabled, as in tests, also checks that the query hasn't changed the object. */
   @Override
   public Bytes query(Bytes query) {
     Invocation call = decode(query, true);

@@ -149,8 +149,8 @@ final class ValueDigest {
     if (field.since() > version || field.isDefault(part)) {
       return 0;
     }
-    // Loading changes the class of a collection, so the declared type tells whether it has an
-    // order.
+    // Uses the declared type to decide whether the order of the elements counts, because loading a
+    // snapshot can change a collection's runtime class.
     Class<?> declared = field.field().getType();
     boolean isQueue = declared == Queue.class || Deque.class.isAssignableFrom(declared);
     long digest =

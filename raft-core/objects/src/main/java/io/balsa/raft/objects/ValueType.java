@@ -15,9 +15,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A declared type with its codec, which encodes a value whole or not at all. Thread-safe.
- */
+/** A declared type with its codec. It refuses to encode a value that decoding wouldn't restore completely. Thread-safe. */
 final class ValueType {
   /** The deepest nesting of an argument. A state that contains it must remain within the limits of its codec. */
   private static final int ARGUMENT_DEPTH_MAX = 100;
@@ -42,7 +40,7 @@ final class ValueType {
   }
 
   /**
-   * Creates the types of one object.
+   * Creates the {@link ValueType}s for the arguments, results, events and state of one replicated object.
    *
    * @param variables the arguments of the object's type variables, by name
    */

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param version fields whose {@link Since} is higher aren't compared
  */
 record Values(boolean isState, int version) {
-  /** Compares arguments and results, whose receivers all get the same copy. */
+  /** Compares arguments and results. Less strict than {@link #STATE}, because all their receivers get the same decoded copy. */
   static final Values CALL = new Values(false, Additions.ALL);
 
   /**
@@ -114,7 +114,7 @@ record Values(boolean isState, int version) {
     return STANDARD.matcher(container.getName()).lookingAt();
   }
 
-  /** Also recognizes views, such as those of {@code Collections.unmodifiableMap}. */
+  /** Returns whether the collection keeps itself sorted, even behind a view such as those of {@code Collections.unmodifiableMap}. */
   private static boolean isSorted(Collection<?> all) {
     return all instanceof SortedSet || all.spliterator().hasCharacteristics(Spliterator.SORTED);
   }

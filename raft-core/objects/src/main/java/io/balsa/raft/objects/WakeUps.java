@@ -48,7 +48,7 @@ final class WakeUps {
   /** A reported number of waiting jobs, and how many attempts to take a job had begun when the report arrived. */
   private record Report(int count, long attempts) {}
 
-  /** @param attempt runs on the lane, and not again before {@link #onIdle} */
+  /** @param attempt tries to take a job. It runs on {@code lane}, and not again before {@link #onIdle} */
   WakeUps(RaftRuntime runtime, RaftRuntime.Lane lane, Runnable attempt) {
     this.runtime = runtime;
     this.lane = lane;

@@ -36,11 +36,11 @@ final class Worker<T, J> implements Subscription {
   private final Subscription reports;
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
-  /** Only the lane uses it. */
+  /** Ends the session after {@link #IDLE_MAX} without a job. Used only on the worker's lane. */
   private RaftRuntime.Timer idleTimer = () -> {};
 
   // The following fields are guarded by the monitor of this object.
-  /** Null if the next attempt must open a session. */
+  /** The session in which the worker takes its jobs; null if the next attempt to take one must open a session. */
   private @Nullable WorkerSession session;
 
   /** The thread that is taking or running a job of {@link #session}. */

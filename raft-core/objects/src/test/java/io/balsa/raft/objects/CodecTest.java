@@ -63,7 +63,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A value is encoded whole, or refused. */
+/** Tests that a codec either encodes a value without loss, or refuses it. */
 @SuppressWarnings("ArrayRecordComponent") // Applications have such records.
 final class CodecTest {
   enum Color {

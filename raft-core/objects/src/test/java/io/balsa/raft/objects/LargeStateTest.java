@@ -30,7 +30,7 @@ final class LargeStateTest {
     void add(int count, int length);
   }
 
-  /** Has its data in one element of a map, so that only nested streaming helps. */
+  /** Keeps all its data in one value of a map, so it fits into a small heap only if the codec also streams nested collections. */
   static final class Notebook implements Notes, Savable<Notebook.State> {
     record State(Map<String, Set<String>> byOwner, @Since(2) int added, @Since(3) int removed) {}
 
@@ -81,7 +81,8 @@ final class LargeStateTest {
       replica.finalizeVersion(2);
       assertThat(replica.stateDigest()).isEqualTo(digest);
 
-      // A load that fails only after its rehearsal leaves the former object in service.
+      // If loading the state passes in the trial run, but fails at the real finalization, the
+      // former object stays in service.
       replica.machine.rehearseFinalization();
       replica.client(Notes.class).add(1, 1);
       long unloadable = replica.stateDigest();

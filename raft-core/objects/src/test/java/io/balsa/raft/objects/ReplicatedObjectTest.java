@@ -341,7 +341,7 @@ final class ReplicatedObjectTest {
     String borrow(boolean fails);
   }
 
-  /** Can't read the results of {@link Loans}. */
+  /** A client's interface whose result type doesn't match that of {@link Loans}, so it can't decode the results. */
   interface OtherLoans {
     List<Long> borrow(boolean fails);
   }

@@ -124,7 +124,7 @@ final class ValueDigestTest {
     assertThat(digestsOfDifferentValues()).doesNotHaveDuplicates();
   }
 
-  /** Replicas with different releases of Balsa compare their digests. */
+  /** Pins the digests' values, because replicas with different releases of Balsa compare them. */
   @Test
   void digestsNeverChange() {
     assertThat(digest(digestsOfDifferentValues())).isEqualTo(5960301214439368336L);

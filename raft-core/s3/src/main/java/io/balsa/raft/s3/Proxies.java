@@ -54,7 +54,10 @@ final class Proxies {
         .findFirst();
   }
 
-  /** A pattern is {@code *}, a network, or a host or domain with an optional port. */
+  /**
+   * Returns whether a {@code NO_PROXY} pattern covers the URL. A pattern is {@code *}, a network, or a host or domain with an
+   * optional port.
+   */
   private static boolean matches(String pattern, URI target) {
     HostAndPort address =
         address(target).orElseThrow(() -> new IllegalArgumentException("an endpoint needs a host"));

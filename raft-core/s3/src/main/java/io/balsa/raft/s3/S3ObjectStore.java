@@ -95,7 +95,7 @@ public final class S3ObjectStore implements ObjectStore {
     return Bytes.wrap(content);
   }
 
-  /** Omits the markers of folders. */
+  /** Lists one page of object names. Omits keys that end with a slash, which only represent folders. */
   @Override
   public Page list(String prefix, String after, String token) throws IOException {
     ListObjectsV2Request request =

@@ -41,7 +41,7 @@ final class AdminSubcommands {
   private final PrintStream out;
   private final Runnable disableLogging;
 
-  // Optional for the parser, so that COMMAND --help works without it.
+  // The endpoints are optional for the parser, so that COMMAND --help works without them.
   @Parameters(
       paramLabel = "ENDPOINTS",
       arity = "0..1",

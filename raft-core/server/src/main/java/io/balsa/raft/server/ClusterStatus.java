@@ -64,7 +64,7 @@ public final class ClusterStatus {
       return endpoint;
     }
 
-    /** See {@link RaftServer.Builder#zone}. */
+    /** Returns the host's failure domain, such as a rack, if it has set one with {@link RaftServer.Builder#zone}. */
     public Optional<String> zone() {
       return zone;
     }
@@ -81,7 +81,7 @@ public final class ClusterStatus {
       return isLeaving;
     }
 
-    /** See {@link RaftAdmin#drain}. */
+    /** Returns whether {@link RaftAdmin#drain} has told the cluster to move all leaderships away from this host. */
     public boolean isDrained() {
       return isDrained;
     }
@@ -144,7 +144,7 @@ public final class ClusterStatus {
       return name;
     }
 
-    /** Returns the hosts of the wanted voters, beginning with the preferred leader. */
+    /** Returns the hosts that the cluster has chosen as this group's voters, beginning with the preferred leader. */
     public List<String> places() {
       return places;
     }

@@ -31,7 +31,10 @@ public final class FencedLock implements Lock {
     this.entries = entries;
   }
 
-  /** Returns the hold of the current thread, or throws an {@link IllegalMonitorStateException}. */
+  /**
+   * Returns the current thread's acquisition of this lock. Throws an {@link IllegalMonitorStateException} if the thread doesn't
+   * hold the lock.
+   */
   public LockHold hold() {
     Entry entry = entries.get(owner());
     if (entry == null) {
@@ -40,7 +43,7 @@ public final class FencedLock implements Lock {
     return entry.hold();
   }
 
-  /** Returns the fencing token of the {@link #hold}. */
+  /** Returns the fencing token with which the current thread holds this lock; see {@link #hold}. */
   public long token() {
     return hold().token();
   }

@@ -29,12 +29,12 @@ public final class GroupEvents {
     this.filter = filter;
   }
 
-  /** Selects the events of one key instead. */
+  /** Returns a selection of this key's events. It replaces any key or prefix that was selected before. */
   public GroupEvents key(Bytes key) {
     return new GroupEvents(group, Filter.key(key));
   }
 
-  /** Selects the events of all keys with a prefix instead. */
+  /** Returns a selection of the events of all keys with this prefix. It replaces any key or prefix that was selected before. */
   public GroupEvents prefix(Bytes prefix) {
     return new GroupEvents(group, Filter.prefix(prefix));
   }
@@ -51,7 +51,7 @@ public final class GroupEvents {
   }
 
   /**
-   * Like {@link #follow}, without a query.
+   * Delivers the selected events from now on. Unlike {@link #follow}, doesn't query the state first.
    *
    * @param onReset runs at the start, and after each gap. Events before it may be missing; the later ones are complete
    */

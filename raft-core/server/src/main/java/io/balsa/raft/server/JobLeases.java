@@ -39,7 +39,7 @@ public final class JobLeases {
   }
 
   /**
-   * Takes a job's lease, and returns false if it is taken.
+   * Acquires a job's lease. Returns false if another holder has it.
    *
    * @param holder is unique to this call, such as a UUID
    * @param atMost the time after which the lease ends without a release
@@ -57,7 +57,7 @@ public final class JobLeases {
     return send(Action.EXTEND, job, holder, atMost, atLeast);
   }
 
-  /** Ends a lease as early as its minimum allows. Returns false if the holder's lease has already ended. */
+  /** Ends a lease now, or once its {@code atLeast} duration has passed. Returns false if the holder's lease has already ended. */
   public CompletableFuture<Boolean> release(String job, String holder) {
     return send(Action.RELEASE, job, holder, Duration.ZERO, Duration.ZERO);
   }

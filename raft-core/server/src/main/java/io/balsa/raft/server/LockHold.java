@@ -41,12 +41,15 @@ public final class LockHold implements AutoCloseable {
     return hold.lost();
   }
 
-  /** Ends the hold. The future completes when the group knows it, but after a TTL or a minute at the latest. Idempotent. */
+  /**
+   * Releases the lock, permit or leadership. The future completes when the group knows it, but after a TTL or a minute at the
+   * latest. Idempotent.
+   */
   public CompletableFuture<Void> release() {
     return hold.release();
   }
 
-  /** Like {@link #release}. */
+  /** Releases the lock, permit or leadership like {@link #release}, without waiting for the group. */
   @Override
   public void close() {
     hold.close();

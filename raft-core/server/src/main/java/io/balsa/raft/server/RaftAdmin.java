@@ -135,8 +135,9 @@ public final class RaftAdmin {
   }
 
   /**
-   * Makes one of a group's {@linkplain ClusterStatus.Group#places places} its leader, and pins it until {@link #unpinLeader}, or until the host is
-   * removed. While the host is down, stalled or drained, another voter leads, and hands the group back afterwards.
+   * Makes one of a group's {@linkplain ClusterStatus.Group#places assigned hosts} its leader, and pins it until {@link
+   * #unpinLeader}, or until the host is removed. While the host is down, stalled or drained, another voter leads, and hands the
+   * group back afterwards.
    */
   public void transferLeadership(String group, String host) {
     pinLeader(group, NodeId.of(host).value());
@@ -333,9 +334,9 @@ public final class RaftAdmin {
    * the only voter, and the others are filled again. <b>Commands that this replica hasn't received are lost.</b> A group whose
    * replicas still hear a leader doesn't change.
    *
-   * <p>The lost hosts keep their places. Start them with empty directories, or replace them with {@link #addHost} and
-   * {@link #removeHost}. If a majority of them runs with its old data, it accepts commands until it reaches a recovered replica,
-   * and these commands are lost.
+   * <p>The lost hosts remain assigned to their groups. Start them with empty directories, or replace them with {@link #addHost}
+   * and {@link #removeHost}. If a majority of them runs with its old data, it accepts commands until it reaches a recovered
+   * replica, and these commands are lost.
    *
    * @param lost all hosts that don't answer, or have lost their data. If the newest replica has diverged and an older one
    *     hasn't, also the host of the one to give up

@@ -90,7 +90,10 @@ public final class RaftClient implements RaftService {
     return cluster.runtime();
   }
 
-  /** For methods that wait for a call: throws an {@link IllegalStateException} in the continuation of a command or query. */
+  /**
+   * Throws an {@link IllegalStateException} if this thread runs a continuation of a command's or query's future, where waiting
+   * for another call would deadlock. Blocking methods call it first.
+   */
   public static void requireMayBlock() {
     Calls.requireMayBlock();
   }

@@ -14,9 +14,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * The caller's side of a group, on a server or a client. It finds the group's leader, and follows changes of leaders and places.
- * Thread-safe; no method blocks. The futures of a client complete in order on one thread. A slow continuation delays the later
- * results, but not the client's sessions, locks or events. It can't wait for another call.
+ * The caller's side of a group, on a server or a client. It finds the group's leader, and follows changes of leaders and moves of
+ * replicas. Thread-safe; no method blocks. The futures of a client complete in order on one thread. A slow continuation delays
+ * the later results, but not the client's sessions, locks or events. It can't wait for another call.
  */
 public final class RaftGroup {
   private final RaftClient client;

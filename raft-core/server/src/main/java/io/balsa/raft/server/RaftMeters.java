@@ -114,7 +114,7 @@ public final class RaftMeters implements MeterBinder {
         .register(registry);
   }
 
-  /** Registers a gauge for each peer, and updates them when the membership changes. */
+  /** Registers a gauge of each peer's replication lag, and updates the set of gauges when the membership changes. */
   private void bindLag(MeterRegistry registry) {
     MultiGauge lag =
         MultiGauge.builder(PREFIX + "follower.lag")

@@ -103,7 +103,7 @@ public final class RaftServer implements RaftService {
     return client.locks();
   }
 
-  /** Returns the administration, which needs no permission on this host. */
+  /** Returns the cluster's administration API. Unlike a remote client, this server needs no permission to use it. */
   @Override
   public RaftAdmin admin() {
     return client.admin();

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>Holds are delivered on a pool of threads that doesn't renew the leases. The futures outlast elections and
+ * <p>Acquired locks are delivered on a pool of threads that doesn't renew the leases. The futures outlast elections and
  * expired sessions. They fail with a {@link SessionException} if the service is closed, and with an
  * {@link IllegalStateException} if this process has 120,000 holders and waiters, or the cluster about twice as many. To give
  * up waiting, cancel the future.
@@ -102,7 +102,8 @@ public final class ReplicatedLocks {
   }
 
   /**
-   * Returns the application's future for a request. If the application completes it first, the hold is withdrawn or released.
+   * Returns the application's future for a lock request. If the application completes or cancels this future first, the request
+   * is withdrawn, or the lock released.
    *
    * @param ifCancelled the result after the timeout; null to pass the cancellation on
    */

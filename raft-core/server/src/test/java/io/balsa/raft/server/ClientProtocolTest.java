@@ -33,7 +33,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The messages of clients, also between different versions. */
+/** Tests the encoding of the messages between clients and hosts, also across versions. */
 final class ClientProtocolTest {
   private static final UnknownFieldSet NEW_FIELD =
       UnknownFieldSet.newBuilder()

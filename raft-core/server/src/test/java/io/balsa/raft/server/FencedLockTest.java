@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The blocking side of the locks, which needs real threads. The test kit has the other tests. */
+/** Tests the blocking methods of the locks, which need real threads. The test kit has the other tests of locks. */
 @Timeout(120)
 final class FencedLockTest {
   @Test

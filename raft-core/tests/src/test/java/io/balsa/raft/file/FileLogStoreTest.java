@@ -226,7 +226,8 @@ class FileLogStoreTest extends LogStoreContract {
     List<Path> segments = segments(log);
     Path before = segments.get(segments.size() - 2);
     Path last = segments.get(segments.size() - 1);
-    // Restores that state: the last segment holds only its head, and the one before has no seal.
+    // Recreates the files after such a power failure: the last segment has only its header, and the
+    // previous one isn't sealed.
     int inLast = entriesIn(log, last);
     Files.delete(log.resolve("tail"));
     unseal(log, before);

@@ -16,7 +16,10 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** The head of each segment repeats the bases of all groups, which grow with their lineages. */
+/**
+ * Tests a log segment whose header exceeds the segment size. Each header repeats the last compacted entry of every group, with
+ * its growing lineage.
+ */
 final class LargeSegmentHeadTest {
   @Test
   void headThatExceedsTheSegmentSizeLeavesRoomForEntries() {

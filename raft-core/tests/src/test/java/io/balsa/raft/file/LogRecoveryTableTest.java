@@ -235,7 +235,7 @@ final class LogRecoveryTableTest {
     return FileLogStore.on(disk, DIRECTORY, SEGMENT_BYTES);
   }
 
-  /** Leaves the store open, as a killed process would. */
+  /** Reopens the log, and appends these entries. Never closes the store, as if its process were killed. */
   private FileLogStore write(long fromIndex, long throughIndex) {
     disk = disk.killProcess();
     FileLogStore store = open();

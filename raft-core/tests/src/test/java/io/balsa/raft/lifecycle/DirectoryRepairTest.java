@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** The files of a repair, under power failures. */
+/** Tests that the repair of a data directory survives power failures. */
 final class DirectoryRepairTest {
   private static final Path DATA = Path.of("/data");
   private static final Path LOG = DATA.resolve("log");
@@ -74,8 +74,8 @@ final class DirectoryRepairTest {
   }
 
   /**
-   * Repairs a directory twice. The recovered state is the number of logs that were set aside. If an interrupted repair counted
-   * twice, the second repair would be refused.
+   * Repairs a directory twice. The recovered state is the number of logs that were set aside. Only two repairs are allowed in ten
+   * minutes, so the second one fails if an interrupted repair is counted twice.
    */
   private static final class TwoRepairs extends RecoveryWorkload<Long> {
     TwoRepairs() {

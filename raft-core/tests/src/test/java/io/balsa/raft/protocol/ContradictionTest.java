@@ -10,7 +10,10 @@ import io.balsa.raft.protocol.log.Lineage;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Messages from another history (decision 85). The scenarios with {@code rollback} show how such a history arises. */
+/**
+ * Tests how a node handles messages that contradict its own log's history (decision 85). The scenarios with {@code rollback} show
+ * how such a conflict arises.
+ */
 final class ContradictionTest {
   @Test
   void acknowledgementBeyondTheLogNeitherCountsNorStopsTheLeader() {

@@ -24,7 +24,7 @@ final class LogBacklogTest {
     assertThat(leader.status().last().index()).isEqualTo(3);
   }
 
-  /** The follower's backlog is full too, so it responds only to heartbeats. */
+  /** Runs 50 heartbeat intervals, in which follower B answers only heartbeats, as if its own backlog were full too. */
   private static void runHeartbeats(CoreUnderTest leader) {
     for (int i = 0; i < 50; i++) {
       leader.run(HEARTBEAT);

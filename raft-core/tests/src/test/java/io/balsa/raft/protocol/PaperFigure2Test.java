@@ -253,7 +253,7 @@ class PaperFigure2Test {
       assertThat(node.commitIndex()).isEqualTo(3);
     }
 
-    /** The node's own log may predate its promotion or demotion. */
+    /** A node can't tell from its own log whether it is a voter, because the log may predate its promotion or demotion. */
     @Test
     @DisplayName("the leader's membership decides whether a node with missing entries is a voter")
     void leaderDecidesWhetherNodeWithMissingEntriesIsVoter() {

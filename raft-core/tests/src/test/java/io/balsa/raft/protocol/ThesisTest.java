@@ -139,7 +139,7 @@ class ThesisTest {
     assertStartsNoElection(node); // the removal is committed
   }
 
-  /** The node sends pre-vote requests only to learn if it was removed. */
+  /** Asserts that the node stays a follower even if its pre-votes are granted. It requests them only to learn if it was removed. */
   private static void assertStartsNoElection(CoreUnderTest node) {
     for (int i = 0; i < 10; i++) {
       node.electionTimeout();

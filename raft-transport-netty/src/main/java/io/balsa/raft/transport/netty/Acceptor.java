@@ -44,7 +44,7 @@ final class Acceptor {
   /** All open inbound connections, including those in the handshake. */
   private final Set<Channel> open = ConcurrentHashMap.newKeySet();
 
-  /** The peers that the application has removed. They can't introduce themselves again. */
+  /** The peers that the application has removed. They aren't accepted again merely by connecting. */
   private final Set<NodeId> removed = ConcurrentHashMap.newKeySet();
 
   private volatile boolean closed;

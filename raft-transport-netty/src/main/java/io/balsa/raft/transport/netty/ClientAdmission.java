@@ -32,7 +32,7 @@ final class ClientAdmission {
     return Optional.ofNullable(handler);
   }
 
-  /** Counts the connection until it is closed, or returns why it is refused. */
+  /** Admits a client's connection, and counts it towards the limit until it is closed. Returns the reason if it is refused. */
   Optional<String> admit(Channel channel) {
     if (handler == null) {
       return Optional.of("this host doesn't serve clients");

@@ -13,7 +13,10 @@ final class CompressionBudget {
   /** Each nanosecond of compression costs this many tokens, so compression may take a third of the time. */
   private static final int PRICE = 3;
 
-  /** The price if compression saves next to nothing, as with encrypted values. It may then take only 2 % of the time. */
+  /**
+   * The tokens per nanosecond of compression if it saves next to nothing, as with encrypted values. Compression may then take
+   * only 2 % of the time.
+   */
   private static final int PRICE_IF_USELESS = 50;
 
   /**
@@ -22,7 +25,7 @@ final class CompressionBudget {
    */
   private static final long CAPACITY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** The time at which the balance is zero. */
+  /** The time at which the token bucket is empty. Its balance is the time that has passed since then. */
   private long emptyAt;
 
   CompressionBudget(long now) {
@@ -33,7 +36,11 @@ final class CompressionBudget {
     return now - emptyAt >= 0;
   }
 
-  /** @param ratio the size of the result, divided by that of the input */
+  /**
+   * Deducts the cost of compressing one frame from the token bucket.
+   *
+   * @param ratio the size of the result, divided by that of the input
+   */
   synchronized void charge(long startedAt, long now, double ratio) {
     long nanos = now - startedAt;
     long cost = nanos * (ratio < USELESS_RATIO ? PRICE : PRICE_IF_USELESS);

@@ -30,7 +30,10 @@ final class ConnectionPipeline {
     };
   }
 
-  /** Prepares either end of a client's connection for requests, which share their flushes. */
+  /**
+   * Sets up either end of a client's connection: limits the frame size, detects silence, and batches the flushes of several
+   * requests.
+   */
   static void prepareForClient(Channel channel, FrameDecoder frames, boolean isClient) {
     frames.limitBodiesTo(ClientHandler.BYTES_MAX + Handshake.BODY_BYTES_MAX);
     channel

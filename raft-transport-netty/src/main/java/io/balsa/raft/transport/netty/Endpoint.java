@@ -49,7 +49,7 @@ final class Endpoint {
     return new Address(parse(text), usesTls(text));
   }
 
-  /** Returns empty if the endpoint is malformed. */
+  /** Parses the addresses of an endpoint. Returns empty if it is malformed. */
   static Optional<List<Address>> find(String endpoint) {
     try {
       return Optional.of(addresses(endpoint));

@@ -51,7 +51,8 @@ record HandshakeRefusal(Reason reason, String text) {
   /** Returns how long the peer can be refused for this reason in a healthy cluster. */
   Duration patience() {
     return switch (reason) {
-      // A new node waits until it is added, and a removed one until its process is ended.
+      // These refusals can last for minutes: a new node keeps connecting until it is added, and a
+      // removed one until its process is ended.
       case UNKNOWN_SENDER, REMOVED -> Duration.ofMinutes(5);
       // Restarted containers can swap their addresses, so a connection briefly reaches the wrong
       // host.

@@ -86,7 +86,7 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
     closeAfter(context, timeout, "it sent no handshake within " + timeout.toMillis() + " ms");
   }
 
-  /** Sets the deadline, which {@link #enter} cancels. */
+  /** Closes the connection after the timeout, unless {@link #enter} cancels this deadline first. */
   private void closeAfter(ChannelHandlerContext context, Duration timeout, String reason) {
     deadline =
         context

@@ -24,7 +24,10 @@ final class LibraryCheck {
     require("io.netty:netty-bom to 4.1.133.Final or newer", () -> NioDomainSocketChannel.class);
   }
 
-  /** Returns the setting that takes effect, because the library for compression is optional. Loads its native code. */
+  /**
+   * Returns the wanted setting if the optional zstd library loads, and otherwise {@code NEVER}. Fails if {@code ALWAYS} is wanted
+   * without the library.
+   */
   static Compression supported(Compression wanted) {
     try {
       if (wanted != Compression.NEVER) {

@@ -139,7 +139,7 @@ public final class NettyTransportBuilder {
     return this;
   }
 
-  /** Sets the names for the logs of the transport and its host. */
+  /** Sets how nodes are named in the log messages of the transport and its host. */
   @Internal
   public NettyTransportBuilder names(NodeNames value) {
     names = value;

@@ -27,7 +27,10 @@ final class OutboundCompression implements UnaryOperator<ByteBuf> {
     this.bytesMax = Math.min(FrameCompressor.BYTES_MAX, settings.config().frameBytesMax() / 2);
   }
 
-  /** Returns a function that takes over a frame of messages, and returns the frame to write. */
+  /**
+   * Returns a function that compresses outgoing frames of messages, if the settings and the peer allow that. It takes ownership
+   * of its argument, and returns the frame to write.
+   */
   static UnaryOperator<ByteBuf> of(
       Channel channel, ConnectionSettings settings, boolean peerAccepts) {
     boolean isWanted =

@@ -43,7 +43,11 @@ final class OutboundRequests {
     return CompletableFuture.failedFuture(new RequestFailedException(reason, false));
   }
 
-  /** @param onQueued runs on the event loop when the request is ready for {@link #writeTo} */
+  /**
+   * Queues a request, and returns the future of its response. The future fails at once if a limit is exceeded.
+   *
+   * @param onQueued runs on the event loop when the request is ready for {@link #writeTo}
+   */
   CompletableFuture<Bytes> add(Bytes body, Duration timeout, Runnable onQueued) {
     if (body.size() > RequestHandler.BYTES_MAX) {
       return notSent("the request is larger than " + RequestHandler.BYTES_MAX + " bytes");

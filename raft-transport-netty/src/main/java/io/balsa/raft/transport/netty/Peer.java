@@ -67,7 +67,7 @@ final class Peer {
     messages.open();
   }
 
-  /** Stays connected to the peer. */
+  /** From now on, reopens a lost connection to the peer even if there is nothing to send. */
   void retain() {
     messages.reopenWhenLost(true);
   }

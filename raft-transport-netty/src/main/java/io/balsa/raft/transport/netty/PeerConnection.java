@@ -410,8 +410,8 @@ final class PeerConnection {
     }
     channel = null;
     if (state == State.CONNECTING) {
-      // The peer's process may be terminating. The next attempt shows whether the process still
-      // listens.
+      // The connection was closed during the handshake, perhaps because the peer's process is
+      // terminating. The next attempt shows whether the process still listens.
       ConnectionFailure failure = ConnectionFailure.ofHandshake(kind, because);
       events.failed(address, failure, isMember);
       backOff(failure);

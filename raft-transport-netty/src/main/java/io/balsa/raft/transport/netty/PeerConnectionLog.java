@@ -72,7 +72,11 @@ final class PeerConnectionLog {
     log.info("{}: peer {} at {} has stopped; waiting until it returns", self, peer, at);
   }
 
-  /** @param isMember whether the peer should be reachable */
+  /**
+   * Logs a failed connection attempt.
+   *
+   * @param isMember whether the peer should be reachable
+   */
   void failed(Address at, ConnectionFailure failure, boolean isMember) {
     Level level = problem(at).onFailure(failure.text(), failure.patience(), System.nanoTime());
     if (purpose == ConnectionPurpose.REQUESTS) { // The caller receives the reason.

@@ -29,7 +29,7 @@ final class PeerQueryConnection extends ChannelInboundHandlerAdapter {
     frames.limitBodiesTo(UnknownPeerHandler.ANSWER_BYTES_MAX);
   }
 
-  /** See {@link NettyTransport#query}. */
+  /** Sends one query over a new connection, and returns the answer; see {@link NettyTransport#query}. */
   static CompletableFuture<Bytes> ask(
       Address host, Bytes question, Duration timeout, Optional<TlsContexts> tls) {
     CompletableFuture<Bytes> answer = new CompletableFuture<>();

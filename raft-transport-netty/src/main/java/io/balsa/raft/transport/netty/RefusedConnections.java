@@ -41,6 +41,8 @@ final class RefusedConnections {
   }
 
   /**
+   * Counts a refused connection, and logs it if the problem is new or has lasted unusually long.
+   *
    * @param from describes the other host
    * @param patience how long the problem can last in a healthy cluster; zero if it can't occur there
    */

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class LivenessTest {
   private static final Duration SHORT = Duration.ofMillis(300);
 
-  /** Long enough that a busy machine doesn't look like silence. */
+  /** A liveness timeout that is long enough that a busy test machine doesn't look like a silent peer. */
   private static final Duration TOLERANT = Duration.ofSeconds(1);
 
   @ParameterizedTest

@@ -12,7 +12,7 @@ import java.util.TreeSet;
 
 /** Compares the endpoints at which the hosts run with their seeds and with the metadata. */
 record AddressProblems(ClusterView view) {
-  /** Returns the mismatches, as sentences for operators. */
+  /** Describes each host whose actual endpoint differs from the seeds or the metadata, in sentences for operators. */
   List<String> list() {
     Metadata metadata = view.metadata();
     SortedSet<String> hosts = new TreeSet<>(metadata.hosts().keySet());

@@ -37,8 +37,8 @@ public final class Finalization {
   private final long start;
 
   /**
-   * The rehearsals that had failed before this call. They are repeated, because their causes may have been corrected. Null until
-   * the first step.
+   * The rehearsals (trial runs of the finalization on one replica) that had failed before this call. They are repeated, because
+   * their causes may have been corrected. Null until the first step.
    */
   private @Nullable Set<Rehearsal> formerFailures;
 
@@ -50,7 +50,10 @@ public final class Finalization {
     this.start = client.runtime().nanoTime();
   }
 
-  /** Takes the next step. Returns {@code NO_OBSTACLE} if nothing remains, and otherwise the reason for another one. */
+  /**
+   * Takes the next step of finalizing the upgrade. Returns {@code NO_OBSTACLE} when it is complete, and otherwise the reason to
+   * call again.
+   */
   public String advance(ClusterView view) {
     if (formerFailures == null) {
       formerFailures =
@@ -219,7 +222,10 @@ public final class Finalization {
         AdminRequest.newBuilder().setFinalizeUpgrade(request));
   }
 
-  /** Takes a step for each group, until one returns an obstacle, or the time is over. */
+  /**
+   * Runs the step for each group. Stops when a step returns a reason to retry, or the client's timeout has passed, and returns
+   * that reason; otherwise {@code NO_OBSTACLE}.
+   */
   private String forEach(List<Upgrade> upgrades, Function<Upgrade, String> step) {
     String obstacle = NO_OBSTACLE;
     for (int i = 0; i < upgrades.size() && obstacle.isEmpty(); i++) {

@@ -19,10 +19,10 @@ import java.util.stream.Stream;
  * the operator has named it.
  */
 public record Recovery(ClusterView view, Set<String> lost) {
-  /** The next thing to do for a group. */
+  /** The next action in the recovery of a group. */
   public sealed interface Step {}
 
-  /** The group has a leader. */
+  /** The group has a leader, and needs no further recovery. */
   record Done() implements Step {}
 
   public record Wait(String reason) implements Step {}

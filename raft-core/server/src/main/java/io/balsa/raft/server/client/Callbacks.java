@@ -39,10 +39,10 @@ final class Callbacks {
   // object.
   private final Queue<Mailbox> ready = new ArrayDeque<>();
 
-  /** The mailboxes that are ready, or whose task is running. */
+  /** The mailboxes (one queue of callbacks per subscriber) that wait for a thread, or whose callback is running. */
   private final Set<Mailbox> busy = new LinkedHashSet<>();
 
-  /** Whether a runner was started since the queue was last found empty. Older runners may be blocked. */
+  /** Whether a thread for callbacks was started since the queue was last found empty. Older threads may be blocked in a callback. */
   private boolean hasRunner;
 
   private long turns;
@@ -50,7 +50,7 @@ final class Callbacks {
 
   private long bytes;
 
-  /** Memory that counts once, however many tasks refer to it. */
+  /** The size of events that several subscribers receive. It counts towards the memory limit only once. */
   static final class Shared {
     private final long bytes;
     private int references;
@@ -108,7 +108,10 @@ final class Callbacks {
       suspend(readAgain);
     }
 
-    /** Replaces the waiting tasks with this one, which must lead to {@link #open}. Only affects an open mailbox. */
+    /**
+     * Discards the queued callbacks, stops accepting events, and queues {@code last}, which must eventually cause a call of
+     * {@link #open}. Does nothing unless the mailbox is open.
+     */
     void suspend(Runnable last) {
       synchronized (Callbacks.this) {
         if (isOpen()) {
@@ -172,7 +175,7 @@ final class Callbacks {
     pool.execute(this::run); // outside of the monitor, which the woken thread needs first
   }
 
-  /** Runs a task after each mailbox that is ready now has begun its turn. */
+  /** Queues a task behind all subscribers that now wait for a callback thread. It runs once each of them has been given a thread. */
   void afterReady(Runnable task) {
     new Mailbox(task).open(task);
   }

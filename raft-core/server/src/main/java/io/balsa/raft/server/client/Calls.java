@@ -15,7 +15,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/** The memory of a client's pending commands and queries, and the deadlines and retries of the queries. Thread-safe. */
+/** Limits the memory of a client's pending commands and queries, and handles the deadlines and retries of the queries. Thread-safe. */
 public final class Calls {
   private static final long BYTES_MAX = 64L << 20;
   static final long OVERHEAD_BYTES = 512;
@@ -45,7 +45,7 @@ public final class Calls {
     return group.equals(GroupNames.LOCKS) ? 0 : bytes + OVERHEAD_BYTES;
   }
 
-  /** Returns a pause that doubles from 4 ms to 256 ms. */
+  /** Returns the pause before a retry, which doubles with each attempt from 4 ms to 256 ms. */
   static Duration backoff(int attempts) {
     return Duration.ofMillis(4L << Math.min(attempts, 6));
   }
@@ -110,7 +110,10 @@ public final class Calls {
     aborted.forEach(call -> call.abort(SessionException.Reason.CLOSED));
   }
 
-  /** See {@code RaftClient.requireMayBlock}. */
+  /**
+   * Throws an {@link IllegalStateException} if this thread runs a continuation of a call's future, where waiting for another call
+   * would deadlock.
+   */
   public static void requireMayBlock() {
     if (IS_COMPLETING.get()) {
       throw new IllegalStateException(

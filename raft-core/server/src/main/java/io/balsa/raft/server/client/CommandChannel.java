@@ -90,8 +90,8 @@ final class CommandChannel implements OrderedProposer.Channel<Bytes> {
   }
 
   /**
-   * Gives each session listener a lane of its own, so that a blocked listener doesn't keep the others from learning that the
-   * session is suspended.
+   * Gives each session listener a serial executor of its own, so that a blocked listener doesn't keep the others from learning
+   * that the session is suspended.
    */
   @Override
   public Executor newListenerExecutor() {

@@ -34,7 +34,7 @@ final class Completions implements Executor {
   // The following fields are guarded by the monitor of this object.
   private final Queue<Runnable> tasks = new ArrayDeque<>();
 
-  /** Identifies the only runner that may take tasks; null if there is none. */
+  /** Identifies the only thread that may take tasks from the queue; null if there is none. */
   private @Nullable Object runner;
 
   private long turns;

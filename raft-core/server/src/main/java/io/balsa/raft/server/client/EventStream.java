@@ -51,7 +51,7 @@ final class EventStream {
   private static final int QUICK_RETRIES_MAX = 50;
   private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
 
-  /** Subscribers that join within this time cause one new poll. */
+  /** The delay before the long poll is restarted for a new subscriber, so that subscribers that join together share one restart. */
   private static final Duration JOIN_PAUSE = Duration.ofMillis(5);
 
   private static final int RESPONSES_PER_POLL_MAX = 16;
@@ -72,7 +72,7 @@ final class EventStream {
   private final Set<Subscriber> subscribers = new LinkedHashSet<>();
   private long filterBytes;
 
-  /** The subscribers that have a position in {@link #history}. */
+  /** The subscribers that have read their initial state, and now receive the events of {@link #history}, by their filters. */
   private final FilterIndex<Subscriber> following = new FilterIndex<>();
 
   private WireHistory history = WireHistory.getDefaultInstance();
@@ -99,7 +99,7 @@ final class EventStream {
     final Set<Filter> filters = new LinkedHashSet<>();
     final Queue<CompletableFuture<Outcome<Bytes>>> responses = new ArrayDeque<>();
 
-    /** The next response begins after this entry. */
+    /** The log index after which the events of this poll's next response begin. */
     long afterIndex;
 
     Poll(WireHistory history, List<Subscriber> subscribers) {
@@ -173,7 +173,10 @@ final class EventStream {
     return List.copyOf(subscribers);
   }
 
-  /** Gets a state and a position for a subscriber whose mailbox is suspended. */
+  /**
+   * Starts or restarts a subscriber whose events are suspended: reads the group's state, and the log index after which its events
+   * begin.
+   */
   void read(Subscriber subscriber) {
     if (!lane.tryExecute(() -> sendRead(subscriber))) {
       subscriber.close();
@@ -382,7 +385,7 @@ final class EventStream {
     }
   }
 
-  /** Passes the events to their subscribers, and returns those for which the response is incomplete. */
+  /** Passes the events to their subscribers. Returns the subscribers that need earlier events, which the replica no longer has. */
   private Set<Subscriber> distribute(Poll poll, WireEvents news, long throughIndex) {
     Map<Filter, List<Published>> byFilter = sort(news);
     Set<Subscriber> behind = new LinkedHashSet<>();

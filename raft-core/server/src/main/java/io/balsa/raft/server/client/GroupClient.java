@@ -32,7 +32,11 @@ public final class GroupClient {
     return queries.query(mode, query, timeout);
   }
 
-  /** @param onState receives the result of the query, or no bytes if there is no query */
+  /**
+   * Subscribes to the group's events that match the filter, beginning after the state that the query reads.
+   *
+   * @param onState receives the result of the query, or no bytes if there is no query
+   */
   public Subscriber subscribe(
       Filter filter, Optional<Bytes> query, Consumer<Bytes> onState, Consumer<Published> onEvent) {
     return events.subscribe(filter, query, onState, onEvent);

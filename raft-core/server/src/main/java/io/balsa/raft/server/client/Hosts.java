@@ -96,7 +96,7 @@ public final class Hosts {
     return foreign.contains(endpoint);
   }
 
-  /** Returns whether the client has met a cluster that has no host at this endpoint. */
+  /** Returns whether this endpoint is missing from the cluster's hosts, as a leader has last listed them. False until one has. */
   public boolean isOutside(String endpoint) {
     List<String> named = namedByLeader;
     return !named.isEmpty() && !named.contains(endpoint);
@@ -116,7 +116,10 @@ public final class Hosts {
         .isPresent();
   }
 
-  /** The future fails like that of {@link Dialer#request}. A host of another cluster counts as unreachable. */
+  /**
+   * Sends a request to a host. The future fails like that of {@link Dialer#request}. A host of another cluster counts as
+   * unreachable.
+   */
   public CompletableFuture<Response> send(String host, Request request, Duration timeout) {
     local.map(LocalServer::cluster).filter(own -> own != NO_CLUSTER).ifPresent(cluster::set);
     long expected = cluster.get();
@@ -143,7 +146,11 @@ public final class Hosts {
             inFlightBytes.computeIfPresent(host, (key, sum) -> sum == size ? null : sum - size));
   }
 
-  /** @param wasExpected whether the request named the cluster, so that a foreign host has refused it */
+  /**
+   * Returns the response, or throws an exception if it comes from another cluster than the client's.
+   *
+   * @param wasExpected whether the request named the cluster, so that a foreign host has refused it
+   */
   private Response checkCluster(String host, Response response, boolean wasExpected) {
     cluster.compareAndSet(0, response.cluster());
     if (!HostIdentity.areForeign(cluster.get(), response.cluster())) {

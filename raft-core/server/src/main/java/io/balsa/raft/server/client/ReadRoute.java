@@ -113,7 +113,10 @@ final class ReadRoute {
     }
   }
 
-  /** Returns the best replica that knows a leader. If all are avoided, they take turns. */
+  /**
+   * Returns the host for the next read: the best one whose replica knows a leader. If all such hosts are avoided for recent
+   * problems, they take turns.
+   */
   Optional<String> choose() {
     Optional<String> local = hosts.localReplicaOf(group);
     long now = runtime.nanoTime();
@@ -186,7 +189,7 @@ final class ReadRoute {
     return !ranks.isEmpty();
   }
 
-  /** See {@link Route#explain}. */
+  /** Adds the last problem with each host to an exception, as its cause; see {@link Route#explain}. */
   Throwable explain(Throwable failure) {
     return leader.explain(failure);
   }

@@ -90,7 +90,7 @@ final class Route {
     return attempt;
   }
 
-  /** Returns the last entry whose effect a response has shown. */
+  /** Returns the highest log index whose effect this client has seen in a response. */
   synchronized long seenIndex() {
     return seenIndex;
   }

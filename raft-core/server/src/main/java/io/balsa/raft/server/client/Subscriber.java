@@ -23,7 +23,7 @@ public final class Subscriber {
   final Optional<Bytes> query;
   final Callbacks.Mailbox mailbox;
 
-  /** The mailbox has received the events through this entry. The monitor of the stream guards it. */
+  /** The log index through which events have been queued for this subscriber. Guarded by the monitor of the {@link EventStream}. */
   long index;
 
   private final EventStream stream;

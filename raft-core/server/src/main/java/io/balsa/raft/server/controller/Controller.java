@@ -31,8 +31,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The work of the metadata group's leader: records the first hosts and the configured groups, decides the places of all groups,
- * and removes what is no longer needed. Runs on the lane of the {@code HostAgent}.
+ * The work of the metadata group's leader: records the first hosts and the configured groups, assigns the replicas of all groups
+ * to hosts, and removes what is no longer needed. Runs on the lane of the {@code HostAgent}.
  */
 public final class Controller {
   private static final Logger log = LoggerFactory.getLogger(Controller.class);
@@ -68,7 +68,10 @@ public final class Controller {
     this.liveness = new Liveness(settings.config().electionTimeoutNanos());
   }
 
-  /** Returns the next change, which is empty if nothing is left to do. */
+  /**
+   * Returns the next change of the cluster's metadata that its leader should propose. The change is empty if nothing is left to
+   * do.
+   */
   public MetadataChange.Builder nextChange(Metadata metadata, NodeStatus leader) {
     MetadataChange.Builder change = metadata.change();
     liveness.update(leader, runtime.nanoTime());

@@ -119,7 +119,10 @@ public record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader)
         && metadata.mustHandOver(group, leader.self().value());
   }
 
-  /** Returns the record with what the metadata doesn't know yet: a recovery, a lost change of places, a version, or the end of a move. */
+  /**
+   * Returns the group's metadata record, updated with what only its leader knows so far: a recovery, a change of its hosts that
+   * the metadata has lost, a finalized version, or the end of a move.
+   */
   public GroupRecord report() {
     if (!isCommitted()) {
       return group;
@@ -154,8 +157,8 @@ public record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader)
   }
 
   /**
-   * Returns the group's record with the places and the generation of its actual membership. The membership can be newer than the
-   * record if a recovery of the metadata has lost changes.
+   * Returns the group's record with the hosts and the generation (the number of the host assignment) of its actual membership.
+   * The membership can be newer than the record if a recovery of the metadata has lost changes.
    */
   public static GroupRecord adopt(GroupRecord group, Membership members) {
     GroupRecord current =
@@ -187,7 +190,10 @@ public record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader)
         && tag().getTimeline().equals(group.getTimeline());
   }
 
-  /** Returns whether the membership has the generation of the group's record, and the current priorities and endpoints. */
+  /**
+   * Returns whether the Raft membership already carries the metadata's latest generation (the number of the host assignment),
+   * election priorities and endpoints.
+   */
   private boolean isPrepared() {
     return tag().getGeneration() == group.getGeneration()
         && leader.membership().voters().stream()

@@ -1,4 +1,4 @@
-/** The decisions of leaders: where groups should be, and the next step towards these places. Changes nothing itself. */
+/** The decisions of leaders: which hosts should store each group, and the next step to move it there. Changes nothing itself. */
 @NullMarked
 package io.balsa.raft.server.controller;
 

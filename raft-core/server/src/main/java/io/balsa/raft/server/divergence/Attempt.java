@@ -16,7 +16,11 @@ final class Attempt {
     this.onSuccess = onSuccess;
   }
 
-  /** @param action its future tells whether it has succeeded */
+  /**
+   * Starts the action, unless it is still running, or has failed since the last tick.
+   *
+   * @param action its future tells whether it has succeeded
+   */
   void maybeStart(Supplier<CompletableFuture<Boolean>> action) {
     if (!isRunning && !hasFailed) {
       var unused =

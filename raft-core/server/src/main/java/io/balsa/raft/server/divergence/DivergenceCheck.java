@@ -35,8 +35,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One replica's part in the comparisons of its group. It keeps no plan: each step follows from the replicated {@link Comparison}, so
- * a new leader continues a round. Runs on the lane of the {@link DivergenceChecks}; public methods are thread-safe, and don't block.
+ * One replica's part in detecting divergence, for which the replicas of a group compare digests. It keeps no plan: each step
+ * follows from the replicated {@link Comparison}, so a new leader continues a round. Runs on the lane of the {@link
+ * DivergenceChecks}; public methods are thread-safe, and don't block.
  */
 public final class DivergenceCheck implements ComparisonState.Observer {
   private static final Logger log = LoggerFactory.getLogger(DivergenceCheck.class);
@@ -48,8 +49,8 @@ public final class DivergenceCheck implements ComparisonState.Observer {
   private static final int PATIENCE_WITH_SLOW = 30;
 
   /**
-   * How often the wait for a slow replica doubles at most, once the verdict doesn't depend on it. A replica that hangs would
-   * otherwise make the comparisons ever rarer.
+   * How many times the leader's timeout for a slow replica's digest may double, once the comparison's outcome doesn't depend on
+   * this digest. Without a limit, a replica that hangs would make the comparisons ever rarer.
    */
   private static final int DOUBLINGS_MAX = 5;
 
@@ -95,10 +96,10 @@ public final class DivergenceCheck implements ComparisonState.Observer {
 
   private volatile long saveNanos;
 
-  /** The digest of the results that {@link #saveBeforeAnswer} has last saved. */
+  /** The digest of the command results that the last snapshot of {@link #saveBeforeAnswer} covers. */
   private volatile long savedResults;
 
-  /** The replicas that have agreed with the last verdict, except this one. */
+  /** The other replicas whose digests matched the winning digest of the last comparison. */
   private volatile List<NodeId> agreeingPeers = List.of();
 
   /**
@@ -135,7 +136,7 @@ public final class DivergenceCheck implements ComparisonState.Observer {
     return isClosing || (isEnabled() && quarantine.holds(comparison()));
   }
 
-  /** Returns whether the replica still waits for its first comparison since its start. */
+  /** Returns whether the replica's digest has yet to be compared with its group's for the first time since its start. */
   public boolean isPending() {
     return isEnabled() && (!quarantine.isCompared() || (isQuarantined() && finding().isEmpty()));
   }
@@ -153,12 +154,18 @@ public final class DivergenceCheck implements ComparisonState.Observer {
     return isEnabled() ? quarantine.finding() : "";
   }
 
-  /** See {@link Comparison#loss}. */
+  /**
+   * Returns a message for operators if no replica still has the state that the group had agreed on; usually empty. See {@link
+   * Comparison#loss}.
+   */
   public String loss() {
     return comparison().loss();
   }
 
-  /** See {@link Comparison#disputedAt}. */
+  /**
+   * Returns the index of the last entry that may have invalidated a state that clients have seen, or 0. See {@link
+   * Comparison#disputedAt}.
+   */
   public long disputedAt() {
     return comparison().disputedAt();
   }
@@ -401,7 +408,7 @@ public final class DivergenceCheck implements ComparisonState.Observer {
     }
   }
 
-  /** Returns whether all running replicas should have reported in this round. */
+  /** Returns whether the time has passed in which all running replicas should have reported their digests for this comparison. */
   private boolean isLate(Comparison now, NodeStatus leader, OwnDigest digest, int doublings) {
     long patience = isAnySlow(now, leader) ? (long) PATIENCE_WITH_SLOW << doublings : PATIENCE;
     return node.runtime().nanoTime() - digest.capturedAt
@@ -508,7 +515,7 @@ public final class DivergenceCheck implements ComparisonState.Observer {
 
   /**
    * Stops serving clients, and lets the group compare the latest results, so that a replay after the restart can check itself
-   * against a verdict in the log.
+   * against the agreed digest in the log.
    */
   CompletableFuture<?> compareBeforeClose() {
     if (!isEnabled()
@@ -530,8 +537,9 @@ public final class DivergenceCheck implements ComparisonState.Observer {
   }
 
   /**
-   * Takes a snapshot before closing if the latest results have no verdict, or if another replica has diverged. Otherwise, the
-   * next start should replay the log, because that reveals a changed command on the first upgraded host.
+   * Takes a snapshot before closing if the latest results haven't been compared with the other replicas', or if another replica
+   * has diverged. Otherwise, the next start should replay the log, because that reveals a changed command on the first upgraded
+   * host.
    */
   CompletableFuture<?> saveBeforeClose() {
     boolean hasHistory = isClosing && loss().isEmpty() && !quarantine.holds(comparison());

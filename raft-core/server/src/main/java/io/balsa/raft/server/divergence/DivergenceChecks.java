@@ -126,8 +126,8 @@ public final class DivergenceChecks implements AutoCloseable {
   }
 
   /**
-   * Prepares the replicas for closing, so that a verdict or a snapshot covers every result that they have sent to clients. They
-   * serve no clients afterwards. Blocks.
+   * Prepares the replicas for closing, so that a finished comparison of digests or a snapshot covers every result that they have
+   * sent to clients. They serve no clients afterwards. Blocks.
    */
   public void recordAnswers(RaftRuntime runtime) {
     runtime.awaitQuietly(

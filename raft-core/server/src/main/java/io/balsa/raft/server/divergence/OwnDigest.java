@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** This replica's digest in one round. The apply thread captures it, and a background thread computes it. Thread-safe. */
+/**
+ * This replica's digest in one round of comparing the group's replicas. The apply thread captures it, and a background thread
+ * computes it. Thread-safe.
+ */
 final class OwnDigest {
   private static final Logger log = LoggerFactory.getLogger(OwnDigest.class);
 
@@ -33,7 +36,7 @@ final class OwnDigest {
   private final AtomicLong costNanos = new AtomicLong();
   private volatile Optional<ReplicaDigest> value = Optional.empty();
 
-  /** The time from the capture until the first report of any replica; empty before it. */
+  /** The time from capturing this state until any replica first reported its digest for this round; empty until then. */
   private volatile OptionalLong firstReportNanos = OptionalLong.empty();
 
   OwnDigest(Comparison begun, Begin begin, StateMachine<?> machine, RaftRuntime runtime) {
@@ -82,7 +85,10 @@ final class OwnDigest {
     }
   }
 
-  /** Returns how long a digest should take: as long as this one, or, while that is unfinished, as the fastest replica's. */
+  /**
+   * Returns how long a replica should need to compute its digest: as long as this replica did or, until it has finished, as long
+   * as the fastest replica did.
+   */
   long expectedNanos() {
     return value.isPresent() ? costNanos() : firstReportNanos.orElse(0);
   }

@@ -13,7 +13,10 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What is known about one replica's agreement with its group. Changes on the lane of the checks; any thread may ask. */
+/**
+ * Tracks whether one replica has diverged from its group, and so must stop serving. Changed only on the lane of the {@link
+ * DivergenceChecks}; any thread may read it.
+ */
 final class Quarantine {
   private static final Logger log = LoggerFactory.getLogger(Quarantine.class);
 
@@ -21,10 +24,13 @@ final class Quarantine {
   private final NodeId self;
   private final Consumer<String> store;
 
-  /** Why the replica has diverged; empty if it hasn't. Stored in a file, because a replay may not reach the verdict without a leader. */
+  /**
+   * Why the replica has diverged; empty if it hasn't. Stored in a file, because a replay without a leader may not reach the log
+   * entry that revealed the divergence.
+   */
   private volatile String finding;
 
-  /** Whether a comparison has had an outcome since the start. */
+  /** Whether any comparison of this replica with its group has had an outcome since the replica started. */
   private volatile boolean isCompared;
 
   /**
@@ -33,13 +39,19 @@ final class Quarantine {
    */
   private volatile boolean isOnProbation;
 
-  /** The standing that the replica has gained by agreeing with a verdict, or has inherited from a loaded state. */
+  /**
+   * How far this replica's state is trusted. It gains this {@link Standing} by matching the group's agreed digest, or inherits it
+   * from a loaded state.
+   */
   private volatile Standing earned = Standing.LOADED;
 
-  /** The {@link Comparison#disputedAt} of the state that the replica has last loaded. */
+  /**
+   * The index of the last disagreement between replicas ({@link Comparison#disputedAt}), as recorded in the state that this
+   * replica has last loaded.
+   */
   private volatile long loadedDispute;
 
-  /** True from the loading of a state until the replica next agrees with a verdict. */
+  /** True from the loading of a state until the replica's digest next matches the one that its group agrees on. */
   private boolean isNewlyLoaded;
 
   private long agreedRound;
@@ -100,14 +112,14 @@ final class Quarantine {
     } else if (hasReplayedDispute(now)) {
       return Standing.REPLAYED;
     }
-    // A standing from a loaded snapshot counts only in a diverged group, because only such a group
-    // takes snapshots of the results that clients have seen.
+    // The trust (standing) that a replica inherits from a loaded snapshot counts only in a diverged
+    // group, because only such a group takes snapshots of the results that clients have seen.
     return earned.hasAgreed() || !now.diverged().isEmpty() ? earned : Standing.LOADED;
   }
 
   /**
-   * Returns whether this replica's results contradict a verdict. For a replica that has agreed before and kept running, a
-   * provisional verdict counts only once its own report was considered.
+   * Returns whether this replica's results contradict a verdict, the leader's decision on which digest is correct. For a replica
+   * that has agreed before and kept running, a provisional verdict counts only once its own report was considered.
    */
   private boolean isContradicted(Comparison now) {
     boolean mayObject = earned.hasAgreed() && !now.diverged().contains(self);
@@ -143,8 +155,8 @@ final class Quarantine {
   }
 
   /**
-   * Imposes or lifts the quarantine according to the latest verdict. Only for a replica that has caught up, because a replay of
-   * the log passes verdicts that are long outdated.
+   * Imposes or lifts the quarantine according to the latest verdict, the leader's decision on which digest is correct. Only for a
+   * replica that has caught up, because a replay of the log passes verdicts that are long outdated.
    */
   void judge(Comparison now, Optional<ReplicaDigest> own) {
     boolean isUnheard = now.isProvisional() && !now.reports().containsKey(self);

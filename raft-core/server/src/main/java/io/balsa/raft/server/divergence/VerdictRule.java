@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  */
 record VerdictRule(Comparison round, Set<NodeId> voters, NodeId leader) {
   /**
-   * Returns the winning report, or empty to wait for further ones.
+   * Returns the report whose digest counts as the group's correct one, or empty to wait for further reports.
    *
    * @param isLate whether all running replicas should have reported by now
    */
@@ -47,7 +47,10 @@ record VerdictRule(Comparison round, Set<NodeId> voters, NodeId leader) {
     return missing;
   }
 
-  /** Returns whether the winner has diverged like all others, and no administrator has chosen it. */
+  /**
+   * Returns whether choosing this report gives up the state that clients have seen: no replica with its digest can be trusted to
+   * have that state, and no administrator has chosen it.
+   */
   boolean losesHistory(Report winner) {
     // If a diverged replica has the same digest, a replica that has replayed the disputed commands
     // doesn't count as sound, because it may have repeated the same mistake.
@@ -67,7 +70,10 @@ record VerdictRule(Comparison round, Set<NodeId> voters, NodeId leader) {
         .thenComparing(report -> report.replica().equals(leader));
   }
 
-  /** Returns whether the report wins even if all missing voters oppose it with the best standing. */
+  /**
+   * Returns whether this report's digest wins even if all missing voters report another one, with the most trusted {@link
+   * Standing}.
+   */
   private boolean isCertain(Report best) {
     if (!round.chosen().isEmpty()) {
       return isChosen(best);

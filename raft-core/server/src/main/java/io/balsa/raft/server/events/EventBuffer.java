@@ -121,7 +121,7 @@ public final class EventBuffer implements EventSink {
     return version;
   }
 
-  /** Frees the memory. */
+  /** Drops all buffered events, which frees their share of the host's event memory. */
   void close() {
     memory.change(
         this,

@@ -57,7 +57,7 @@ public final class EventFeed {
   private final Map<Long, Poll> byStream = new LinkedHashMap<>();
   private final FilterIndex<Poll> byFilter = new FilterIndex<>();
 
-  /** Whether new events must wake the lane. A group without subscribers never does. */
+  /** Whether the apply thread must schedule a dispatch to the waiting polls when it adds events. Stays false without subscribers. */
   private final AtomicBoolean needsWakeUp = new AtomicBoolean();
 
   /** The index through which all events have been matched against the waiting polls. */
@@ -119,7 +119,10 @@ public final class EventFeed {
     return feed;
   }
 
-  /** Answers a {@link WireSubscribe}. The query runs on the apply thread, so no entry comes between its state and its index. */
+  /**
+   * Answers a {@link WireSubscribe} with the result of its query, and the log index after which the subscriber's events begin.
+   * The query runs on the apply thread, so no entry comes between its state and its index.
+   */
   public CompletableFuture<Outcome<Bytes>> subscribe(Bytes request) {
     WireSubscribe wire = Protobuf.decode(WireSubscribe.parser(), request);
     return node.query(
@@ -137,7 +140,7 @@ public final class EventFeed {
         });
   }
 
-  /** Answers a {@link WireEventPoll}. */
+  /** Answers a client's long poll ({@link WireEventPoll}) with the events that match its filters. */
   public CompletableFuture<Outcome<Bytes>> poll(Bytes request) {
     if (request.size() > POLL_BYTES_MAX) {
       return CompletableFuture.completedFuture(Response.rejected(RejectReason.TOO_LARGE));

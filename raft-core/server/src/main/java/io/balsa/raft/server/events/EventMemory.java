@@ -94,7 +94,10 @@ public final class EventMemory {
     return new Victim(buffer, (double) buffer.bytes() * (clock - buffer.oldestStamp()));
   }
 
-  /** Returns the size up to which several entries are stored as one block, which spares the apply thread most of its work here. */
+  /**
+   * Returns the size up to which the events of several entries are stored as one block. Blocks spare the apply thread most of the
+   * memory accounting.
+   */
   long blockBytesMax() {
     return entryBytesMax() / 256;
   }

@@ -21,12 +21,12 @@ final class EvictedKeys {
   private static final int KEY_BYTES_MAX = 128;
   private static final int RANGE_BYTES = 2 * KEY_BYTES_MAX + 160;
 
-  /** Both keys are inclusive. {@code index} is the last entry with an evicted event. */
+  /** A range of keys, with both bounds, that may have had evicted events. {@code index} is the last entry with such an event. */
   private record Range(Bytes first, Bytes last, long index) {}
 
   private final NavigableMap<Bytes, Range> ranges = new TreeMap<>();
 
-  /** Through this entry, any key may have had events. */
+  /** The log index through which every key counts as having had evicted events. */
   private long floor;
 
   private long lastIndex;

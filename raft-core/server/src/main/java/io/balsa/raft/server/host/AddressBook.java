@@ -55,7 +55,10 @@ final class AddressBook {
    */
   private @Nullable CompletableFuture<?> snapshot;
 
-  /** Records where the directory runs. Blocks, and throws like {@link DirectoryLocation#arrive}. */
+  /**
+   * Records this host's endpoint in its data directory, and passes the seeds to the transport. Blocks, and throws like {@link
+   * DirectoryLocation#arrive}.
+   */
   AddressBook(ServerSettings settings, Transport transport, LogStore store) {
     this.settings = settings;
     this.transport = transport;
@@ -107,7 +110,10 @@ final class AddressBook {
         : own.getEndpoint();
   }
 
-  /** Takes the endpoints of metadata that has caught up. Blocks; called on the lane of the {@link HostAgent}. */
+  /**
+   * Updates the peers' endpoints from the metadata, which must have caught up. A host that has just moved or forked first waits
+   * until the metadata matches its seeds. Blocks; called on the lane of the {@link HostAgent}.
+   */
   void follow(Metadata metadata, RaftNode<?> node) {
     if (!isConfined) {
       metadata
@@ -146,7 +152,10 @@ final class AddressBook {
     }
   }
 
-  /** Receives the endpoints of the memberships. */
+  /**
+   * Passes a peer's endpoint from a group's membership to the transport, unless another source names this peer, or this host has
+   * moved or forked at this start.
+   */
   synchronized void onMembership(NodeId peer, String endpoint) {
     if (!hasStartedConfined && !known.containsKey(peer)) {
       transport.setEndpoint(peer, endpoint);

@@ -260,7 +260,7 @@ final class AdminService {
     return NO_OBSTACLE;
   }
 
-  /** Adds records to a change, or returns the reason to try again later. */
+  /** Decides an administrator's request: adds the changed records to a metadata change, or returns the reason to try again later. */
   private interface Decision {
     String decide(Metadata metadata, MetadataChange.Builder change);
   }
@@ -367,7 +367,8 @@ final class AdminService {
 
   /**
    * Checks a restore of a group that still exists, and returns the next step. The deletion is advised only if the restore can
-   * follow it: until all holders have confirmed a deletion, the group can be neither restored nor undeleted.
+   * follow it: until all hosts that may have a replica have confirmed a deletion, the group can be neither restored nor
+   * undeleted.
    */
   private String adviceBeforeRestore(
       Metadata metadata, AdminRequest.Create request, List<String> responsive) {

@@ -15,7 +15,7 @@ final class ArchiveReads {
   private static final Duration LIST_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration GET_TIMEOUT = Duration.ofMinutes(1);
 
-  /** While a call hangs, others fail at once for this long. */
+  /** How long further reads fail at once while a timed-out call of an object store still hangs. */
   private static final long RETRY_NANOS = Duration.ofMinutes(5).toNanos();
 
   private final RaftRuntime runtime;

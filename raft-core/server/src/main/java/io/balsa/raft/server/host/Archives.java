@@ -40,7 +40,7 @@ final class Archives {
   private static final Logger log = LoggerFactory.getLogger(Archives.class);
   private static final long RECHECK_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  /** The time in a request that restores the whole archive. */
+  /** The timestamp with which a restore request asks for the archive's latest state. */
   private static final long ALL_COMMANDS = LogPoint.LATEST.timeMillis();
 
   final ArchiveReads reads;
@@ -60,7 +60,7 @@ final class Archives {
     return server.settings().archives().map(archives -> archives.apply(group));
   }
 
-  /** Archives a replica while it leads and agrees with its group, until it stops. */
+  /** Starts an archiver, which uploads while this replica leads and hasn't diverged. It ends when the replica stops. */
   void startArchiver(String name, RaftNode<?> node, DivergenceCheck check) {
     of(name)
         .ifPresent(
@@ -87,7 +87,10 @@ final class Archives {
     return new TreeMap<>(archivers);
   }
 
-  /** Like {@link #requireEmpty}, but logs the problem, and repeats neither the check nor the warning for a minute. */
+  /**
+   * Returns whether a group may be created empty, which requires an empty archive. After a refusal, logs a warning, and returns
+   * false for a minute without checking again.
+   */
   boolean allowsNewGroup(String name) {
     long now = server.runtime().nanoTime();
     refusedAt.values().removeIf(at -> now - at >= RECHECK_NANOS);
@@ -119,7 +122,7 @@ final class Archives {
     }
   }
 
-  /** Returns the id of the timeline that a restore would continue. */
+  /** Returns the id of the {@link Timeline} (one log in the archive) from which this request would restore. */
   String timeline(AdminRequest.Create restore) {
     String name = restore.getName();
     Archive archive = require(name);
@@ -187,7 +190,7 @@ final class Archives {
         .withReadAhead(server.runtime());
   }
 
-  /** Fills the empty stores and state machine of a group's first voter. */
+  /** Restores a group from its archive into the empty stores and state machine of its first voter. */
   void restore(
       long cluster,
       GroupRecord group,

@@ -186,7 +186,10 @@ public final class Host implements AutoCloseable {
         });
   }
 
-  /** Returns whether the directory has moved or forked, and the cluster has yet to record the endpoints. */
+  /**
+   * Returns whether this host contacts only its seeds, because its directory has moved or forked, and the cluster has yet to
+   * record the new endpoints.
+   */
   public boolean isConfined() {
     return context.addresses().isConfined();
   }

@@ -352,7 +352,10 @@ final class HostAgent {
     }
   }
 
-  /** Records this host's directory and endpoint, the versions of new groups, and that the metadata of this epoch has all of its groups. */
+  /**
+   * Adds this host's own record to the change: its data directory, its endpoint, and the versions for new groups. The record's
+   * epoch confirms that the host has reported all its stored groups since the metadata was last recovered.
+   */
   private void register(Metadata metadata, NodeStatus status, MetadataChange.Builder change) {
     HostRecord old = metadata.hosts().get(server.name());
     if (old == null

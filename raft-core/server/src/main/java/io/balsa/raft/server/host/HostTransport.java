@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.OptionalInt;
 
 /**
- * The transport as Raft sees it: the address book filters its endpoints, probes stand in for damaged replicas, and diverged
- * replicas send no snapshots. Thread-safe.
+ * The transport as Raft sees it: the address book filters its endpoints, a {@link QuorumProbe} receives the messages for a
+ * damaged replica, and diverged replicas send no snapshots. Thread-safe.
  *
  * @param probes by group; {@link ReplicaRepairs} adds and removes them
  */

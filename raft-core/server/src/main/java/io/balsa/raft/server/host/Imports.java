@@ -142,7 +142,10 @@ public final class Imports {
     return hosted.capture();
   }
 
-  /** Takes a step on the lane if the group waits for this directory's data, and awaits its result. Returns false if the group has begun. */
+  /**
+   * Runs a step of the import on the agent's lane if the group still waits for this host's data, and awaits its result. Returns
+   * false if the group has already started.
+   */
   private boolean ifWaiting(GroupRecord group, Supplier<CompletableFuture<Boolean>> step) {
     Executor whenIdle =
         task -> lane.execute(() -> replicas.tasks.whenIdle(group.getId()).execute(task));
@@ -162,7 +165,10 @@ public final class Imports {
                 whenIdle));
   }
 
-  /** Returns true if the metadata lets this directory begin the group, and false if it has begun. Otherwise, throws an exception. */
+  /**
+   * Returns true if the group is still reserved for an import into this data directory, and false if it has already started.
+   * Throws an exception if the group was deleted, or this host has lost its replica.
+   */
   private boolean isReserved(GroupRecord reserved) {
     GroupRecord group = server.metadata().state().requireLive(reserved.getName());
     if (group.getId() != reserved.getId()) {

@@ -30,7 +30,11 @@ final class LagMonitor {
     return isLagging;
   }
 
-  /** @param asksLeader whether the read wakes an idle group anyway */
+  /**
+   * Starts to measure the lag when a client reads, unless a measurement is running, or would wake an idle group.
+   *
+   * @param asksLeader whether the read wakes an idle group anyway
+   */
   void onRead(boolean asksLeader) {
     if (!isMeasuring.get()
         && (asksLeader || isActive(node.status()))

@@ -44,7 +44,7 @@ final class Machines {
   private final RaftRuntime.Pool pool;
   private final Runnable wakeAgent;
 
-  /** The running probes; at most one for each name. */
+  /** The running probes, which open a state machine in a scratch directory to learn its version, by the group's name. */
   private final Map<String, CompletableFuture<OptionalInt>> probes = new HashMap<>();
 
   Machines(ServerContext server, RaftRuntime.Lane lane, Runnable wakeAgent) {
@@ -92,7 +92,7 @@ final class Machines {
     return Collections.unmodifiableMap(declared);
   }
 
-  /** Returns the failure of a state machine whose group has never existed. Thread-safe. */
+  /** Returns why a declared state machine can't be opened, if its group has never existed. The host then isn't ready. Thread-safe. */
   Optional<String> whyNotReady(Metadata metadata) {
     return declared.entrySet().stream()
         .filter(
@@ -103,7 +103,10 @@ final class Machines {
         .findFirst();
   }
 
-  /** Starts the probes that are due. Returns whether each has a result or is overdue, so that the host can register. */
+  /**
+   * Starts the due probes, which open the state machines of new groups to learn their versions. Returns whether each has a result
+   * or is overdue, so that the host can register.
+   */
   boolean probeNewGroups(Metadata metadata) {
     boolean isKnown = true;
     for (String name : newGroups(metadata)) {
@@ -267,7 +270,10 @@ final class Machines {
     }
   }
 
-  /** Waits until no probe uses the host's directory. Called after the lane has ended. */
+  /**
+   * Waits until no state machine that was opened to learn its version uses the host's directory. Called after the agent's lane
+   * has ended.
+   */
   void awaitProbes() {
     pool.close();
   }

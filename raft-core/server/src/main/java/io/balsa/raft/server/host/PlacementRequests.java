@@ -9,7 +9,10 @@ import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
 import java.util.List;
 
-/** Turns an administrator's requests about hosts, places and leaders into a change of the metadata. An exception refuses a request. */
+/**
+ * Turns an administrator's requests about hosts, the placement of replicas, and leaders into a change of the metadata. An
+ * exception refuses a request.
+ */
 record PlacementRequests(ServerContext server, Metadata metadata, MetadataChange.Builder change) {
   void addHost(HostRecord host) {
     requireFreeHosts();

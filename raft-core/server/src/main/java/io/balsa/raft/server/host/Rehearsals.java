@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Rehearses finalizations on this host's replicas. That can take longer than a request may, so the reports carry the results. Thread-safe. */
+/**
+ * Runs trial finalizations of an upgrade (rehearsals) on this host's replicas. They can take longer than a request may, so the
+ * host's status reports carry the results. Thread-safe.
+ */
 final class Rehearsals {
   private static final Logger log = LoggerFactory.getLogger(Rehearsals.class);
 
@@ -53,7 +56,10 @@ final class Rehearsals {
     descriptions.put(node, "the group %s (%s)".formatted(group, className));
   }
 
-  /** Starts the rehearsal that the record asks of this host, unless one runs or has passed. Returns the record without this request. */
+  /**
+   * Starts the trial finalization that the group's metadata record asks of this host, unless one runs or has passed. Returns the
+   * record without this request.
+   */
   synchronized GroupRecord accept(GroupRecord group) {
     if (!group.getRehearsal().getHost().equals(self)) {
       return group;
@@ -71,7 +77,7 @@ final class Rehearsals {
     }
   }
 
-  /** Returns a future that completes when the next rehearsal may begin. */
+  /** Runs a trial finalization on the replica. The future completes when the next replica's trial may begin. */
   private CompletableFuture<Boolean> run(RaftNode<?> node, Rehearsal running) {
     CompletableFuture<Boolean> turn = new CompletableFuture<>();
     RaftRuntime.Timer deadline =

@@ -127,7 +127,11 @@ record Replica(
     return !isBlank() && (epoch() < group.getEpoch() || isRival);
   }
 
-  /** @param tooLate completes with false when the caller no longer waits for a linearizable read */
+  /**
+   * Returns the replica's status for an administrator, including whether a linearizable read succeeds.
+   *
+   * @param tooLate completes with false when the caller no longer waits for a linearizable read
+   */
   CompletableFuture<ReplicaReport> report(CompletableFuture<Boolean> tooLate) {
     ReplicaReport.Builder report = ReplicaReport.newBuilder().setGroup(id.value());
     if (!isRunning()) {

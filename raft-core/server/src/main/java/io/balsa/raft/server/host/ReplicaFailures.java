@@ -21,7 +21,7 @@ final class ReplicaFailures {
   private final RaftRuntime.Lane timers;
   private final Map<Long, Failure> byGroup = new ConcurrentSkipListMap<>();
 
-  /** The last pause, in seconds, of each group that has run out of memory. */
+  /** For each group that has run out of memory, the last pause before its replica is opened again, in seconds. */
   private final Map<Long, Integer> memoryPauses = new ConcurrentHashMap<>();
 
   ReplicaFailures(RaftRuntime.Lane timers) {
@@ -45,7 +45,10 @@ final class ReplicaFailures {
     timers.schedule(pause, () -> byGroup.remove(group, failure));
   }
 
-  /** Records a temporary failure, because another group may have filled the heap. The pauses double, in case it was this group. */
+  /**
+   * Records that a replica ran out of memory. The host opens it again after a pause, because another group may have filled the
+   * heap. The pause doubles each time, in case it was this group.
+   */
   void addOutOfMemory(long group, String reason) {
     int seconds =
         memoryPauses.merge(

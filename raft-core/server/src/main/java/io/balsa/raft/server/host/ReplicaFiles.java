@@ -74,7 +74,8 @@ final class ReplicaFiles {
     running.keySet().forEach(group -> unmark(DELETED, deleted, group)); // A crash can leave both.
     String kind = server.settings().isWitness() ? "witness" : "data host";
     String stored = onDisk(() -> storedKind(kind));
-    // A witness in the place of a data host would acknowledge commands, and discard them.
+    // Refuses to switch between data host and witness. A witness that its groups take for a data
+    // host would acknowledge commands, and discard them.
     if (!stored.equals(kind)) {
       throw new InvalidConfigException(
           "%s belongs to a %s, which can't become a %s. Start %s as before, or remove it and add it with an empty directory"

@@ -47,7 +47,7 @@ final class ReplicaHealth {
     restarted = new ConcurrentSkipListSet<>(replicas.files.running.keySet());
   }
 
-  /** See {@code RaftServer.whyNotReady}. */
+  /** Returns why this host isn't ready, or empty if it is. {@code RaftServer.whyNotReady} documents the rules. */
   Optional<String> whyNotReady() {
     Metadata metadata = server.metadata().state();
     HostRecord own = metadata.host(server.name());
@@ -85,7 +85,7 @@ final class ReplicaHealth {
         : Optional.of("it hears no leader of " + Metadata.NAME + ", or hasn't caught up");
   }
 
-  /** See {@code RaftServer.unhealthyGroups}. */
+  /** Returns the groups whose replicas on this host have stopped, lack a leader or haven't caught up, with the reasons. */
   SortedMap<String, String> unhealthyGroups() {
     SortedMap<String, String> problems = new TreeMap<>();
     unhealthy(server.metadata().state())

@@ -30,7 +30,7 @@ final class ReplicaRepairs {
     this.replicas = replicas;
   }
 
-  /** Takes the next step for each damaged replica. */
+  /** Takes the next step in the repair of each damaged replica. */
   void advance() {
     Abstentions abstentions = server.transport().abstentions();
     abstentions.update(replicas.all());
@@ -69,7 +69,7 @@ final class ReplicaRepairs {
     }
   }
 
-  /** Adds to the report of a damaged or abstaining replica what it waits for. Thread-safe. */
+  /** Adds the reason for waiting to the report of a replica that awaits its repair, or stays out of elections. Thread-safe. */
   void explain(ReplicaReport.Builder report) {
     String advice =
         server.transport().probes().containsKey(report.getGroup())

@@ -19,7 +19,7 @@ import java.util.function.Supplier;
  * owns its files and its part of the stores. Used on the lane of the {@link HostAgent}.
  */
 final class ReplicaTasks {
-  /** Each kind has its own threads, so that long tasks don't hold up short ones. */
+  /** The kind of a background task. Each kind has its own threads, so that long tasks don't hold up short ones. */
   enum Kind {
     OPEN("balsa-open", 8),
     /** Closes a replica. Has many threads, because a state machine may block forever while it closes. */

@@ -265,7 +265,10 @@ final class Replicas {
     return isOwnVoter(first) && !host.deletedGroups().contains(id) ? first : Membership.NONE;
   }
 
-  /** Restores the data of a first voter, or discards that of an interrupted import. Returns the next step unless it fails. */
+  /**
+   * Prepares the stores of a new group's first voter: restores them from the archive, or discards the data of an interrupted
+   * import. Returns {@code next}, or empty after a failure.
+   */
   private Optional<Runnable> prepare(GroupRecord group, Membership first, Runnable next) {
     return attempt(
         group.getId(),
@@ -292,7 +295,10 @@ final class Replicas {
                 machine -> archives.restore(cluster, group, first, machine, store, snapshots)));
   }
 
-  /** Closes an unused replica, fills it in the background, and opens it again. The result is known when the group has no task. */
+  /**
+   * Closes a replica that has never been used, lets a background task write its initial log and snapshot, and opens it again. The
+   * future is complete by the time that the group has no background task.
+   */
   CompletableFuture<Void> fill(GroupRecord group, BiConsumer<LogStore, SnapshotStore> task) {
     CompletableFuture<Void> filled = new CompletableFuture<>();
     close(group.getId());
@@ -332,7 +338,10 @@ final class Replicas {
         });
   }
 
-  /** Recovers a replica on any thread. Unless that fails, returns the step that starts it on the lane. */
+  /**
+   * Loads a replica from its stored data, on any thread. Returns the step that starts it on the agent's lane, or empty after a
+   * failure.
+   */
   private Optional<Runnable> tryLoad(long group, String name, Membership initial) {
     return attempt(group, name, "open", () -> load(GroupId.of(group), name, initial))
         .map(
@@ -382,7 +391,7 @@ final class Replicas {
     }
   }
 
-  /** Returns the groups whose replicas don't run because of damage, unless they have a task. */
+  /** Returns the groups whose replicas don't run because of damage. Omits groups with a running background task. */
   SortedSet<Long> damaged() {
     SortedSet<Long> groups = new TreeSet<>(failures.damaged());
     open.values().stream()
@@ -556,7 +565,7 @@ final class Replicas {
     }
   }
 
-  /** Stops a replica that has no task, and keeps its data. Waits for its state machine. */
+  /** Stops a replica, keeps its data, and waits for its state machine. The group must have no background task. */
   private void close(long group) {
 
     Optional.ofNullable(open.get(group)).map(Replica::closer).ifPresent(Runnable::run);
@@ -663,7 +672,10 @@ final class Replicas {
     return stored.membershipAt(stored.lastIndex()).membership();
   }
 
-  /** Makes a replica the only voter of its group, in a new timeline, and in an epoch after its own and the known one. The future completes on the lane. */
+  /**
+   * Makes a replica the only voter of its group, after the loss of the majority. The group gets a new archive timeline, and an
+   * epoch (range of terms) above both the replica's own and the highest known one. The future completes on the lane.
+   */
   CompletableFuture<Void> recover(long group, long epoch, long knownEpoch) {
     Replica replica = requireLeaderless(group, epoch);
     String name =

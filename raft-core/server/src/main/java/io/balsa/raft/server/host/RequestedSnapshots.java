@@ -18,7 +18,11 @@ final class RequestedSnapshots {
   private final Runnable onDone;
   private final Map<Long, Attempt> attempts = new HashMap<>();
 
-  /** @param failure completes with "" when the snapshot is durable. Fails if the replica has reached no leader */
+  /**
+   * One attempt to take the snapshot that an administrator has requested.
+   *
+   * @param failure completes with "" when the snapshot is durable. Fails if the replica has reached no leader
+   */
   private record Attempt(long request, CompletableFuture<String> failure) {}
 
   RequestedSnapshots(String self, Replicas replicas, Runnable onDone) {
@@ -27,7 +31,10 @@ final class RequestedSnapshots {
     this.onDone = onDone;
   }
 
-  /** Starts a snapshot if one is due. Returns the record with this host's answer, once it has one. */
+  /**
+   * Starts a snapshot if the group's metadata record requests one from this host. Once the attempt has ended, returns the record
+   * with its outcome; until then, the unchanged record.
+   */
   GroupRecord answer(GroupRecord group) {
     GroupRecord.SnapshotRequest request = group.getSnapshot();
     if (!request.getHostsList().contains(self)) {

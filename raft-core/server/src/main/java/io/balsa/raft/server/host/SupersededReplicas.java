@@ -153,7 +153,11 @@ final class SupersededReplicas {
         outcome);
   }
 
-  /** @param bytes counts what this call adds to {@link #uncomparedBytes} */
+  /**
+   * Writes the snapshot, and fails once all such copies together exceed {@link #UNCOMPARED_BYTES_MAX}.
+   *
+   * @param bytes counts what this call adds to {@link #uncomparedBytes}
+   */
   private void storeWithinLimit(Snapshot state, SnapshotStore.Writer writer, AtomicLong bytes)
       throws IOException {
     try (writer) {

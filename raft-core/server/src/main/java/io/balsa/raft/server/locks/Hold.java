@@ -28,7 +28,7 @@ public final class Hold {
   private State state = new Waiting();
   private long token;
 
-  /** A hold goes through these states in this order, and may skip the second. */
+  /** The state of a lock request. It waits, is granted, and ends, in this order, but can also end without a grant. */
   private sealed interface State {}
 
   private record Waiting() implements State {}
@@ -45,7 +45,7 @@ public final class Hold {
     this.requestedAt = client.clock.nanoTime();
   }
 
-  /** Returns how long the application still waits for the hold. */
+  /** Returns the time until this lock request times out. */
   long remainingNanos() {
     return timeout.toNanos() - (client.clock.nanoTime() - requestedAt);
   }
@@ -72,7 +72,7 @@ public final class Hold {
     end(null);
   }
 
-  /** Returns a future that completes with this object. Cancelling it withdraws the request. */
+  /** Returns a future that completes with this object when the lock is granted. Cancelling it withdraws the request. */
   public CompletableFuture<Hold> acquired() {
     return acquired;
   }
@@ -97,20 +97,24 @@ public final class Hold {
     }
   }
 
-  /** Passes a granted hold to the application. */
+  /** Tells the application that its lock request was granted. */
   void deliver() {
     if (token() != 0) {
       acquired.complete(this);
     }
   }
 
-  /** Ends the hold against the will of its holder. */
+  /** Takes the lock away from its holder, and tells the holder that its lease has ended. */
   void lose() {
     deliver(); // After a pause, the loss can overtake the delivery.
     end(new CancellationException("the lease of " + request.getName() + " has ended"));
   }
 
-  /** @param cause null if the application has released the hold, or has given up waiting */
+  /**
+   * Releases the lock, or withdraws the request for it. Idempotent.
+   *
+   * @param cause null if the application has released the hold, or has given up waiting
+   */
   void end(@Nullable Throwable cause) {
     synchronized (this) {
       if (state instanceof Ended) {

@@ -14,7 +14,7 @@ final class LeaseValidity {
     return clock.nanoTime() < endNanos;
   }
 
-  /** Moves the end, or returns false if it has passed. */
+  /** Extends the lease's validity to the new time. Returns false if it has already expired. */
   synchronized boolean extend(long newEndNanos) {
     boolean isValid = isValid();
     endNanos = isValid ? newEndNanos : Long.MIN_VALUE;

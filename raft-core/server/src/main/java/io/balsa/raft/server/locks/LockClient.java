@@ -22,7 +22,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The holds and leases of one process, on a server or a client. Thread-safe; no method blocks. */
+/** The lock requests, granted locks and leases of one process, on a server or a client. Thread-safe; no method blocks. */
 public final class LockClient {
   private static final int HOLDS_MAX = 120_000;
 
@@ -30,7 +30,7 @@ public final class LockClient {
   private final GroupClient group;
   private final Duration queryTimeout;
 
-  /** The holds that aren't released yet, in any state. */
+  /** All lock requests of this process that aren't released yet, whether they wait, are granted or have ended. */
   private final Set<Hold> holds = Collections.synchronizedSet(new LinkedHashSet<>());
 
   /** The leases of this process, by their TTL. Used only on the lane of the {@link LockClock}. */
@@ -121,7 +121,10 @@ public final class LockClient {
                 }));
   }
 
-  /** Releases a hold after a TTL, in case a callback of its loss blocks or the group doesn't answer. */
+  /**
+   * Forces the release of a lock after its TTL or a minute, whichever is shorter, in case the application's callback for its loss
+   * blocks, or the group doesn't answer.
+   */
   void limitRelease(Hold hold) {
     if (isClosed) { // All holds end, so nothing renews the lease for long.
       return;
@@ -149,7 +152,7 @@ public final class LockClient {
     clock.callbacks.execute(task);
   }
 
-  /** Ends all holds, and refuses new ones. The future completes when the holds are released. */
+  /** Gives up all locks and lock requests, and refuses new ones. The future completes when all are released. */
   public CompletableFuture<Void> close() {
     isClosed = true;
     List<Hold> all = List.copyOf(holds);

@@ -60,10 +60,11 @@ final class LockLease {
   private final long trustNanos;
   private final Consumer<List<Hold>> onEnded;
 
-  /** The fields that all updates share, as they were last sent or received. */
+  /** The fields that every update of this lease carries, such as its id and sequence number, with their latest values. */
   private final Update.Builder header;
 
-  // The holds by the numbers of their requests. The unsent ones are also waiting.
+  // The lease's lock requests in each phase, by request number. Requests in unsent are also in
+  // waiting.
   private final TreeMap<Long, Hold> unsent = new TreeMap<>();
   private final TreeMap<Long, Hold> waiting = new TreeMap<>();
   private final TreeMap<Long, Hold> held = new TreeMap<>();
@@ -73,10 +74,10 @@ final class LockLease {
   private LeaseValidity validity;
   private long highestSentNumber;
 
-  /** The token of a grant that the subscription has reported since the last update was sent. */
+  /** The fencing token of a lock grant that an event has announced since the last update of the lease was sent. */
   private long announcedToken;
 
-  /** Null until the first hold has to wait. */
+  /** The subscription that announces when a lock is granted to this lease. Null until a request first has to wait. */
   private @Nullable Subscriber grants;
 
   private boolean isOutageLogged;
@@ -105,7 +106,7 @@ final class LockLease {
     maybeUpdate();
   }
 
-  /** Lets the group decide on a waiter whose time is up. */
+  /** Sends a timed-out lock request again, so that the group either grants or refuses it. */
   void onTimeout(Hold hold) {
     repeat(hold.number());
     maybeUpdate();
@@ -138,7 +139,10 @@ final class LockLease {
     callbacks.execute(() -> hold.released.complete(null));
   }
 
-  /** Sends an update if there is a reason. A new lease without a request ends instead. */
+  /**
+   * Sends an update to the group if none is in flight, and there are requests or releases to send, or grants to fetch. A new
+   * lease without a request ends instead.
+   */
   private void maybeUpdate() {
     if (state == State.IDLE
         && (header.getSequence() == 0
@@ -303,7 +307,10 @@ final class LockLease {
         });
   }
 
-  /** Gives the lease up. It has ended in the group, or is left to expire. Without a failure, the waiters get another one. */
+  /**
+   * Gives the lease up. It has ended in the group, or is left to expire. Its waiting requests fail with {@code failure}, or move
+   * to a new lease if that is null.
+   */
   private void end(@Nullable Throwable failure) {
     state = State.ENDED;
     if (grants != null) {

@@ -43,7 +43,7 @@ final class LockTable {
   /** The id of the lease that blocks all grants after a recovery or restore, until it expires; otherwise null. */
   @Nullable Long barrier;
 
-  /** A lease with its tickets. */
+  /** One process's lease with its tickets, which are its waiting and granted lock requests. */
   static final class Owner {
     Lease lease = Lease.getDefaultInstance();
 
@@ -65,7 +65,7 @@ final class LockTable {
     }
   }
 
-  /** Takes over the timer from an earlier table. */
+  /** Creates an empty table. Clears the expiry timer, which an earlier table may have used. */
   LockTable(long bytesMax, LeaseTimer<Lease> expiry) {
     this.expiry = expiry;
     expiry.forgetAll();
@@ -85,7 +85,7 @@ final class LockTable {
     expiry.watch(lease.getId(), lease, lease.getTtlNanos());
   }
 
-  /** Removes a lease, and passes its permits on. */
+  /** Removes a lease, and grants its locks and permits to the next waiters. */
   void end(Owner owner) {
     List<Ticket> tickets = List.copyOf(owner.tickets.values());
     expiry.forget(owner.lease.getId());
@@ -99,7 +99,10 @@ final class LockTable {
     }
   }
 
-  /** Appends a ticket to its queue, unless it exists. If the request is refused, it has no ticket afterwards. */
+  /**
+   * Queues a ticket for a lock request, unless it already has one. If the request is refused, returns the reason, and leaves no
+   * ticket.
+   */
   Optional<Refusal> request(Owner owner, Request request) {
     Refusal.Builder refusal = Refusal.newBuilder().setNumber(request.getNumber());
     if (!owner.tickets.containsKey(request.getNumber())) {
@@ -148,7 +151,7 @@ final class LockTable {
     }
   }
 
-  /** Adds a ticket, or replaces the one that waited for this grant. */
+  /** Stores a ticket (a waiting or granted lock request). A granted ticket replaces the waiting one of the same request. */
   void add(Ticket ticket) {
     Request request = ticket.getRequest();
     Owner owner = ownerOf(ticket);

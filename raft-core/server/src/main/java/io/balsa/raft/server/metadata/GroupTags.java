@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/** Converts the {@link GroupTag} in a group's membership. */
+/** Encodes and decodes the {@link GroupTag}: the server's own data in a group's membership, such as its archive timeline. */
 public final class GroupTags {
   private GroupTags() {}
 
@@ -27,7 +27,7 @@ public final class GroupTags {
     return new Membership.Data(new TreeMap<>(), Bytes.wrap(tag.toByteArray()));
   }
 
-  /** Returns the timeline, or empty if the membership is still unknown. */
+  /** Returns the {@link Timeline} to which this group's log is archived; empty while the node doesn't know its membership. */
   public static Optional<Archiver.Target> target(RaftNode<?> node) {
     GroupTag tag = of(node.status().membership());
     Optional<String> parent = Optional.of(tag.getParent()).filter(id -> !id.isEmpty());
@@ -40,7 +40,10 @@ public final class GroupTags {
                 Optional.of(new Writers(node, tag.getTimeline()))));
   }
 
-  /** Returns the tag of a group that continues another timeline after the entry {@code index}. */
+  /**
+   * Returns the tag for a restored or recovered group, whose new archive timeline branches off the parent's after the entry
+   * {@code index}.
+   */
   public static GroupTag branch(GroupTag parent, String timeline, long index) {
     return parent.toBuilder()
         .setTimeline(timeline)
@@ -51,7 +54,7 @@ public final class GroupTags {
         .build();
   }
 
-  /** Records the writers of a group's archive in its tag. */
+  /** Records the leaders that have uploaded to a group's archive, in the {@link GroupTag} of its membership. */
   private record Writers(RaftNode<?> node, String timeline) implements Writer.Registry {
     @Override
     public List<Writer> writers() {

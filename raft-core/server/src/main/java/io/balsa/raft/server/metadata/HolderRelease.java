@@ -22,7 +22,7 @@ public enum HolderRelease {
   /** The administrator has named the host as lost. This also frees a group's name that {@link #UNCONFIRMED} has left taken. */
   LOST;
 
-  /** Removes these hosts from the holders of all deleted groups, and returns the records that change. */
+  /** Stops waiting for these hosts to shut down their replicas of deleted groups. Returns the group records that change. */
   public List<GroupRecord> apply(Collection<GroupRecord> groups, Predicate<String> hosts) {
     List<GroupRecord> changed = new ArrayList<>();
     for (GroupRecord group : groups) {

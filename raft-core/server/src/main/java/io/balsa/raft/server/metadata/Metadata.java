@@ -92,7 +92,7 @@ public record Metadata(
     return toSnapshot().toBuilder().clearGroups().addAllGroups(shown).build();
   }
 
-  /** Returns an empty change, which takes effect only on this state. */
+  /** Returns an empty change, which takes effect only if the metadata still has this version (compare-and-set). */
   public MetadataChange.Builder change() {
     return MetadataChange.newBuilder().setVersion(version);
   }
@@ -102,7 +102,7 @@ public record Metadata(
     return version == 0;
   }
 
-  /** Returns whether a leader of the group has ever reported that its replicas have reached their places. */
+  /** Returns whether a leader of the group has ever reported that its replicas are on their assigned hosts. */
   public static boolean hasEverSettled(GroupRecord group) {
     return group.getSettled() > 0;
   }

@@ -28,7 +28,7 @@ public final class MetadataMachine implements StateMachine<Boolean> {
     listener = task;
   }
 
-  /** Called while no node uses this state machine, before a node applies its log again. */
+  /** Empties the state before a node applies its log again. No node may be using this state machine. */
   public void reset() {
     state = Metadata.EMPTY;
   }

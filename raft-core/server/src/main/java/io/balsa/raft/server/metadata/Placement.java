@@ -27,7 +27,7 @@ public final class Placement {
   private final Map<String, Integer> load = new HashMap<>();
   private final Map<String, Integer> leading = new HashMap<>();
 
-  /** @param isResponsive only orders the candidates for a new place. An unresponsive host keeps its replicas */
+  /** @param isResponsive only orders the candidate hosts for a new replica. An unresponsive host keeps its replicas */
   public Placement(Metadata metadata, Predicate<String> isResponsive) {
     this.metadata = metadata;
     this.isResponsive = isResponsive;
@@ -36,7 +36,7 @@ public final class Placement {
         .forEach(group -> count(group.getPlacesList(), 1));
   }
 
-  /** Counts a group at its new places, so that later choices see them. */
+  /** Updates the hosts' replica counts for a group's newly assigned hosts, so that later choices see the new load. */
   void recount(GroupRecord group, List<String> places) {
     if (group.getId() != Metadata.GROUP) {
       count(group.getPlacesList(), -1);
@@ -50,7 +50,7 @@ public final class Placement {
   }
 
   /**
-   * Returns the places of a new group, or empty while too few hosts have registered.
+   * Returns the hosts for a new group's replicas, or empty while too few hosts have registered.
    *
    * @param required the hosts that must be among them
    */
@@ -70,7 +70,10 @@ public final class Placement {
     return Optional.of(places);
   }
 
-  /** Returns the places without leaving hosts, as far as others can replace them, and with the wanted number of voters. */
+  /**
+   * Returns the hosts that a group should have: its present ones, adjusted to the wanted number of voters. Leaving hosts are
+   * dropped as far as other hosts can replace them.
+   */
   public List<String> repaired(GroupRecord group) {
     List<String> old = group.getPlacesList();
     int wanted = wantedVoters(group);
@@ -92,8 +95,8 @@ public final class Placement {
   }
 
   /**
-   * Returns the places without the targets of moves that can't succeed. The former places take over, or else other hosts. A target
-   * stays if no working host can replace it.
+   * Returns the group's assigned hosts without the targets of moves that can't succeed. The group's former hosts take over, or
+   * else other hosts. A target stays if no working host can replace it.
    *
    * @param isGone whether a host has been silent for so long that moves no longer wait for it
    */
@@ -116,7 +119,7 @@ public final class Placement {
     return places;
   }
 
-  /** Returns the places that a pending move adds. */
+  /** Returns the hosts that a pending move adds to the group. */
   public static List<String> targets(GroupRecord group) {
     return group.getFormerPlacesCount() == 0
         ? List.of()
@@ -193,7 +196,10 @@ public final class Placement {
         : others.stream().filter(other -> metadata.host(other).getZone().equals(zone)).count();
   }
 
-  /** Returns the group's record with new places and the next generation. Unpins the leader if it isn't among the places. */
+  /**
+   * Returns the group's record with newly assigned hosts, and increments its generation. Unpins the leader if it isn't among
+   * these hosts.
+   */
   public static GroupRecord withPlaces(GroupRecord group, List<String> places) {
     SortedSet<String> holders = new TreeSet<>(group.getHoldersList());
     holders.addAll(places);

@@ -53,7 +53,7 @@ public record Stops(GroupRecord group) {
             >= group.getPlacesCount();
   }
 
-  /** Returns the record with only the stops of these hosts. */
+  /** Returns the group's record, in which only these hosts remain listed as having a stopped replica. */
   public GroupRecord retain(Predicate<String> hosts) {
     return group.getStopsCount() == 0
         ? group

@@ -26,7 +26,7 @@ public record Response(Rank rank, long cluster, Outcome<Bytes> outcome) {
         : new Outcome.Committed<>(last, result);
   }
 
-  /** Returns an outcome that isn't committed, with another type of result. */
+  /** Casts an outcome to another result type. It must not be a committed outcome, the only kind that contains a result. */
   @SuppressWarnings("unchecked") // Only Committed contains a result.
   public static <T> Outcome<T> uncommitted(Outcome<?> outcome) {
     return (Outcome<T>) outcome;

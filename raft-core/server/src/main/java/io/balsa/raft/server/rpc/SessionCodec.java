@@ -27,7 +27,7 @@ public final class SessionCodec {
     return Bytes.wrap(out.array());
   }
 
-  /** Throws a {@link RuntimeException} if the body is malformed. */
+  /** Decodes the commands in a request's body. Throws a {@link RuntimeException} if the body is malformed. */
   public static List<Bytes> decodeCommands(Bytes body) {
     List<Bytes> commands = new ArrayList<>();
     ByteBuffer sizes = body.asByteBuffer();
@@ -78,7 +78,10 @@ public final class SessionCodec {
     }
   }
 
-  /** A committed outcome has {@link EntryId#ZERO}, because sessions don't need the ids of their entries. */
+  /**
+   * Decodes a command's outcome. A committed outcome has {@link EntryId#ZERO}, because sessions don't need the ids of their
+   * entries.
+   */
   public static Outcome<SessionResult<Bytes>> decode(WireOutcome wire) {
     return switch (wire.getOutcomeCase()) {
       case APPLIED ->

@@ -87,7 +87,10 @@ public record ServerSettings(
     return Objects.requireNonNull(seeds.get(self));
   }
 
-  /** Returns the version of the factory, unless this host runs no state machines from one. */
+  /**
+   * Returns the application version of the state machines for undeclared groups. Empty on a witness, or without a factory for
+   * them.
+   */
   public OptionalInt factoryVersion() {
     return factory.isEmpty() || isWitness
         ? OptionalInt.empty()

@@ -19,7 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Each lease lasts at most 100 ms and at least 20 ms. */
+/** Tests the state machine of job leases. Each lease here lasts at most 100 ms and at least 20 ms. */
 final class JobLeaseMachineTest {
   private JobLeaseMachine machine = new JobLeaseMachine();
   private long term = 1;

@@ -152,7 +152,10 @@ final class LockMachineTest {
     assertThat(machine.leases()).isEmpty();
   }
 
-  /** The time of the surviving entries stands still, because they are ahead of the new leader's clock. */
+  /**
+   * After a recovery, fencing tokens must exceed those in the lost entries. The entries' time stands still here, as it does while
+   * the surviving entries are ahead of the new leader's clock.
+   */
   @Test
   void tokensRiseInANewEpochAlthoughTheLostLeadersClockWasAhead() throws IOException {
     for (long lostMillis :

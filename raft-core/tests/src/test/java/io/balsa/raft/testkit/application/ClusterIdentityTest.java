@@ -188,7 +188,7 @@ final class ClusterIdentityTest {
     return node(id);
   }
 
-  /** Returns the node's disk. */
+  /** Stops the node, and returns its log store for a restart. */
   private MemoryLogStore stop(NodeId id) {
     Running stopped = Objects.requireNonNull(running.remove(id));
     stopped.host().close();

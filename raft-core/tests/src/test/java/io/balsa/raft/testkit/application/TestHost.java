@@ -59,7 +59,7 @@ final class TestHost {
     return node.status().membership().isVoter(id) ? node.bootstrap() : node;
   }
 
-  /** Counts the commands. Each one is the version that it requires. */
+  /** Counts the commands. The content of each command is the application version that it requires. */
   static final class Counter implements StateMachine<Long> {
     private final int version;
     long count;

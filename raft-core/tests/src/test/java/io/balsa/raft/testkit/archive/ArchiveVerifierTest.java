@@ -16,7 +16,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The archive has two snapshots, and entries after each. */
+/** Tests the verifier on an archive with two snapshots, and entries after each. */
 final class ArchiveVerifierTest {
   private final ManualRuntime runtime = new ManualRuntime(1);
   private final MapStore store = new MapStore();

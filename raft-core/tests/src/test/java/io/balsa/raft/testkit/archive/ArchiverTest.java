@@ -85,7 +85,7 @@ final class ArchiverTest {
     assertThat(group.leader().archiver().status().lag()).isZero();
   }
 
-  /** With such slow writes, another rewrite of the head is always due, so the queue of uploads is never empty. */
+  /** With such slow writes, another rewrite of the archive's head record is always due, so the queue of uploads is never empty. */
   @Test
   void logIsUploadedEvenIfEachHeadTakesLongerThanTheProofInterval() {
     ArchivedGroup group = start(1);
@@ -289,7 +289,7 @@ final class ArchiverTest {
     assertThat(group.leader().archiver().status().error()).isEmpty();
   }
 
-  /** docs/store/backup-setup.md derives the requests of a month from this figure. */
+  /** docs/store/backup-setup.md computes the monthly number of object store requests from this limit for one periodic check. */
   @Test
   void proofOfAnIdleGroupTakesAtMost16Listings() {
     var group = new ArchivedGroup(runtime, 1, archive, FIRST, CONFIG.withRetention(SECOND));

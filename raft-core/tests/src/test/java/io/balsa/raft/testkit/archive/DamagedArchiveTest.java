@@ -33,7 +33,7 @@ final class DamagedArchiveTest {
   private final Random random = new Random(1);
   private final MapStore store = new MapStore();
 
-  /** With one snapshot, the latest moment needs every object. */
+  /** The archive has only one snapshot, so restoring the latest moment reads every object, and meets any damage. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void everyDamageNamesItsObjectAndTheLatestRestorableMoment(boolean isEncrypted)

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Several groups, or nodes with other settings, and one archive. */
+/** Tests which group may write an archive that several groups, or nodes with different settings, try to use. */
 @Timeout(60)
 @Tag("slow")
 final class OwnershipTest {
@@ -97,7 +97,10 @@ final class OwnershipTest {
     assertThatThrownBy(() -> archive.readAt(during)).hasMessageContaining("t1 and t2 both contain");
   }
 
-  /** rclone 1.73.3 loses the old object if a put is cut off. */
+  /**
+   * A test restore must not take over the archive when the owner's head record vanishes. That can happen: rclone 1.73.3 loses the
+   * old object if a put is cut off.
+   */
   @Test
   void rehearsalStaysVoidIfTheOwnerLosesItsHead() throws IOException {
     ArchivedGroup rehearsal = restored();
@@ -177,7 +180,7 @@ final class OwnershipTest {
     production.write(2);
   }
 
-  /** Returns the segments that another log of the timeline has directly after an index. */
+  /** Runs a second group with the same timeline id, and returns the segments that it archives after the index, by name. */
   private Map<String, Bytes> objectsOfACopy(long afterIndex, int commands) throws IOException {
     MapStore other = new MapStore();
     Archive own = new Archive(other, Optional.empty());

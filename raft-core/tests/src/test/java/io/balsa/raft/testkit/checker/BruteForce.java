@@ -43,7 +43,11 @@ final class BruteForce {
     return explains(model, history, Set.of());
   }
 
-  /** @param forgotten the numbers of the calls whose results are ignored */
+  /**
+   * Returns whether some order of the operations explains all results that aren't ignored.
+   *
+   * @param forgotten the numbers of the calls whose results are ignored
+   */
   static boolean explains(SequentialModel model, List<Event> history, Set<Integer> forgotten) {
     List<Call> calls = calls(history, forgotten);
     return new BruteForce(model, calls).hasValidOrder(model.initial(), new HashSet<>());

@@ -165,7 +165,7 @@ final class DistantFollowerTest {
     assertThat(sentBytes).isLessThan(21 * MB);
   }
 
-  /** 1 MB/s is left for a snapshot of 5 MB, and for the writes during the first round trips. */
+  /** The writes leave 1 MB/s of the link. That must carry a snapshot of 5 MB, and the backlog from the first round trips. */
   @Test
   void learnerJoinsWhileWritesTakeFourFifthsOfTheLink() {
     stateBytes = 5 * MB;

@@ -125,7 +125,7 @@ final class VirtualTimeTest {
     }
   }
 
-  /** Is captured for each transfer, and offers only a stream. */
+  /** A durable state machine. Each transfer captures a new snapshot of it, which can only be read as a stream. */
   private static final class Streamed extends Machine implements DurableStateMachine<Integer> {
     int openCaptures;
     int flushes;

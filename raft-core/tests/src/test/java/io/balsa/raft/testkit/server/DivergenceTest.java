@@ -39,7 +39,7 @@ final class DivergenceTest extends DivergingAccounts {
     void dropAny();
   }
 
-  /** Iterates in another order on each host, which only {@link #dropAny} lets into the state. */
+  /** A set of tags that iterates in a different order on each host. Only {@link #dropAny} makes the state depend on that order. */
   public static final class HashedTags implements Tags, Savable<Set<Integer>> {
     private final Set<Integer> tags;
 

@@ -52,7 +52,7 @@ abstract class DivergingAccounts {
   final Map<String, Long> digestSeconds = new TreeMap<>();
   final Set<String> failingDigests = new HashSet<>();
 
-  /** By host, what follows the total in a snapshot. */
+  /** Additional content that the account's snapshots write after the total, by host. */
   final Map<String, Snapshot> snapshotTails = new TreeMap<>();
 
   boolean digestsWrites;
@@ -77,7 +77,7 @@ abstract class DivergingAccounts {
     STATE
   }
 
-  /** Its snapshots and the reasons of its refusals differ on each host. */
+  /** An account whose snapshot bytes and refusal messages differ on each host. */
   class Account implements StateMachine<Bytes> {
     private final String host;
     private final Code code;

@@ -167,7 +167,7 @@ final class EventsTest {
     assertThat(asked).containsExactly(follower);
   }
 
-  /** Starts a subscriber whose poll has seven follow-ups. */
+  /** Starts a subscriber, and publishes so many events that its long poll requests seven further responses in advance. */
   private void startBusySubscriber() {
     follow(map(start()).events());
     IntStream.range(0, 8).forEach(i -> put("a", i));

@@ -103,7 +103,7 @@ final class HangingReleaseTest {
     FIRST.forEach(servers::start);
     servers.admin().bootstrap();
 
-    // The host opens b and the group of the locks.
+    // n3 still opens two groups: b, and the group of the locks.
     assertThat(world.await(() -> servers.stored("n3") == 2, 30 * World.SECOND)).isTrue();
     assertThat(servers.add("b", 1)).isEqualTo(1);
     assertThat(servers.admin().status().pending())

@@ -17,7 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** In virtual time. Each lease lasts at most 20 seconds. */
+/** Tests job leases in virtual time. Each lease here lasts at most 20 seconds. */
 final class JobLeasesTest {
   private static final Duration AT_MOST = ofSeconds(20);
 

@@ -251,7 +251,7 @@ final class MishapTest {
     assertThat(servers.add("a", 0)).isEqualTo(1008);
   }
 
-  /** Adds 7 to the group, and returns a moment before that. */
+  /** Adds 7 to group a, and deletes the group once that is archived. Returns a moment before the addition. */
   private Instant archiveAndDelete() {
     useArchives();
     servers.install();

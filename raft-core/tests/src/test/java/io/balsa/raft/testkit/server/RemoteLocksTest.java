@@ -71,7 +71,7 @@ final class RemoteLocksTest {
     return cluster.node("n", "balsa.locks");
   }
 
-  /** Returns the snapshot of the locks, in which names are readable. */
+  /** Returns a snapshot of the locks' state machine as text, in which a test can search for a lock's name. */
   private String state() {
     return runtime.join(node().capture((meta, snapshot) -> toText(snapshot)));
   }

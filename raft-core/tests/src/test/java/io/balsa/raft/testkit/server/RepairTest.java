@@ -53,7 +53,7 @@ final class RepairTest {
     assertThat(servers.disk("n3").flipBit(file -> file.toString().endsWith(suffix))).isPresent();
   }
 
-  /** Returns the name of the file. */
+  /** Takes a snapshot of the group on n3, and returns the path of its file. */
   private String takeSnapshot(String group) {
     servers.add(group, 0);
     RaftNode<?> node = Objects.requireNonNull(replicasOfN3.get(group));
@@ -337,7 +337,10 @@ final class RepairTest {
     assertThat(files("superseded")).isNotEmpty();
   }
 
-  /** Only n1 keeps a command. It stops, and n2 proves the rollback of n3 in another group, before it can be elected. */
+  /**
+   * After n3's disk is rolled back, only n1 has a committed command, and n1 stops. n3 must not elect n2 in that group, because n2
+   * has already revealed the rollback as the leader of another group.
+   */
   @Test
   void rolledBackHostElectsNoLeaderInItsOtherGroups() {
     world.sleep(10 * World.SECOND); // The preferred leaders take over.

@@ -243,7 +243,7 @@ final class Servers {
     start(host);
   }
 
-  /** Starts and adds hosts, and waits until they have their shares. */
+  /** Starts and adds hosts, and waits until they have their shares of the replicas. */
   void grow(String... hosts) {
     for (String host : hosts) {
       start(host);

@@ -99,7 +99,7 @@ final class UpgradeTest {
     return cluster.node(name, "orders");
   }
 
-  /** Lets the host's replica check and propose the next commands. */
+  /** Makes this host the leader, so that its release checks and proposes the next commands. */
   private void lead(String name) {
     NodeId leader = node(name).status().leader().orElseThrow();
     if (!leader.value().equals(name)) {

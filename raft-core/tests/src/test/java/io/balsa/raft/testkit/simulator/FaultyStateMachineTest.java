@@ -64,7 +64,10 @@ final class FaultyStateMachineTest {
     }
   }
 
-  /** Two replicas often reach the same state by chance. Many of them have restored a snapshot before. */
+  /**
+   * Changes its state at random after entry 200, when many replicas have restored a snapshot. Two replicas often still reach the
+   * same state by chance.
+   */
   private static final class RandomState extends Sum {
     @Override
     public Long apply(EntryId id, Bytes command) {
@@ -119,7 +122,7 @@ final class FaultyStateMachineTest {
     }
   }
 
-  /** Fails on all replicas. */
+  /** A state machine that throws an exception on all replicas. */
   private static final class Throwing extends Sum {
     @Override
     public Long apply(EntryId id, Bytes command) {

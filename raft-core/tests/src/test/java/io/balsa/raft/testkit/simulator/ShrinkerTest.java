@@ -28,7 +28,7 @@ final class ShrinkerTest {
     assertThat(smallest.seed()).isEqualTo(found.seed());
     assertThat(smallest.scope().faults()).isLessThan(found.scope().faults());
     assertThat(smallest.enabledFaults()).hasSizeLessThan(found.enabledFaults().size());
-    // The run is the same event for event.
+    // Running the shrunk case again reproduces the same failure, event for event.
     assertThat(BUGGY.run(smallest.seed(), smallest.scope())).contains(smallest);
   }
 

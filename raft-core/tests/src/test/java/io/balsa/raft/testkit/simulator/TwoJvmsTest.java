@@ -39,7 +39,7 @@ final class TwoJvmsTest {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(List.of(options));
-    // The process ends before the optimizing compiler would pay off.
+    // Turns off the optimizing compiler, because the process ends before it would pay off.
     command.addAll(List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
     command.addAll(List.of("-cp", System.getProperty("java.class.path")));
     command.addAll(List.of(EventHashes.class.getName(), String.valueOf(first)));

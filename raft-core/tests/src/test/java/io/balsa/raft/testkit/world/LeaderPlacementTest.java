@@ -167,7 +167,8 @@ final class LeaderPlacementTest {
     try (Sites sites = new Sites(1, MILLI)) {
       sites.electFarLeader();
       sites.followers().get(0).disk.slowDown(300 * MILLI, 300 * MILLI);
-      // The other near voter would commit through the far one, and gain nothing.
+      // The distant leader stays. As the leader, the near voter with the fast disk would need the
+      // distant voter for its quorum, and commit no faster.
       sites.assertLeaderStays(() -> sites.write(60));
     }
   }

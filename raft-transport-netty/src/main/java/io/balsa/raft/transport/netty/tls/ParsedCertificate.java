@@ -59,7 +59,10 @@ record ParsedCertificate(
     }
   }
 
-  /** RFC 5280 §4.1: optional version, serial number, algorithm, issuer, validity, subject. */
+  /**
+   * Returns the issuer's position among a certificate's signed fields: optional version, serial number, algorithm, issuer,
+   * validity, subject (RFC 5280 §4.1).
+   */
   private static int issuerIndex(Der signed) {
     return signed.child(0).tag() == Der.FIRST_OPTION ? 3 : 2;
   }

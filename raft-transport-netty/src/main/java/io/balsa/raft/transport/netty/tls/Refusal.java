@@ -25,7 +25,11 @@ enum Refusal {
     this.openSslCode = openSslCode;
   }
 
-  /** @param text continues a sentence whose subject is the certificate */
+  /**
+   * Returns the exception that refuses a certificate for this reason.
+   *
+   * @param text continues a sentence whose subject is the certificate
+   */
   CertificateException of(X509Certificate certificate, String text) {
     String message = CertificateNames.describe(certificate) + " " + text;
     return new OpenSslCertificateException(

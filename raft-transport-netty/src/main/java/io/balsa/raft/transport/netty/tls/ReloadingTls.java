@@ -44,7 +44,7 @@ public final class ReloadingTls implements TlsContexts {
   private volatile Contexts current;
   private volatile long checkedAtNanos = System.nanoTime();
 
-  // Written with the lock held.
+  // The following fields are written only while the lock "reading" is held.
   private volatile String lastProblem = "";
   private boolean expiryLogged;
 

@@ -219,7 +219,7 @@ final class TlsContextFactory {
   }
 
   SslContext client(Optional<Identity> identity) {
-    // The verifier compares the host name itself.
+    // Turns off the built-in host name check, because CertificateVerifier does its own.
     SslContextBuilder builder = SslContextBuilder.forClient().endpointIdentificationAlgorithm(null);
     identity.ifPresent(builder::keyManager);
     if (settings.anyServerTrusted) {

@@ -59,7 +59,7 @@ final class FrameDecoderTest {
     }
   }
 
-  /** Otherwise, the decoder would read the following frames as part of the body. */
+  /** A damaged length must be detected at once, or the decoder would read the following frames as part of the body. */
   @Test
   void flippedHeaderBitIsDetectedBeforeBodyArrives() {
     byte[] header = Arrays.copyOf(frame(3), FrameLayout.HEADER_BYTES);

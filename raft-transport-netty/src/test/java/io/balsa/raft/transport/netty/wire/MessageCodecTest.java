@@ -48,7 +48,7 @@ final class MessageCodecTest {
     }
   }
 
-  /** Otherwise, a small cached entry would keep the large entries of other groups in memory. */
+  /** Payloads must be copied out of a shared frame, or a small cached entry would keep the large entries of other groups in memory. */
   @Test
   void messagesOfDifferentGroupsDoNotReferToTheirFrame() throws WireFormatException {
     Message proposal = new Message.ProposeRequest(2, 7, List.of(Bytes.utf8("x".repeat(5000))));
@@ -62,7 +62,7 @@ final class MessageCodecTest {
     assertThat(received.equals(sent)).isTrue();
   }
 
-  /** The golden sample predates these fields. */
+  /** Covers the fields that were added after the sample frames of {@code GoldenBytesTest} were recorded. */
   @Test
   void laterFieldsSurviveRoundTrip() throws WireFormatException {
     List<GroupMessage> sent =
