@@ -52,12 +52,12 @@ public final class AdminFeature implements Feature {
     this.upgrades = new Upgrades(context, collector);
   }
 
-  /** Returns the public health report, within a few seconds. */
+  /** Returns the reduced health report that any caller may see without a permission. Completes within a few seconds. */
   public CompletableFuture<HealthReport> health() {
     return collector.status().thenApply(status -> Redaction.forPublic(status).getHealth());
   }
 
-  /** Returns the current details of this member, without its backup. */
+  /** Returns the current details of this member, without the status of its backup. */
   public MemberDetails details() {
     return report.details();
   }

@@ -123,7 +123,7 @@ final class AdminService {
     }
   }
 
-  /** Fails unless this member leads and the caller has the root role. */
+  /** Transfers this member's leadership to the requested member. Fails unless this member leads and the caller has the root role. */
   CompletableFuture<MoveLeaderResponse> moveLeaderLocally(
       MoveLeaderRequest request, @Nullable Caller caller) {
     return LeadershipMover.to(new MemberId(request.getTargetID()), context, caller);

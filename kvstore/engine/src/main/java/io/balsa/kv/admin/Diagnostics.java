@@ -41,7 +41,10 @@ public final class Diagnostics implements Feature {
 
   /** Describes this member's process. */
   public interface Source {
-    /** May block. The message of an exception tells the operator why the part is missing. */
+    /**
+     * Returns the text of one part of a bug report. May block. The message of an exception tells the operator why the part is
+     * missing.
+     */
     String read(Part part) throws Exception;
   }
 

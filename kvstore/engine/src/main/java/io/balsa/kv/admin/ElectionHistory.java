@@ -54,7 +54,7 @@ final class ElectionHistory {
     }
   }
 
-  /** Returns the results, newest first. */
+  /** Returns the results of the latest elections, newest first. */
   synchronized List<ElectionResult> results() {
     return List.copyOf(results);
   }

@@ -106,7 +106,7 @@ final class KeyFolders {
         .build();
   }
 
-  /** Returns the first key after an entry. */
+  /** Returns the first possible key after a listed key, or after all keys of a listed folder. */
   private static ByteString after(KeyEntry entry) {
     return entry.getFolder()
         ? bytes(KeyRange.prefix(Bytes.wrap(entry.getKey().toByteArray())).end())

@@ -42,7 +42,7 @@ final class PeerProbes {
   /** Oldest first. Guarded by this. */
   private final List<Sample> samples = new ArrayList<>();
 
-  /** The latest probe of each peer. Guarded by this. */
+  /** The latest probe that this member has received from each peer. Guarded by this. */
   private final Map<MemberId, Received> received = new HashMap<>();
 
   /** @param roundTrips receives each round trip */

@@ -82,7 +82,10 @@ final class ViewExchange {
     return view;
   }
 
-  /** Asks through all other members; the first answer completes the view. The result completes when all attempts have ended. */
+  /**
+   * Asks all other members to fetch the target's details; the first answer completes {@code view}. The returned future completes
+   * when all attempts have ended.
+   */
   private CompletableFuture<Void> relay(MemberId target, CompletableFuture<MemberDetails> view) {
     UInt64Value request = UInt64Value.of(target.value());
     return CompletableFuture.allOf(

@@ -290,7 +290,10 @@ final class AuthService {
         .thenApply(applied -> new Done(router.header(applied.getRevision()).build()));
   }
 
-  /** The response to any change. Each has its own type, whose only field is the header. */
+  /**
+   * The response to any change of users or roles. The API has a type for each change, but the header is the only field of all of
+   * them.
+   */
   private record Done(ResponseHeader header) implements WireMessage {
     @Override
     public int size() {

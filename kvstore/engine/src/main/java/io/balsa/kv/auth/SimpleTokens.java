@@ -61,7 +61,7 @@ final class SimpleTokens implements Tokens {
   /** Expired sessions aren't removed before this time. */
   private volatile long sweepAt;
 
-  /** The size of the sessions after the last sweep, and of those issued since. Used by the apply thread. */
+  /** The heap size of the tokens that the last {@link #sweep} has kept, plus those issued since. Used by the apply thread. */
   private long usedBytes;
 
   private static final class Session {

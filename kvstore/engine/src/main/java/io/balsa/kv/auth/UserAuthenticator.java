@@ -29,7 +29,7 @@ public record UserAuthenticator(
     SharedRounds<Void> briefBarriers,
     boolean certificateUsers)
     implements Authenticator, WatchAuthorizer {
-  /** No change of a user is later than this revision. */
+  /** The auth revision of a caller whose authentication never becomes outdated: no change of a user is later than this revision. */
   private static final long ANY_AUTH_REVISION = Long.MAX_VALUE;
 
   private static final Duration BRIEF_ROUND = Duration.ofMillis(500);

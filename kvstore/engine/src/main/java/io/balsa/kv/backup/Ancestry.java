@@ -11,7 +11,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The position of a state in an archive: the last entry that it contains of its timeline, and of each ancestor. Timelines reuse
+ * The position of a state in an archive, which has one log (timeline) for the original cluster and one for each restore. Holds
+ * the last entry that the state contains of its own timeline, and of each timeline from which it descends. Timelines reuse
  * indexes, so an index is only compared with those of the same timeline. Immutable.
  */
 final class Ancestry {

@@ -18,8 +18,8 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * Turns an archived timeline into the commands of a standby cluster. Each command contains the net effect of consecutive
- * entries, so it may be repeated, delayed, or overlap with those of another follower. Not thread-safe.
+ * Turns a cluster's archived log (its timeline) into the commands of a standby cluster. Each command contains the net effect of
+ * consecutive entries, so it may be repeated, delayed, or overlap with the commands of another follower process. Not thread-safe.
  */
 public final class ArchiveFollower {
   private final ArchiveReplay replay;
@@ -40,7 +40,7 @@ public final class ArchiveFollower {
   private long lastProofMillis = -1;
 
   /**
-   * Replays the timeline through the standby's position. Blocks.
+   * Creates a follower, and replays the archived log through the last entry that the standby cluster already has. Blocks.
    *
    * @param commandBytes the size of a command, usually {@link FollowedBatch#BYTES}
    * @param standby must apply the commands in order. If it throws, this follower must not be used again
@@ -82,7 +82,7 @@ public final class ArchiveFollower {
   }
 
   /**
-   * Sends all that was archived since the last call. Blocks. May be repeated after an {@link IOException}.
+   * Sends the standby all that was archived since the last call. Blocks. May be repeated after an {@link IOException}.
    *
    * @param nowMillis the Unix time
    * @throws ArchiveException at a gap or a damaged object, after sending everything before it

@@ -17,9 +17,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replays a timeline of the archive into a state machine, and compares the state with each checkpoint on the way. Not
- * thread-safe. The methods block, and throw an {@link IOException} if an object is missing, damaged or unreachable, or if
- * the thread is interrupted.
+ * Replays a timeline (one cluster's log in the archive) into a state machine, and compares the state with each archived {@link
+ * Checkpoint} on the way. Not thread-safe. The methods block, and throw an {@link IOException} if an object is missing, damaged
+ * or unreachable, or if the thread is interrupted.
  */
 public final class ArchiveReplay {
   /**
@@ -43,7 +43,7 @@ public final class ArchiveReplay {
   /** Observes a replay. During a call, the state is the one directly after the entry. */
   @FunctionalInterface
   public interface Listener {
-    /** The entry's events are those after {@code revisionBefore} in {@link KvStateMachine#events}. */
+    /** Called after each replayed entry. Its events are those after {@code revisionBefore} in {@link KvStateMachine#events}. */
     void onEntry(Entry entry, long revisionBefore) throws IOException;
   }
 
@@ -131,7 +131,7 @@ public final class ArchiveReplay {
     }
   }
 
-  /** Fails if a copy of the cluster has meanwhile written to the timeline. */
+  /** Fails if a copy of the cluster has meanwhile uploaded to the same archived log (timeline) that is being replayed. */
   void checkForFork() throws IOException {
     try {
       Objects.requireNonNull(cursor, "no snapshot was restored").checkForFork();

@@ -17,7 +17,7 @@ import java.util.Optional;
 
 /** Finds revisions in an archive by the checkpoints of its snapshots, without a replay. Stateless; the methods block. */
 public final class ArchivedRevisions {
-  /** The number of revisions that a timeline is assumed to have at most after its newest snapshot. */
+  /** The assumed maximum number of revisions that an archived cluster has created after its newest snapshot. */
   private static final long UNSAVED_MAX = StateSource.USUAL_BUMP / 2;
 
   private ArchivedRevisions() {}
@@ -26,7 +26,7 @@ public final class ArchivedRevisions {
     return checkpoint.isEmpty() ? Optional.empty() : Optional.of(Checkpoint.decode(checkpoint));
   }
 
-  /** Returns the revision at the end of an object; empty if the object has no checkpoint or is damaged. */
+  /** Returns the revision at the end of an archived snapshot or log segment; empty if it has no {@link Checkpoint} or is damaged. */
   public static Optional<Long> of(TimelineReader timeline, ArchivedObject object)
       throws IOException {
     try {
@@ -36,7 +36,10 @@ public final class ArchivedRevisions {
     }
   }
 
-  /** Returns the revision at the end of the object that ends with an entry, if there is one with a checkpoint. */
+  /**
+   * Returns the revision after a log entry; empty unless an archived snapshot or segment with a {@link Checkpoint} ends at that
+   * entry.
+   */
   public static Optional<Long> at(TimelineReader timeline, LogPoint point) throws IOException {
     List<ArchivedObject> objects = new ArrayList<>(timeline.segments(point.index() - 1));
     objects.addAll(timeline.snapshots());
@@ -44,7 +47,7 @@ public final class ArchivedRevisions {
         timeline, objects.stream().filter(object -> object.last().equals(point)).toList());
   }
 
-  /** Describes the end of an object for operators. */
+  /** Formats a position in the archived log for operators: its time, its revision if known, and its index. */
   public static String describe(TimelineReader timeline, LogPoint point) throws IOException {
     return "%s (%sindex %d)"
         .formatted(
@@ -79,7 +82,8 @@ public final class ArchivedRevisions {
   }
 
   /**
-   * Returns the timeline that owned the archive at a time or revision, and the present owner for other moments.
+   * Returns the archived log (timeline) from which to restore a moment. For a time or a revision, that is the timeline that was
+   * current then. For other moments, it is the archive's current timeline.
    *
    * @throws IOException also if the revision stands for different states in two timelines
    */
@@ -107,8 +111,8 @@ public final class ArchivedRevisions {
   }
 
   /**
-   * Like {@link #timelineAt}, but if several timelines have used a revision, chooses the latest one. The clients of the archive's
-   * present owner know the revision from that timeline.
+   * Like {@link #timelineAt}, but if several archived logs (timelines) have used a revision, chooses the latest one. That is the
+   * one from which the clients of the current cluster know the revision.
    */
   public static TimelineReader latestTimelineAt(Archive archive, Moment moment) throws IOException {
     TimelineReader found =
@@ -126,7 +130,10 @@ public final class ArchivedRevisions {
     return firstOf(timeline, timeline.snapshots()).orElse(Long.MAX_VALUE) <= revision;
   }
 
-  /** Returns false only if a checkpoint shows that the timeline ends before the revision. Its last object may have none. */
+  /**
+   * Returns whether an archived log may contain the revision. False only if a {@link Checkpoint} shows that the log ends earlier;
+   * its last object may have no checkpoint.
+   */
   private static boolean mayReach(TimelineReader timeline, long revision) throws IOException {
     long saved = lastSaved(timeline).orElse(revision);
     return revision <= Math.max(saved, at(timeline, timeline.end()).orElse(saved + UNSAVED_MAX));
@@ -208,9 +215,9 @@ public final class ArchivedRevisions {
   }
 
   /**
-   * Returns the increase that takes a revision far beyond the revisions of all timelines. Timelines of test restores count too,
-   * because a real successor can look like a test. The result is a multiple of the usual increase, so that it rarely changes
-   * while the archive grows.
+   * Returns the number that a restore adds to a revision, to take it far beyond the revisions of all logs (timelines) in the
+   * archive. Timelines of test restores count too, because a real successor can look like a test. The result is a multiple of
+   * {@link StateSource#USUAL_BUMP}, so that it rarely changes while the archive grows.
    */
   public static long bumpBeyond(Archive archive, long revision) throws IOException {
     long step = StateSource.USUAL_BUMP;

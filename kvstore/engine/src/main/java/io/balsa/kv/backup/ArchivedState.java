@@ -25,7 +25,7 @@ public final class ArchivedState implements StateSource {
   private long chosenBump;
   private @Nullable Reached reached;
 
-  /** The exact result of the replay, with the default increase of its revision. */
+  /** The time and the checkpoint at which the replay has ended, and the number that a restore adds to the revision by default. */
   public record Reached(long timeMillis, Checkpoint checkpoint, long bump) {}
 
   public ArchivedState(
@@ -56,7 +56,7 @@ public final class ArchivedState implements StateSource {
     return use.get();
   }
 
-  /** Replaces the content of a state machine; see {@link ArchiveReplay}. */
+  /** Replaces the content of a state machine with the archived state of the chosen moment, using an {@link ArchiveReplay}. */
   public void replayInto(KvStateMachine state) throws IOException {
     ArchiveReplay replay = new ArchiveReplay(timeline, state, onProgress);
     replay.restore(moment);

@@ -35,8 +35,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives the cluster a timeline, records in the state that it is archived, and runs the archiver. A standby archives nothing.
- * Thread-safe.
+ * Runs the continuous backup: gives the cluster its own log in the archive (a timeline), records in the state that the cluster is
+ * archived, and runs the archiver. A standby archives nothing. Thread-safe.
  */
 public final class BackupFeature implements Feature {
   private static final Logger log = LoggerFactory.getLogger(BackupFeature.class);
@@ -51,7 +51,7 @@ public final class BackupFeature implements Feature {
   private final FormerArchive formerArchive;
   private volatile @Nullable Archiver archiver;
 
-  /** The latest proposal about the timeline. Confined to the member's lane for timers, like the next field. */
+  /** The latest proposal to change the {@link TimelineRow}. Confined to the member's lane for timers, like the next field. */
   private CompletableFuture<?> proposal = CompletableFuture.completedFuture(null);
 
   private long nextWarningNanos;
@@ -95,8 +95,8 @@ public final class BackupFeature implements Feature {
   }
 
   /**
-   * Returns the row of this cluster's timeline; empty if the state's row is from an earlier history, such as the one before a
-   * restore.
+   * Returns the row that names this cluster's log in the archive (its timeline). Empty if the state's row is from an earlier
+   * history, such as the one before a restore.
    */
   private Optional<TimelineRow> current() {
     return Optional.of(member.state().timeline())
@@ -115,7 +115,7 @@ public final class BackupFeature implements Feature {
         Optional.of(new Writers(member, row, config.url())));
   }
 
-  /** Records the writers of a timeline in its row. */
+  /** Stores the identities of the leaders that upload this cluster's log ({@link Writer}) in the replicated {@link TimelineRow}. */
   private record Writers(MemberContext member, TimelineRow row, String url)
       implements Writer.Registry {
     @Override
@@ -160,7 +160,10 @@ public final class BackupFeature implements Feature {
     }
   }
 
-  /** Returns the status of the archiver, unless it is still about a former timeline. */
+  /**
+   * Returns the archiver's status; empty without an archiver, or until it has switched to this cluster's current log in the
+   * archive.
+   */
   private Optional<Archiver.Status> archiverStatus() {
     return Optional.ofNullable(archiver)
         .map(Archiver::status)
@@ -207,7 +210,7 @@ public final class BackupFeature implements Feature {
         .setIsNew(true);
   }
 
-  /** Proposes the start of a new timeline. Every new history enters the archive through this method. */
+  /** Proposes that this cluster start a new log (timeline) in the archive. Every new timeline is started through this method. */
   private CompletableFuture<?> begin(KvCommand.Builder command, TimelineStart.Builder start) {
     return member
         .router()
@@ -242,8 +245,8 @@ public final class BackupFeature implements Feature {
   }
 
   /**
-   * Handles {@code balsactl backup claim}. First waits for a read barrier, because another member may have acknowledged a
-   * promotion or a new timeline.
+   * Handles {@code balsactl backup claim}, which makes this cluster's log (timeline) the archive's current one. First waits for a
+   * read barrier, because another member may have acknowledged a standby's promotion or a new timeline.
    */
   private CompletableFuture<ClaimBackupResponse> claim(ClaimBackupRequest request, Call call) {
     return member.router().commandBarrier().thenCompose(passed -> claimNow(request, call));
@@ -303,8 +306,8 @@ public final class BackupFeature implements Feature {
   }
 
   /**
-   * @param isUncontested whether a restore would use this timeline to its end. The leader notices a competing writer only when it
-   *     writes its next proof
+   * @param isUncontested whether a restore would use this timeline to its end. The leader notices a competing writer only at its
+   *     next periodic check of the archive
    */
   private record Owner(String timeline, boolean isUncontested) {}
 
@@ -316,7 +319,7 @@ public final class BackupFeature implements Feature {
     }
   }
 
-  /** Returns the archive's owner, unless the claim must be refused. Blocks. */
+  /** Returns the archive's current log (timeline), if it has one. Throws if this cluster must not take the archive over. Blocks. */
   private Optional<Owner> consult(Archive archive, ClaimBackupRequest request) throws IOException {
     Ownership now = archive.ownership();
     Optional<String> obstacle =
@@ -342,7 +345,10 @@ public final class BackupFeature implements Feature {
     return member.state().alarms().isStandby();
   }
 
-  /** Compares this member's flag with what the cluster has recorded. */
+  /**
+   * Describes a conflict between this member's {@code --balsa-backup-url} and the cluster's recorded setting, or that a copy of
+   * the cluster has written to the same archived log. Empty if there is no such problem.
+   */
   private Optional<String> wrongSetting() {
     Optional<TimelineRow> row = current();
     boolean isOff = row.filter(TimelineRow::getIsOff).isPresent();

@@ -31,7 +31,7 @@ final class FormerArchive implements AutoCloseable {
   }
 
   /**
-   * Marks the recorded location of a timeline, unless the present archive is the same. Waits up to 3 s for the former one.
+   * Writes the note "moved" into the archive at the row's URL, unless that is the present archive. Waits up to 3 s for the write.
    *
    * @throws IOException if the present archive can't be listed; nothing is then marked
    */
@@ -62,7 +62,7 @@ final class FormerArchive implements AutoCloseable {
     return !archive.read(row.getId()).snapshots().isEmpty();
   }
 
-  /** Returns why the mark wasn't written, or else the empty string. */
+  /** Marks the former archive as moved. Returns the error, or the empty string on success. */
   private String tryMark(TimelineRow row) {
     try {
       config.locations().apply(row.getUrl()).markMoved(row.getId(), config.url());

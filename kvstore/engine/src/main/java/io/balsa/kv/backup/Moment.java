@@ -1,6 +1,6 @@
 package io.balsa.kv.backup;
 
-/** A place in a cluster's history, which selects a prefix of its log. Each limit is {@link Long#MAX_VALUE} if unset. */
+/** A point in a cluster's history, which selects a prefix of its log. Each limit is {@link Long#MAX_VALUE} if unset. */
 public record Moment(long index, long timeMillis, long revision) {
   private static final long UNSET = Long.MAX_VALUE;
 

@@ -23,7 +23,8 @@ public final class NewHistory {
   private NewHistory() {}
 
   /**
-   * Returns why a new cluster must not begin with a survivor's data: the archive has later changes, or can't be compared.
+   * Returns why {@code --force-new-cluster} must not use the surviving member's data: the archive has later changes, or can't be
+   * compared.
    *
    * @param archive empty if no URL is set
    * @param row the survivor's timeline after the entry {@code last}
@@ -51,21 +52,21 @@ public final class NewHistory {
     }
   }
 
-  /** Describes the archived changes that don't precede an entry of a timeline. */
+  /** Describes the archived changes that a cluster loses if it continues from this index of an archived log (timeline). */
   public static Optional<String> loss(Archive archive, String timeline, long index)
       throws IOException {
     Ownership ownership = archive.ownership();
     return loss(archive, ownership, Ancestry.of(ownership, timeline, index));
   }
 
-  /** Describes the changes in other timelines that a running cluster with this row lacks. */
+  /** Describes the changes that other clusters have written to the archive, and that the running cluster with this row lacks. */
   static Optional<String> loss(Archive archive, TimelineRow row) throws IOException {
     Ownership ownership = archive.ownership();
     return loss(archive, ownership, Ancestry.of(ownership, row, Long.MAX_VALUE));
   }
 
   /**
-   * Describes the archived changes that a survivor's log lacks.
+   * Describes the archived changes that are missing in the log of the member that has survived the loss of a majority.
    *
    * @param row the survivor's timeline after the entry {@code last}
    */
@@ -124,8 +125,8 @@ public final class NewHistory {
   }
 
   /**
-   * Returns why a timeline's cluster may still be running. Empty only if the timeline's head shows that the cluster has archived
-   * nothing recently.
+   * Returns why the cluster that wrote an archived log may still be running. Empty only if its {@link TimelineHead} shows that it
+   * has archived nothing recently.
    */
   private static Optional<String> signOfLife(Optional<TimelineHead> head, long nowMillis) {
     if (head.isEmpty()) {

@@ -76,17 +76,20 @@ record Access(
 
   /** When the user and the permission are checked. */
   enum Kind {
-    /** Never: authentication itself and health checks need no token. */
+    /** Nothing is checked: authentication itself and health checks need no token. */
     OPEN,
-    /** If the call has a token. Clients ask for the status of authentication to find out whether they need one. */
+    /**
+     * The user is checked only if the call has a token. Clients ask for the status of authentication to find out whether they
+     * need one.
+     */
     OPTIONAL,
-    /** For each request. Once a call has changed something, its response must be sent. */
+    /** Each request is checked, but no response: once a call has changed something, its response must be sent. */
     CHANGE,
-    /** For the request, and again before each response. The default for calls that return data. */
+    /** The permission is checked for the request, and again before each response. The default for calls that return data. */
     READ,
-    /** For the request, but a transaction without compares and operations needs no token, as in etcd. */
+    /** The request is checked, but a transaction without compares and operations needs no token, as in etcd. */
     TXN,
-    /** By the watch hub, for each watch: one stream can contain permitted and rejected watches. */
+    /** The watch hub checks the permission for each watch, because one stream can contain permitted and rejected watches. */
     PER_WATCH
   }
 
@@ -95,8 +98,8 @@ record Access(
   }
 
   /**
-   * Returns a copy whose forecast is the given check. For a handler that may check a permission itself, without a read barrier of
-   * its own.
+   * Returns a copy that uses the given check to predict a denial, so that the dispatcher passes a read barrier first. For a
+   * handler that may check a permission itself, without a read barrier of its own.
    */
   private <Q> Access withForecast(Class<Q> type, BiConsumer<Permissions, Q> ofHandler) {
     return new Access(kind, check, (user, request) -> ofHandler.accept(user, type.cast(request)));

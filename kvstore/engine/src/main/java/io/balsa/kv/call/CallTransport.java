@@ -30,7 +30,7 @@ public interface CallTransport {
   int RETAINED_COPIES = 3;
 
   /**
-   * Returns the part of this transport's reservation that the work of a cancelled call still uses.
+   * Returns how many of the bytes that this transport has reserved are still in use by the work of a cancelled call.
    *
    * @param requestBytes the size of the latest request
    */
@@ -41,7 +41,10 @@ public interface CallTransport {
   /** Asks for further requests, which must not be delivered before {@link Dispatcher#start} has returned. */
   void pull(int requests);
 
-  /** If this returns false, {@link Listener#onReady} must follow when the client has read enough. */
+  /**
+   * Returns whether the client can take another response. After false, {@link Listener#onReady} must follow when it has read
+   * enough.
+   */
   boolean isReady();
 
   /** @param response a Protobuf message, or a {@link io.balsa.kv.model.WireMessage} */

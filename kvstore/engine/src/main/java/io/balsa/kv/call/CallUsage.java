@@ -118,7 +118,10 @@ public final class CallUsage {
     };
   }
 
-  /** Returns the largest put, or else the first deletion, or else the first range. */
+  /**
+   * Returns the operation that represents a transaction in the load report: the largest put, or else the first deletion, or else
+   * the first range.
+   */
   private static RequestOp mainOperation(TxnRequest txn) {
     RequestOp main = RequestOp.getDefaultInstance();
     int successes = txn.getSuccessCount();

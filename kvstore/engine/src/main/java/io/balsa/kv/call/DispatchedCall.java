@@ -58,25 +58,27 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
   /** The size of the latest request. */
   private volatile int requestBytes;
 
-  /** The latest step that may go on after the call has ended. */
+  /** The latest asynchronous work of this call, which may continue and keep its memory after the call has ended. */
   private volatile @Nullable CompletableFuture<?> work;
 
-  // Whether large input needs a user. A thread that sets this field or {@code hasLargeInput}, and
-  // finds the other one set, checks that the call has a user.
+  // Whether input above EncodedRequest.UNCOUNTED_BYTES needs an authenticated user. A thread that
+  // sets this field or {@code hasLargeInput}, and finds the other one set, checks that the call has
+  // a user.
   private volatile boolean checksLargeInput;
   private volatile boolean hasLargeInput;
 
   /** Written while holding the lock, which also serializes the responses. */
   private volatile boolean isClosed;
 
-  // Guarded by this. Null once the event has happened.
+  // The actions to run at the half-close and at the end of the call. Each field is null once its
+  // event has happened. Guarded by this.
   private @Nullable Runnable halfCloseAction = NOTHING;
   private @Nullable List<Runnable> endActions = new ArrayList<>(1);
 
   /** The memory of the headers and requests. Guarded by this until the call ends. */
   private final List<MemoryBudget.Reservation> reservations = new ArrayList<>(0);
 
-  /** The requests of a stream, less its responses. Guarded by this. */
+  /** The number of a stream's requests minus the number of its responses. Guarded by this. */
   private long unanswered;
 
   DispatchedCall(Dispatcher dispatcher, Rpc rpc, CallTransport transport) {
@@ -112,7 +114,7 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
     }
   }
 
-  /** Counts and limits this call as one of the user. Grants no permission. */
+  /** Makes this call count towards the user's load and limits. Grants no permission. */
   void chargeTo(Caller user) {
     client = new ClientId(user.getUser(), transport.connection().peer().host());
   }
@@ -166,7 +168,10 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
     }
   }
 
-  /** From now on, large input needs a user. Throws if the call has such input already, but no user. */
+  /**
+   * From now on, accepts input above {@link EncodedRequest#UNCOUNTED_BYTES} only from an authenticated user. Throws if the call
+   * has such input already, but no user.
+   */
   void checkLargeInput() {
     checksLargeInput = true;
     identify();
@@ -385,7 +390,10 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
     }
   }
 
-  /** Returns true only once. The caller continues without the lock, because closing a transport runs callbacks. */
+  /**
+   * Marks the call as closed, and returns false if it already was. The caller continues without the lock, because closing a
+   * transport runs callbacks.
+   */
   private synchronized boolean markClosed() {
     boolean wasOpen = !isClosed;
     isClosed = true;

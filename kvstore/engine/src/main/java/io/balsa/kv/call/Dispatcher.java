@@ -139,7 +139,8 @@ public record Dispatcher(
 
   /** Passes a call's single request to its handler, if the user may send it. */
   void handle(DispatchedCall call, Message request) {
-    // Again, because the client can delay the half-close at will.
+    // Identify the user again, because the client can delay the half-close for any time after its
+    // request.
     if (!identify(call, request)) {
       handlers.run(request, call);
       return;

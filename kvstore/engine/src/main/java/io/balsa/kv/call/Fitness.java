@@ -19,11 +19,14 @@ public final class Fitness {
   public enum State {
     /** Hasn't caught up yet. Its data can be older than what clients have seen, and can lack the users and roles. */
     STARTING,
-    /** Serves clients. A member with a problem also stays in this state while it knows no member that would serve them better. */
+    /**
+     * The member serves clients. A member with a problem also stays in this state while it knows no member that would serve them
+     * better.
+     */
     FIT,
-    /** Can't store what the others commit. */
+    /** The member's disk is full, so it can't store the entries that the other members commit. */
     DISK_FULL,
-    /** Has no leader, although others have one, or because its history contradicts theirs. */
+    /** The member has no leader, although other members have one, or because its history contradicts theirs. */
     CUT_OFF,
     /** Is so far behind the others that its calls time out. */
     BEHIND;

@@ -61,7 +61,7 @@ public final class ReadinessGate {
     return fitness.state() != State.STARTING;
   }
 
-  /** Returns a future that completes when the gate opens, and fails if this takes too long. */
+  /** Delays a call while the member starts. The future completes when the member has caught up, and fails if that takes too long. */
   CompletableFuture<Void> hold(DispatchedCall call, CallTransport transport) {
     CompletableFuture<Void> released = new CompletableFuture<>();
     held.add(released);

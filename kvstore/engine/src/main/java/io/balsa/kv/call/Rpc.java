@@ -138,7 +138,10 @@ public enum Rpc {
     READ,
     /** Is timed as a write in the member's status. */
     WRITE,
-    /** Needs no leader, so a denial waits only briefly for a read barrier. */
+    /**
+     * The RPC needs no leader. Before denying it for lack of permission, the member therefore waits only briefly for a read
+     * barrier.
+     */
     LOCAL,
     /** Examines or repairs this member, and is therefore also served while the member is unfit. */
     MAINTENANCE,

@@ -117,7 +117,7 @@ public final class StreamPump<T> {
   private void schedule() {
     try {
       if (isLong) {
-        // Also for a cancelled call, whose source the drain must close.
+        // Run the drain even if the call was cancelled, because the drain must close the source.
         reads.executeLong(client, this::drain);
       } else {
         reads.execute(source == null ? call.memory().untilReleased(this::drain) : this::drain);

@@ -268,7 +268,10 @@ public final class Engine {
         context.runtime());
   }
 
-  /** Adds the features' open streams. Closing the resources ends these streams with the error "server stopped". */
+  /**
+   * Registers the features' open gRPC streams as resources, so that closing the resources ends them with the error "server
+   * stopped".
+   */
   public void addStreams(ResourceStack resources) {
     features.forEach(
         feature -> resources.add("the streams of " + feature.name(), feature::endStreams));

@@ -141,7 +141,7 @@ public final class EtcdDatabase {
     List<Alarm> alarms = new ArrayList<>();
     Optional<BboltCursor> rows = bucket(EtcdSchema.ALARM);
     while (rows.isPresent() && rows.get().next()) {
-      // The key contains the alarm.
+      // etcd stores the whole encoded alarm as the row's key.
       AlarmMember alarm =
           parse(
               rows.get(),
@@ -222,7 +222,10 @@ public final class EtcdDatabase {
         isWrittenByEtcd() ? null : value(EtcdSchema.META, EtcdSchema.TIMELINE));
   }
 
-  /** Returns false for the files of {@link EtcdExport}. Only they have a storage version, but no cluster version. */
+  /**
+   * Returns whether etcd, and not {@link EtcdExport}, has last written the file. Only exported files have a storage version, but
+   * no cluster version.
+   */
   public boolean isWrittenByEtcd() throws IOException {
     return value(EtcdSchema.META, EtcdSchema.STORAGE_VERSION) == null
         || value(EtcdSchema.CLUSTER, EtcdSchema.CLUSTER_VERSION) != null;
@@ -232,7 +235,7 @@ public final class EtcdDatabase {
     return file.bucket(EtcdSchema.bytes(name));
   }
 
-  /** Searches a bucket that has only a few elements. */
+  /** Returns a key's value; null if it is missing. Scans the bucket, which should therefore have only a few elements. */
   private byte @Nullable [] value(String bucket, String key) throws IOException {
     byte[] wanted = EtcdSchema.bytes(key);
     Optional<BboltCursor> rows = bucket(bucket);

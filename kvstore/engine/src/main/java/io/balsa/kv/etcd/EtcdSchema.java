@@ -47,7 +47,10 @@ public final class EtcdSchema {
   public static final String SCHEDULED_COMPACTION = "scheduledCompactRev";
   public static final String FINISHED_COMPACTION = "finishedCompactRev";
 
-  /** Balsa's own key, which etcd ignores. It lets a restored cluster continue its archive. */
+  /**
+   * The key of the row that names the cluster's log in its backup archive, so that a restored cluster can continue that archive.
+   * etcd ignores this key.
+   */
   static final String TIMELINE = "balsaTimeline";
 
   /** Balsa's own key for the rate limits and quotas, which etcd ignores. */

@@ -123,7 +123,10 @@ public final class EtcdSnapshot implements StateSource, AutoCloseable {
                 : "Balsa");
   }
 
-  /** Keeps the revisions of a file that etcd has written, so that its clients can continue with them. */
+  /**
+   * Returns the number that a restore adds to the revision by default. It is 0 for a file that etcd has written, so that clients
+   * that migrate from etcd can continue with the revisions that they know.
+   */
   @Override
   public long defaultBump() throws IOException {
     return reading(database::isWrittenByEtcd) ? 0 : USUAL_BUMP;
@@ -147,7 +150,7 @@ public final class EtcdSnapshot implements StateSource, AutoCloseable {
    */
   public record Status(int hash, long bytes, String version) {}
 
-  /** Reads the whole file. */
+  /** Returns the file's checksum, size and storage version. Reads the whole file. */
   public Status status() throws IOException {
     return reading(
         () -> new Status(file.checksum(), file.pageBytesInUse(), database.readStorageVersion()));

@@ -89,7 +89,7 @@ public enum Cause {
       "MEMBERS restarted after a crash",
       "Read the log from before the restart (`journalctl -u balsa`, `kubectl logs --previous`). If it just ends, look for an out-of-memory kill or a power failure."),
 
-  // Symptoms.
+  // Symptoms of the faults above.
   QUORUM_LOST(
       "No majority of the voters is available, so writes fail",
       "Bring back MEMBERS. Only if they are lost for good, stop all members, and make a new cluster from the newest data directory with `balsactl snapshot restore DIR`. If `balsactl backup status` shows later writes, restore the backup instead."),
@@ -141,7 +141,7 @@ public enum Cause {
       "An upgrade isn't finalized",
       "When you trust the new release, run `balsactl upgrade finalize`. It can't be undone."),
 
-  // Only a client can observe this.
+  // A fault that only a client can observe, and no member.
   ENDPOINT_UNREACHABLE(
       "An endpoint doesn't answer this client",
       "If its member runs, check --listen-client-urls, and open the client port (usually 2379) in the firewall or network policy.");
@@ -171,7 +171,7 @@ public enum Cause {
     return valueOf(finding.getCause().toUpperCase(Locale.ROOT).replace('-', '_'));
   }
 
-  /** Returns a finding that reveals nothing but its arguments. */
+  /** Returns a finding with this cause's public summary and remedy. It reveals only the severity and the members' names. */
   Finding.Builder finding(Severity severity, List<String> members) {
     String names = Words.list(members);
     return Finding.newBuilder()

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/** The one function that judges a cluster. Pure and thread-safe. */
+/** Derives a cluster's health report from its members' status, by running all rules. Pure and thread-safe. */
 public final class Diagnosis {
   private Diagnosis() {}
 

@@ -35,7 +35,7 @@ record PeerLink(View from, View to, PeerObservation seen) {
   }
 
   /**
-   * Returns whether a round trip takes more than 15 % of the election timeout. The advice is 10 %; the margin avoids findings for
+   * Returns whether a round trip takes more than 15 % of the election timeout. The advised maximum is 10 %; the margin avoids findings for
    * clusters that are set to exactly that.
    */
   boolean isSlow() {

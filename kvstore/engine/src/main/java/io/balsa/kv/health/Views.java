@@ -53,7 +53,7 @@ record Views(ClusterStatusResponse status, List<View> members, List<PeerLink> li
     return status.getAlarmsList().stream().anyMatch(alarm -> alarm.getAlarm() == type);
   }
 
-  /** Returns the members that all the links have in common or, if there is none, all their ends. */
+  /** Returns the members to blame for faulty links: the members that are an end of every such link or, if there are none, of any. */
   List<View> suspects(List<PeerLink> faulty) {
     List<View> ends = where(member -> faulty.stream().anyMatch(link -> link.touches(member)));
     List<View> common =

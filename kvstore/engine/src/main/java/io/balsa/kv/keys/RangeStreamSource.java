@@ -29,7 +29,7 @@ final class RangeStreamSource implements StreamPump.Source<RangeChunk> {
   /** The maximum number of keys in the first chunk. A small first chunk reaches the client quickly. */
   private static final int FIRST_CHUNK_KEYS = 10;
 
-  /** The number of small chunks before the stream is a long read. */
+  /** The number of small chunks after which the stream counts as a long read, and must take turns with those of other clients. */
   private static final int SHORT_CHUNKS = 2;
 
   static final long CHUNK_BYTES = 512 * 1024;
@@ -89,8 +89,8 @@ final class RangeStreamSource implements StreamPump.Source<RangeChunk> {
   }
 
   /**
-   * Returns true after the first small chunks. With a limit or {@code count_only}, the stream is long from the start, because
-   * counting may visit all keys.
+   * Returns whether the next chunk must take turns with other clients' long reads, which is the case after the first small
+   * chunks. With a limit or {@code count_only}, it is so from the start, because counting may visit all keys.
    */
   @Override
   public boolean isLong() {

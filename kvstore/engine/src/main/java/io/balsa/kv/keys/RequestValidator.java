@@ -21,7 +21,7 @@ public final class RequestValidator {
   /** How often any transaction may scan the same key. This many scans of a range take about as long as its deletion. */
   private static final int SCANS_ALWAYS_ALLOWED = 16;
 
-  /** Every member has room for keys of this size. */
+  /** The key size that is allowed regardless of the members' heaps, because every member has room for such keys. */
   private static final int KEY_BYTES_ALWAYS_ALLOWED = 16 << 10;
 
   private final int txnOpsMax;
@@ -133,7 +133,10 @@ public final class RequestValidator {
         || asksForData(op.getRequestTxn());
   }
 
-  /** Uses a loop, because streams would be slower for the few operations of most transactions. */
+  /**
+   * Returns whether all operations of both branches match. Uses loops, because streams would be slower for the few operations of
+   * most transactions.
+   */
   private static boolean allMatch(TxnRequest request, Predicate<RequestOp> condition) {
     for (int i = 0; i < request.getSuccessCount(); i++) {
       if (!condition.test(request.getSuccess(i))) {

@@ -19,16 +19,19 @@ import org.jspecify.annotations.Nullable;
  * clock unless stated otherwise. Guarded by the {@link Lessor}'s lock.
  */
 final class CheckpointSchedule {
-  /** The pause between two writes of the clock is the term's age divided by this, so a stable leader rarely writes. */
+  /**
+   * The leader writes the replicated lease clock to the log at intervals of its term's age divided by this number, so a stable
+   * leader rarely writes.
+   */
   private static final int AGE_PER_PAUSE = 4;
 
   private final LeaseConfig config;
 
-  /** The leases that get a checkpoint unless they are renewed first. */
+  /** The leases whose deadlines will be written to the log (checkpointed), unless they are renewed first. */
   private final NavigableSet<TrackedLease> scheduled =
       TrackedLease.sortedBy(lease -> lease.checkpointAt);
 
-  /** The leases whose renewals wait until the checkpoint is cleared. */
+  /** The leases whose renewals wait until a command has cleared the deadline that was written to the log. */
   private final Set<TrackedLease> renewed = new LinkedHashSet<>();
 
   /** The changes that were proposed and aren't known to have taken effect, by lease id. */
@@ -39,14 +42,14 @@ final class CheckpointSchedule {
   private long startedAt;
   private long clockDueAt;
 
-  /** The lease clock minus the leader's own clock. */
+  /** The replicated lease clock, by which logged deadlines are measured, minus the leader's own clock. */
   private long clockOffset;
 
   CheckpointSchedule(LeaseConfig config) {
     this.config = config;
   }
 
-  /** Continues the lease clock from its replicated value. */
+  /** Starts this term's lease clock, by which logged deadlines are measured, at the value that earlier leaders have replicated. */
   void start(long leaseClock, long now) {
     clockOffset = leaseClock - now;
     isStarted = true;

@@ -78,7 +78,8 @@ final class LeaseExpiryQueue {
   }
 
   /**
-   * Adds a lease for a renewal that can't wait for {@link #promote}. Has no effect afterwards.
+   * Adds a single lease whose renewal can't wait until {@link #promote} has loaded all leases. Has no effect once they are
+   * loaded.
    *
    * @param mayGetDeadline whether an entry that the record doesn't include may checkpoint the lease
    */

@@ -81,7 +81,7 @@ public final class LeaseFeature implements Feature {
     context.node().addListener(status -> service.onLeaderChange());
   }
 
-  /** Grants a lease on behalf of the user that the given empty command names. Called by other services, such as Lock. */
+  /** Grants a lease on behalf of the user in {@code origin}, a command without a body. Called by other services, such as Lock. */
   public CompletableFuture<LeaseGrantResponse> grant(LeaseGrantRequest request, KvCommand origin) {
     return service.grant(request, origin);
   }

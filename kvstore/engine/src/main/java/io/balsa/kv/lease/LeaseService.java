@@ -121,7 +121,7 @@ public final class LeaseService {
     return grant(request, call.command().build());
   }
 
-  /** Grants a lease on behalf of the user that the given empty command names. Also used by other services of this member. */
+  /** Grants a lease on behalf of the user in {@code origin}, a command without a body. Also used by other services of this member. */
   public CompletableFuture<LeaseGrantResponse> grant(LeaseGrantRequest request, KvCommand origin) {
     if (request.getTTL() > LeaseConfig.TTL_SECONDS_MAX) {
       return CompletableFuture.failedFuture(KvError.LEASE_TTL_TOO_LARGE.exception());

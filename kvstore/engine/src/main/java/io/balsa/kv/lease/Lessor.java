@@ -79,7 +79,10 @@ public final class Lessor implements ApplyListener {
    */
   private static final Logger LOG = LoggerFactory.getLogger(Lessor.class);
 
-  /** The clock of the deadlines stops this many ticks after the last tick at which all renewals could succeed. */
+  /**
+   * How many ticks the {@link RunningClock}, by which leases expire, keeps running after the last tick at which all renewals
+   * could succeed.
+   */
   private static final int GRACE_TICKS = 3;
 
   /** The number of leases that {@link #sortByExpiry} reads before it releases the lock for other threads. */
@@ -199,7 +202,7 @@ public final class Lessor implements ApplyListener {
     replace(id, null);
   }
 
-  /** Ends the current incarnation of a lease, and begins the next one, if any. */
+  /** Stops tracking the lease with this id, and tracks {@code next}, a new grant of the same id, unless it is null. */
   private void replace(long id, @Nullable LeaseRecord next) {
     List<CompletableFuture<Void>> renewals;
     synchronized (lock) {

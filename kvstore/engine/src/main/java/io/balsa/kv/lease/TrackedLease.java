@@ -10,7 +10,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.ToLongFunction;
 
-/** The leader's data about one incarnation of a lease. Guarded by the {@link Lessor}'s lock. */
+/** The leader's data about one incarnation of a lease, that is, one grant of its id. Guarded by the {@link Lessor}'s lock. */
 final class TrackedLease {
   final long id;
   final long ttlSeconds;
@@ -51,7 +51,7 @@ final class TrackedLease {
     return now + ttlSeconds * 1000 + 1;
   }
 
-  /** Adds a renewal that waits until the checkpoint is cleared or this incarnation has ended. */
+  /** Adds a renewal that waits until the lease's deadline in the log (its checkpoint) is cleared, or the lease has ended. */
   CompletableFuture<Void> addWaitingRenewal() {
     if (waitingRenewals.isEmpty()) {
       waitingRenewals = new ArrayList<>(1); // Few leases need the memory for a list.
@@ -67,7 +67,7 @@ final class TrackedLease {
     return renewals;
   }
 
-  /** Names this incarnation in a command. */
+  /** Returns the lease's id and grant index, by which a command tells this lease from a later one with the same id. */
   SeenLease.Builder seen() {
     return SeenLease.newBuilder().setId(id).setGrantIndex(grantIndex);
   }

@@ -42,13 +42,16 @@ final class WaitingRenewals {
   /** The number of the current period. A period ends each time {@link #tick} returns true. Guarded by {@link #waiting}. */
   private long period;
 
-  /** Whether a tick of this period has found that nothing holds the state machine up. */
+  /** Whether a {@link #tick} in the current {@link #period} has found that the state machine makes enough progress for renewals. */
   private boolean hasProgress;
 
   /** The applied index at the previous tick. */
   private long appliedIndex;
 
-  /** The last entry of the log at the latest tick at which the state machine wasn't behind. */
+  /**
+   * The index that the state machine must apply so as not to count as behind: the end of the log at the latest tick at which it
+   * wasn't behind.
+   */
   private long timedIndex;
 
   private volatile boolean isBehind;
@@ -65,9 +68,9 @@ final class WaitingRenewals {
       Supplier<CompletableFuture<Void>> permission,
       CompletableFuture<OptionalLong> admitted) {}
 
-  /** Receives the findings of a round, on the lane. */
+  /** Is told of the renewals and checkpoints that are handled ahead of a lagging state machine. Called on the lessor's lane. */
   interface Listener {
-    /** Called before a renewal of this lease overtakes the state machine. */
+    /** Called before a renewal of this lease is admitted without waiting for the state machine to apply all committed entries. */
     void beforeRenewal(long term, LeaseRecord lease, boolean mayGetDeadline);
 
     void onCommitted(LeaseDeadlines checkpoint);
@@ -137,7 +140,7 @@ final class WaitingRenewals {
     return hasProgress && tryEndPeriod();
   }
 
-  /** Starts the next period, unless a renewal from an earlier one still waits. */
+  /** Increments {@link #period} and returns true, unless a renewal that arrived in an earlier period still waits. */
   private boolean tryEndPeriod() {
     synchronized (waiting) {
       if (!waiting.isEmpty() && waiting.values().iterator().next() < period) {

@@ -74,7 +74,7 @@ public final class FolderCounters {
     }
   }
 
-  /** Whether the operator has agreed that the metrics name this prefix. */
+  /** Whether metrics may show this prefix, because it is one of the configured prefixes or a folder directly below one. */
   public boolean mayName(ByteString prefix) {
     return prefix.equals(prefixOf(prefix));
   }

@@ -24,7 +24,7 @@ public record Usage(
     return new Usage(0, 0, responseBytes, 0, 0);
   }
 
-  /** Returns the load of one second. */
+  /** Converts the rates of a client or a prefix in a load report to the usage of one second. */
   static Usage of(LoadSource source) {
     return new Usage(
         source.getReadsPerSecond(),
@@ -34,7 +34,7 @@ public record Usage(
         source.getRejectionsPerSecond());
   }
 
-  /** Makes calls and bytes comparable, so that a few large lists can outweigh many small calls. */
+  /** Returns the load as one number that combines calls and bytes, so that a few large lists can outweigh many small calls. */
   double weight() {
     return reads + writes + rejections + (readBytes + writtenBytes) / BYTES_PER_CALL;
   }

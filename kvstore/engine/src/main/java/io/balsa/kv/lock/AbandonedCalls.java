@@ -11,8 +11,8 @@ final class AbandonedCalls {
   private static final int CALL_BYTES = 1024;
 
   /**
-   * How many times an abandoned call holds the size of its request: in the request, the claim, and the command that withdraws the
-   * claim.
+   * The number of copies of its request that an abandoned call keeps in memory: in the request itself, in its claim on the lock's
+   * key, and in the command that withdraws the claim.
    */
   private static final int COPIES = 4;
 

@@ -124,7 +124,7 @@ final class LeaderObserver {
     then(open(changes, this::sendUnlessDeleted), deleted -> readAgain());
   }
 
-  /** Returns whether the key was deleted. */
+  /** Sends the client the leader's new value, unless the event deletes the leader's key. Returns whether the key was deleted. */
   private boolean sendUnlessDeleted(Event event, ResponseHeader header) {
     boolean isDeleted = event.getType() == Event.EventType.DELETE;
     if (!isDeleted) {

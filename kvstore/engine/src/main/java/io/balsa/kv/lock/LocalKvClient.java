@@ -61,7 +61,7 @@ final class LocalKvClient {
     return txn(KvCommand.newBuilder().setTxn(request));
   }
 
-  /** See {@link RequestRouter#pause}. */
+  /** Returns a future that completes after the delay, or earlier if the member stops; see {@link RequestRouter#pause}. */
   CompletableFuture<Void> pause(Duration delay) {
     return parts.router().pause(delay);
   }
@@ -88,7 +88,7 @@ final class LocalKvClient {
         .thenApply(passed -> parts.state().events().currentRevision());
   }
 
-  /** Returns a claim with a new id, for a join that is proposed now. */
+  /** Returns a new claim, which registers one call as a user of a lock's key. It has a random id and the current applied index. */
   TicketClaim.Builder newClaim() {
     return TicketClaim.newBuilder()
         .setId(parts.random().nextLong())

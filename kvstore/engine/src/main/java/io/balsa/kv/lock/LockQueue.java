@@ -47,14 +47,15 @@ record LockQueue(LocalKvClient kv, ByteString name) {
   /** The key that holds the lock, if any, and the revision at which it was read. */
   record Holder(Optional<KeyValue> holder, long revision) {}
 
-  /** Returns the claim for one {@link #join}. */
+  /** Returns a new claim for one {@link #join}. It registers a call as a user of the lease's key, which several calls may share. */
   TicketClaim newClaim(long lease) {
     return kv.newClaim().setKey(keyOf(lease)).setLease(lease).build();
   }
 
   /**
-   * Adds a ticket for a lease to the end of the queue, or returns the lease's existing ticket. Claims the ticket. The
-   * result is empty if the join was fenced: it had no effect, and must be repeated with a new claim.
+   * Adds a ticket (a key) for a lease to the end of the queue, or returns the lease's existing ticket. The claim registers the
+   * call as a user of that ticket. The result is empty if the abort of a call has fenced this join: it had no effect, and must be
+   * repeated with a new claim.
    */
   CompletableFuture<Optional<Entry>> join(TicketClaim claim, ByteString value) {
     ByteString key = claim.getKey();
@@ -85,7 +86,7 @@ record LockQueue(LocalKvClient kv, ByteString name) {
   }
 
   /**
-   * Withdraws the claim of one {@link #join}. Idempotent.
+   * Undoes one {@link #join} by withdrawing its claim, so that the call no longer counts as a user of the ticket. Idempotent.
    *
    * @param releasesIfLast whether to remove the ticket if no claim remains
    */
@@ -148,7 +149,7 @@ record LockQueue(LocalKvClient kv, ByteString name) {
         view.currentRevision());
   }
 
-  /** Reads only the holder's value. */
+  /** Returns the key that holds the lock, with its value. Doesn't read the values of the waiting keys. */
   Holder holder(ReadView view, ResultMemory memory) {
     RangeRequest first =
         tickets().setSortOrder(RangeRequest.SortOrder.ASCEND).setKeysOnly(true).build();

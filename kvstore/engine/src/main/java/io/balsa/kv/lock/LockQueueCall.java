@@ -55,7 +55,10 @@ final class LockQueueCall<T> {
   /** The lease granted for this call; 0 before the grant, or if the client specified a lease. */
   private long grantedLease;
 
-  /** The withdrawal of this call's claim on its ticket, to propose if the call gives up; null if the call certainly has no claim. */
+  /**
+   * The command part that unregisters this call as a user of its key in the queue, to propose if the call gives up; null if the
+   * call is certainly not registered.
+   */
   private @Nullable TicketClaim withdrawal;
 
   /** Ends the present step, if that could otherwise outlast the call. */
@@ -150,7 +153,7 @@ final class LockQueueCall<T> {
         });
   }
 
-  /** Reads the position from local state, which already contains this ticket and all tickets before it. */
+  /** Reads the call's position in the lock's queue from local state, which already contains the call's key and all keys before it. */
   private void checkPosition(Candidate candidate) {
     then(
         untilEnd(
@@ -161,7 +164,10 @@ final class LockQueueCall<T> {
         position -> onPosition(candidate, position, candidate.joinHeader()));
   }
 
-  /** Uses a linearizable read, because another member may already have confirmed the release of this ticket. */
+  /**
+   * Reads the call's position in the queue again. The read is linearizable, because another member may already have confirmed the
+   * deletion of the call's key.
+   */
   private void recheckPosition(Candidate candidate) {
     then(
         untilEnd(

@@ -64,7 +64,7 @@ public final class ConsistencyChecker {
         });
   }
 
-  /** Compares after each pause, until the member stops. */
+  /** Starts to compare the state hashes periodically, with this pause between two comparisons, until the member stops. */
   void start(Duration pause) {
     context
         .timers()
@@ -169,8 +169,8 @@ public final class ConsistencyChecker {
     }
 
     /**
-     * Returns the verdict for the hashes so far. A follower needs no majority if its leader has the same hash and no voter has
-     * reported another.
+     * Returns whether the hashes received so far confirm or contradict this member's state. A follower needs no majority if its
+     * leader has the same hash and no voter has reported another.
      */
     synchronized HashVerdict verdict() {
       boolean agreesWithLeader =

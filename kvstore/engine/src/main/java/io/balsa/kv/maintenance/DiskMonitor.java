@@ -93,7 +93,7 @@ public final class DiskMonitor {
     }
   }
 
-  /** Plans for the smaller volume. A volume can be enlarged while the member runs. */
+  /** Returns the disk limits for the current size of the smaller volume. A volume can be enlarged while the member runs. */
   private DiskPlan currentPlan(long storedBytes) {
     return new DiskPlan(
         quotaBytes,
@@ -204,7 +204,8 @@ public final class DiskMonitor {
     if (peers.needsReserve(membership)) {
       return plan.reserveBytes() / 8;
     }
-    // A burst may take a little of the reserve, so that the shortage begins and is reported.
+    // Let writes take a quarter of the reserved space, so that the next measurement detects the
+    // shortage and reports it.
     return !isShort || peers.needsOwnRoom(membership)
         ? headroomBytes + plan.reserveBytes() / 4
         : Long.MAX_VALUE;

@@ -35,10 +35,10 @@ public final class MaintenanceFeature implements Feature {
   private final ConsistencyChecker checker;
   private final MaintenanceService service;
 
-  /** Used only by {@link #measure}. */
+  /** The estimated disk space that deleting all keys would need. Used only by {@link #measure}. */
   private long deletionBytes;
 
-  /** The feature runs the measurements of the quota and the disk. */
+  /** Creates the feature, which will run the periodic measurements of {@code quota} and {@code disk}. */
   public MaintenanceFeature(
       MemberContext context,
       QuotaEnforcer quota,

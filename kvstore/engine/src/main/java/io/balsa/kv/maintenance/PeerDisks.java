@@ -104,13 +104,16 @@ final class PeerDisks {
                 .anyMatch(voter -> spaceOf(voter) == Space.CRITICAL && !isAbsent(voter)));
   }
 
-  /** Whether the voters that answer can commit an entry only with a disk's reserve. */
+  /**
+   * Whether the reachable voters form a quorum only with a voter that is short of space, so that commits use up its reserved
+   * space.
+   */
   boolean needsReserve(Membership membership) {
     return !isInEveryQuorum(membership, this::isAbsent)
         && isInEveryQuorum(membership, voter -> isShort(voter) || isAbsent(voter));
   }
 
-  /** Whether a shortage of this member would leave no majority with room. */
+  /** Whether no majority with free disk space would remain if this member ran short of space. */
   boolean needsOwnRoom(Membership membership) {
     return isInEveryQuorum(membership, voter -> isSelf(voter) || isShort(voter));
   }

@@ -80,8 +80,8 @@ public final class QuotaEnforcer {
   }
 
   /**
-   * Returns a control that checks the quota after other checks. With manual disarming, a refusal waits for its alarm, because
-   * clients then expect to see the alarm at once, as with etcd.
+   * Returns an admission control that checks the quota after the other checks. If only operators disarm alarms, a refusal waits
+   * until the NOSPACE alarm is raised, because clients then expect to see the alarm at once, as with etcd.
    */
   public AdmissionControl after(AdmissionControl others) {
     AdmissionControl all = others.and(AdmissionControl.of(this::refusal));

@@ -46,7 +46,7 @@ final class SnapshotStreams implements AutoCloseable {
         0);
   }
 
-  /** See {@link OpenSnapshots#releaseSpace}. */
+  /** Ends open snapshots that waste disk space, by the rules of {@link OpenSnapshots#releaseSpace}. */
   void releaseSpace(boolean underPressure) {
     snapshots.releaseSpace(underPressure);
   }

@@ -66,7 +66,7 @@ public final class ClusterMembers implements MemberDirectory {
     return list().isPendingVoter(id);
   }
 
-  /** Cheap enough for every call of a client. */
+  /** Returns whether the member is a learner. Cheap enough for every call of a client. */
   @Override
   public boolean isLearner(MemberId id) {
     MemberList list = committed();

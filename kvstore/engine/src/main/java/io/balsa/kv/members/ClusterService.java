@@ -137,7 +137,7 @@ public final class ClusterService {
                     .build());
   }
 
-  /** Checks the caller's permission at each attempt, after the read barrier. */
+  /** Changes the member list for a client. Checks the caller's permission at each attempt, after the read barrier. */
   private CompletableFuture<Void> change(Call call, Function<MemberRules, MembershipChange> plan) {
     Caller caller = call.caller();
     return changer.change(

@@ -109,7 +109,7 @@ public final class MemberList implements MemberDirectory {
     return !member.getName().isEmpty();
   }
 
-  /** Returns the data of the group after the removal of further members. */
+  /** Returns the encoded list of removed member ids, extended by further ids. Raft's membership stores it as the group's data. */
   Bytes removedAnd(List<MemberId> further) {
     return encodeRemoved(Stream.concat(removed.stream(), further.stream()).distinct().toList());
   }
@@ -146,12 +146,12 @@ public final class MemberList implements MemberDirectory {
     return new MemberId(member.getID()).toNodeId();
   }
 
-  /** Returns the transport's form of the peer URLs. */
+  /** Returns the member's peer URLs as one comma-separated string, as Raft's transport expects them. */
   public static String endpoint(Member member) {
     return MemberUrls.endpoint(member.getPeerURLsList().stream().map(URI::create).toList());
   }
 
-  /** Omits the id and the role, which the membership itself contains. */
+  /** Encodes a member for Raft's membership. Omits the id and the role, which the membership itself contains. */
   static Bytes encode(Member member) {
     return Bytes.wrap(member.toBuilder().clearID().clearIsLearner().build().toByteArray());
   }

@@ -140,7 +140,10 @@ final class MemberRules {
                 add(Member.newBuilder().setID(newId.value()).addPeerURLs(url.toString()).build()));
   }
 
-  /** etcd's strict check. The started and the stable voters must remain a quorum, unless there is only one voter. */
+  /**
+   * Refuses an addition after which the started voters, or the stably connected ones, would be no quorum (etcd's strict check). A
+   * cluster with a single voter is exempt.
+   */
   void checkQuorumForAdding(boolean isLearner) {
     int voters = voters().size();
     if (settings.strict() && voters > 1) {
@@ -151,7 +154,10 @@ final class MemberRules {
     }
   }
 
-  /** etcd's strict check. A voter that is down can always be removed. */
+  /**
+   * Refuses to remove the last voter and, with etcd's strict check, a voter without which the started or the stably connected
+   * voters would be no quorum. The connections aren't checked for the removal of a voter that is down.
+   */
   void checkQuorumForRemoving(MemberId id) {
     Optional<Member> voter = list.member(id).filter(member -> !member.getIsLearner());
     if (voter.isEmpty()) {

@@ -115,7 +115,7 @@ public final class MemberUrls {
     return unix(url).map(UnixUrl::host).orElseGet(() -> HostAndPort.of(url).host());
   }
 
-  /** Returns the transport's form of the URLs. */
+  /** Returns the URLs as one comma-separated string, as Raft's transport expects them. */
   public static String endpoint(List<URI> urls) {
     return urls.stream()
         .map(

@@ -157,7 +157,7 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
         + (shared - base) / 100 * part.percentBeyondBase;
   }
 
-  /** The memory that a part keeps when it lends to others, so that no borrower can starve it (decision 37). */
+  /** The memory that a {@link Part} of the heap never lends to other parts, so that no borrower can starve it (decision 37). */
   public long keptBytes(Part part) {
     return bytes(part) / 4;
   }
@@ -205,12 +205,18 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
     return heapBytes / 512;
   }
 
-  /** The size of the longest key. Each command and each cursor holds up to ten copies of a key, which no part counts. */
+  /**
+   * The size of the longest allowed key. Each command and each cursor holds up to ten copies of a key, outside the budget of any
+   * {@link Part}.
+   */
   public long keyBytesMax() {
     return heapBytes / 256;
   }
 
-  /** The heap that one decoded command may take, if its size is beyond what every member supports. No part counts it. */
+  /**
+   * The heap that one decoded command may take, if its size is beyond what every member supports. It is outside the budget of any
+   * {@link Part}.
+   */
   public long decodedCommandBytesMax() {
     return heapBytes / 4;
   }

@@ -21,7 +21,7 @@ public final class StoreVersion {
     return Math.max(FIRST, membership.version());
   }
 
-  /** Returns the error message for data of a later version, such as "the state". */
+  /** Returns the error message for data whose version is too new for this build. {@code data} names it, for example "the state". */
   public static String tooNew(String data, int version) {
     return "%s has store version %d, but this build of Balsa supports only versions up to %d. Use the newer release: a finalized upgrade can't be undone"
         .formatted(data, version, supported());

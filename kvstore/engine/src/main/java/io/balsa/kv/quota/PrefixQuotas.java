@@ -67,7 +67,10 @@ public final class PrefixQuotas implements AdmissionControl.StateRule, AutoClose
     return sizes.bytes(prefix);
   }
 
-  /** Returns whether {@link #usedBytes} includes the keys that are older than the quota. */
+  /**
+   * Returns whether the first scan of a prefix has ended, so that {@link #usedBytes} includes the keys from before its quota was
+   * set.
+   */
   boolean isMeasured(ByteString prefix) {
     return sizes.isMeasured(prefix);
   }

@@ -43,7 +43,7 @@ public final class PrefixSizes implements ApplyListener, AutoCloseable {
   private final Supplier<Set<ByteString>> prefixes;
   private final Lane scanner;
 
-  /** Replaced by the apply thread. */
+  /** The size of each tracked prefix. The apply thread replaces the list. */
   private volatile List<Size> sizes = List.of();
 
   /** The scan that follows the running one. A running scan always finishes, or frequent requests would starve it. */

@@ -39,7 +39,10 @@ public interface AdmissionControl {
     }
   }
 
-  /** Returns a control that fails with the error of the first broken rule, after one barrier for all rules. */
+  /**
+   * Returns an admission control that fails with the error of the first broken rule. If any rule might be broken, it passes one
+   * read barrier before it decides.
+   */
   static AdmissionControl ofState(ReadBarrier barrier, List<StateRule> rules) {
     return command ->
         barrier

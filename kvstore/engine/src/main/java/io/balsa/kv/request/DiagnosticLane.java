@@ -19,7 +19,7 @@ public final class DiagnosticLane {
     this.lane = runtime.lane(name);
   }
 
-  /** The future completes on the lane. It fails with TOO_MANY_REQUESTS if the queue is full. */
+  /** Builds a report on this object's executor, where the future also completes. Fails with TOO_MANY_REQUESTS if the queue is full. */
   public <T> CompletableFuture<T> run(Supplier<T> report) {
     return lane.waiting() < WAITING_MAX
         ? CompletableFuture.supplyAsync(report, lane)

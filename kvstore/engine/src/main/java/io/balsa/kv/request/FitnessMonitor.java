@@ -31,7 +31,10 @@ public final class FitnessMonitor implements Feature {
    */
   private static final int CUT_OFF_TIMEOUTS = 3;
 
-  /** An unfit member serves again after so many probes in a row have passed within the request timeout. */
+  /**
+   * The number of consecutive probes (read barriers) that must pass within the request timeout before an unfit member serves
+   * clients again.
+   */
   private static final int PROBES_TO_RECOVER = 2;
 
   private final Fitness fitness;
@@ -45,7 +48,7 @@ public final class FitnessMonitor implements Feature {
   /** The monitor's own lane. It isn't shared, so that a task that waits for a hung disk can't delay a change of the fitness. */
   private final Lane lane;
 
-  /** The start of the latest probe that has passed. */
+  /** The start time of this member's latest successful probe (a read barrier). */
   private volatile long servedAt;
 
   // The following fields are used only on the lane. Times are those of the runtime's nanoTime.
@@ -56,10 +59,10 @@ public final class FitnessMonitor implements Feature {
   /** The latest {@link #servedAt} of any other voter. */
   private long peerServedAt;
 
-  /** The start of the first probe after the latest one that has passed; null if there is none. */
+  /** The time since which this member has been waiting for a probe (a read barrier) to pass; null if it isn't waiting. */
   private @Nullable Long waitingSince;
 
-  /** Since when another voter has done clearly better during this wait; null if none does. */
+  /** The time since which another voter has kept passing its read barriers while this member's is stuck; null if no voter does. */
   private @Nullable Long outdoneSince;
 
   public FitnessMonitor(MemberContext context, PeerCalls peers) {
@@ -208,8 +211,8 @@ public final class FitnessMonitor implements Feature {
   }
 
   /**
-   * Makes this member unfit if another voter has done clearly better for long enough. A member that is merely slow waits for the
-   * request timeout, when its calls fail anyway, because its clients may know no other member.
+   * Stops serving clients if another voter has passed its read barriers for long enough while this member's was stuck. A member
+   * that is merely slow waits for the request timeout, when its calls fail anyway, because its clients may know no other member.
    */
   private void onOutdone(long outdoneNanos, long leaderlessNanos) {
     if (Math.min(outdoneNanos, leaderlessNanos) >= CUT_OFF_TIMEOUTS * electionTimeout.toNanos()) {

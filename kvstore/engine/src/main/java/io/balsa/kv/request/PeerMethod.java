@@ -34,7 +34,7 @@ public record PeerMethod<Q extends Message, R extends Message>(
       new PeerMethod<>(
           "RenewLease", LeaseKeepAliveRequest.parser(), LeaseKeepAliveResponse.parser());
 
-  /** The response has no keys. */
+  /** Asks the leader for a lease's remaining TTL. The response omits the lease's keys. */
   public static final PeerMethod<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse> TIME_TO_LIVE =
       new PeerMethod<>(
           "TimeToLive", LeaseTimeToLiveRequest.parser(), LeaseTimeToLiveResponse.parser());
@@ -75,7 +75,7 @@ public record PeerMethod<Q extends Message, R extends Message>(
   public static final PeerMethod<Probe, Int64Value> CLOCK =
       new PeerMethod<>("Clock", Probe.parser(), Int64Value.parser());
 
-  /** Each side tells the other its own limits. */
+  /** Tells a member the caller's memory limits, and returns that member's limits. */
   public static final PeerMethod<MemoryLimits, MemoryLimits> MEMORY_LIMITS =
       new PeerMethod<>("MemoryLimits", MemoryLimits.parser(), MemoryLimits.parser());
 }

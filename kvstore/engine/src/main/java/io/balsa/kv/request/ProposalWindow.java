@@ -48,7 +48,10 @@ final class ProposalWindow {
     }
   }
 
-  /** The smallest window. With fewer bytes in flight, a commit shows the time without load. */
+  /**
+   * The smallest size of the window. A commit with fewer bytes in flight ahead of it serves as a sample of the latency without
+   * load.
+   */
   private final long bytesMin;
 
   private final LongSupplier clock;

@@ -16,7 +16,7 @@ public interface Replica {
 
   CompletableFuture<Outcome<KvResult>> propose(Bytes command);
 
-  /** See {@link RaftNode#proposeUrgent}. */
+  /** Proposes a small command that the leader must commit even while it applies a long one; see {@link RaftNode#proposeUrgent}. */
   default CompletableFuture<Outcome<KvResult>> proposeUrgent(Bytes command) {
     return propose(command);
   }
@@ -28,7 +28,7 @@ public interface Replica {
     return readBarrier();
   }
 
-  /** See {@link RaftNode#readIndex}. */
+  /** Like a read barrier, but doesn't wait until the read index is applied; see {@link RaftNode#readIndex}. */
   default CompletableFuture<Long> readIndex(Executor executor) {
     return readBarrier(executor);
   }

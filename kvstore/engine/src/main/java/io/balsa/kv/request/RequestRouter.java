@@ -205,7 +205,10 @@ public final class RequestRouter implements AutoCloseable {
     return readBarrier(KvError.TIMEOUT, loop);
   }
 
-  /** Returns a barrier that precedes a change. Its timeout is NOT_PROPOSED, because nothing has happened yet. */
+  /**
+   * Returns a read barrier to pass before proposing a change. A timeout is reported as NOT_PROPOSED, because nothing has changed
+   * yet.
+   */
   public CompletableFuture<Void> commandBarrier() {
     return readBarrier()
         .exceptionallyCompose(
@@ -218,7 +221,10 @@ public final class RequestRouter implements AutoCloseable {
     return KvException.unwrap(failure) instanceof KvException kv && kv.error() == error;
   }
 
-  /** Returns a barrier for reads that are commands in etcd. Without a leader, it fails with the error of a command. */
+  /**
+   * Returns a read barrier for the queries that etcd sends through its log. Without a leader, it fails like a proposal, with
+   * NOT_PROPOSED.
+   */
   public CompletableFuture<Void> queryBarrier() {
     return readBarrier(KvError.NOT_PROPOSED, null);
   }

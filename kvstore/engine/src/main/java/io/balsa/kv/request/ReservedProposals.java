@@ -14,7 +14,7 @@ final class ReservedProposals {
   private final AtomicInteger limits = new AtomicInteger();
   private final AtomicInteger logins = new AtomicInteger();
 
-  /** Returns the action that frees the reserved place; null if the command gets none. */
+  /** Takes a reserved slot for a command. Returns the action that frees the slot; null if the command gets none. */
   @Nullable Runnable tryReserve(KvCommand.BodyCase kind) {
     return switch (kind) {
       case SET_LIMIT -> tryTake(limits);

@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
  * time). A client that requests many or large things therefore delays mainly itself. Not thread-safe.
  */
 final class FairQueue<T> {
-  /** The cost of a turn itself, so that clients alternate before their reads have ended and are charged. */
+  /**
+   * The bytes that a client is charged each time it is served. They make clients alternate even before their reads have ended and
+   * the real sizes are charged.
+   */
   private static final long TURN_BYTES = 64 << 10;
 
   private final Predicate<T> isCancelled;

@@ -38,7 +38,7 @@ public final class MemoryBudget {
 
   private volatile long recentSize;
 
-  /** Written while holding the lock. */
+  /** Whether large reservations must wait. Written while holding the lock. */
   private volatile boolean isFull;
 
   public MemoryBudget(long bytesMax) {
@@ -57,7 +57,10 @@ public final class MemoryBudget {
     return new Reservation(owner);
   }
 
-  /** Returns the limit for results that are created first, and then {@linkplain Reservation#tryOverdraw reserved}. */
+  /**
+   * Returns a memory limit of the bytes that are free now, including the overdraft. For results that are created first, and
+   * {@linkplain Reservation#tryOverdraw reserved} afterwards.
+   */
   public synchronized ResultMemory spare() {
     return ResultMemory.of(
         Math.min(MESSAGE_BYTES_MAX, Math.max(0, bytesMax - used) + overdraftMax - overdraft));

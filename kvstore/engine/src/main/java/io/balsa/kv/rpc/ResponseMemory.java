@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * for {@link #release}.
  */
 public final class ResponseMemory {
-  /** The factor by which the reservation grows with each attempt. */
+  /** If a read runs out of memory, its next attempt reserves this multiple of the memory that it has needed so far. */
   private static final int GROWTH = 4;
 
   private final MemoryBudget budget;

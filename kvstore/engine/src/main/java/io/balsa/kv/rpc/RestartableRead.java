@@ -33,7 +33,7 @@ final class RestartableRead<T> implements Scheduler.LongRead, ResultMemory {
 
   private boolean isLong;
 
-  /** Whether the current attempt began as a short read, and has since been given a turn. */
+  /** Whether the current attempt began as a short read, and has since taken one of the scheduler's slots for long reads. */
   private boolean hasTurn;
 
   /** The client that is charged for a long read, and the scheduler at which it waits. */

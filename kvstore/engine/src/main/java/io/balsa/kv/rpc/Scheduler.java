@@ -165,7 +165,10 @@ public final class Scheduler implements Executor, AutoCloseable {
     }
   }
 
-  /** Gives a turn to a read that has begun as a short one, unless it has to wait. The read must call {@link #endTurn}. */
+  /**
+   * Takes a slot for long reads, for a read that has begun as a short one. Returns false if none is free. After true, the read
+   * must call {@link #endTurn}.
+   */
   synchronized boolean tryBeginTurn() {
     if (running == runningMax) {
       return false;

@@ -48,7 +48,10 @@ public final class SharedRounds<T> {
     waiting.remove(request);
   }
 
-  /** Loops over rounds that end at once. A recursion would grow for as long as other threads add requests. */
+  /**
+   * Runs one read barrier after another while requests wait. Uses a loop for barriers that complete at once, because a recursion
+   * would grow for as long as other threads add requests.
+   */
   private void runRounds() {
     CompletableFuture<?> ended;
     do {

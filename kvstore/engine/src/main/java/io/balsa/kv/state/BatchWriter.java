@@ -13,8 +13,8 @@ import io.balsa.kv.state.store.StoreWrites;
 import io.balsa.raft.failpoint.Failpoints;
 
 /**
- * Writes the steps of one batch to the store, and invalidates the cached ranges that they change. Readers keep the state
- * before the batch until the next one is published. Confined to the apply thread.
+ * Writes one batch of commands to the store, in parts of bounded size (steps), and invalidates the cached ranges that they
+ * change. Readers keep the state before the batch until the next state is published. Confined to the apply thread.
  */
 record BatchWriter(
     OrderedStore store, UndoLog undoLog, PublishedState before, ApplyHooks hooks, Runnable progress)
@@ -34,7 +34,7 @@ record BatchWriter(
     progress.run();
   }
 
-  /** Writes the last step, with which the batch takes effect. */
+  /** Writes the remaining rows of the batch, with which the whole batch takes effect. */
   void commit(StoreWrites lastStep, long revision) {
     Failpoints.at(KvFailpoint.STATE_BEFORE_WRITE);
     long start = hooks.nanoClock().getAsLong();

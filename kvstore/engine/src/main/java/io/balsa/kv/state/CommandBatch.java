@@ -195,7 +195,7 @@ final class CommandBatch {
     return rows.isFull() || eventBytes > eventBytesMax / 2 || hasRestartedLeases;
   }
 
-  /** Whether the last command has begun a new incarnation of every lease. These are too many for {@link #notifications}. */
+  /** Whether the last command has restarted every lease, as if granted anew. The leases are too many for {@link #notifications}. */
   boolean hasRestartedLeases() {
     return hasRestartedLeases;
   }
@@ -204,7 +204,7 @@ final class CommandBatch {
     return entry;
   }
 
-  /** Adds the {@link AppliedStateRow} of the new state and returns the last step of the batch. */
+  /** Adds the {@link AppliedStateRow} of the new state, and returns the batch's writes that aren't in the store yet. */
   StoreWrites finish(EntryId through) {
     Invariant.check(
         through.index() >= entry.index() && through.index() >= appliedBefore.index(),
@@ -227,7 +227,7 @@ final class CommandBatch {
     return alarms;
   }
 
-  /** The timeline after {@link #finish}; empty if no command has touched it. */
+  /** The row that names the cluster's log in the archive, as of {@link #finish}; empty if no command has touched it. */
   Optional<TimelineRow> newTimeline() {
     return newTimeline;
   }
@@ -417,7 +417,7 @@ final class CommandBatch {
         .build();
   }
 
-  /** Begins a new incarnation of a lease. */
+  /** Grants a lease, or restarts an existing one as if it were granted anew. */
   void startLease(long id, long ttlSeconds) {
     LeaseRecord lease = new LeaseRecord(id, ttlSeconds, 0, isFromEtcd ? 0 : entry.index());
     boolean replaces = LeaseTable.exists(rows, id);
@@ -441,7 +441,10 @@ final class CommandBatch {
     return emptyResponse();
   }
 
-  /** Returns the lease that the leader of a term has seen; empty if the term or the lease's incarnation has ended. */
+  /**
+   * Returns the lease that a leader's command refers to. Empty if the command has reached the log in another term, or if the
+   * lease has ended or was granted again since the leader saw it.
+   */
   private Optional<LeaseRecord> findUnchanged(SeenLease seen, long term) {
     return Optional.ofNullable(LeaseTable.find(rows, seen.getId()))
         .filter(lease -> term == entry.term() && lease.grantIndex() == seen.getGrantIndex());

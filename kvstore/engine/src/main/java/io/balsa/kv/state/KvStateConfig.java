@@ -71,7 +71,7 @@ public record KvStateConfig(
         stores);
   }
 
-  /** See {@link StoreFactory#open}. */
+  /** Opens the store in a directory with these settings. Creates the store if the directory contains none. */
   public OrderedStore openStore(Path dir) {
     return stores.open(dir, storeSettings());
   }

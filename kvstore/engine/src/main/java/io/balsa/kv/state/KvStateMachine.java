@@ -87,10 +87,10 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
   /** The alarms of the published state. Written by the apply thread. */
   private volatile Alarms alarms = Alarms.NONE;
 
-  /** Written by the apply thread. */
+  /** The row that names this cluster's log in the archive. Written by the apply thread. */
   private volatile TimelineRow timeline = TimelineRow.getDefaultInstance();
 
-  /** Written by the apply thread. */
+  /** The rate limits and prefix quotas. Written by the apply thread. */
   private volatile LimitTable limits = LimitTable.EMPTY;
 
   private final OperationCounts operations = new OperationCounts();
@@ -227,7 +227,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
     return publisher.read(now -> AlarmTable.standby(now.snapshot()));
   }
 
-  /** The operations since the start. */
+  /** The counters of the operations on keys since this member's start. */
   public OperationCounts operations() {
     return operations;
   }
@@ -241,7 +241,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
     return stateHashes;
   }
 
-  /** The latest timeline of this state; see {@link TimelineTable}. Never blocks or fails. */
+  /** The row that names this state's latest log in the backup archive; see {@link TimelineTable}. Never blocks or fails. */
   public TimelineRow timeline() {
     return timeline;
   }
@@ -449,7 +449,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
   }
 
   /**
-   * Open views continue to show the old state.
+   * Replaces the state with a snapshot. Open views continue to show the old state.
    *
    * @throws IOException if the snapshot is damaged; the old state is unchanged
    */

@@ -63,7 +63,7 @@ public final class ReadView implements AutoCloseable {
     return published.auth();
   }
 
-  /** The response header contains only the current revision; the server adds the other fields. */
+  /** Reads a range. The response header contains only the current revision; the server adds the other fields. */
   public RangeResponse range(RangeRequest request, ResultMemory memory) {
     ensureOpen();
     return new RangeQuery(request).evaluate(reader, counter(), memory);
@@ -113,7 +113,7 @@ public final class ReadView implements AutoCloseable {
     return KeyChanges.before(before, key, limit, reader);
   }
 
-  /** Returns the revisions on both sides of a time. Fails with COMPACTED if the history doesn't tell. */
+  /** Returns the revisions directly before and after a time. Fails with COMPACTED if the remaining history doesn't determine them. */
   public LogTimes.Span locate(long unixMillis, long nowMillis) {
     ensureOpen();
     return RevisionStamps.locate(unixMillis, nowMillis, reader);

@@ -29,7 +29,7 @@ final class StagedEvents {
 
   private StagedEvents() {}
 
-  /** Returns whether all events before a piece are staged. */
+  /** Returns whether all events of a revision that precede this piece of it are stored already. */
   static boolean reach(OrderedReader rows, FollowedRevision piece) {
     int offset = piece.getOffset();
     return offset == 0 || (offset > 0 && exists(rows, piece.getRevision(), offset - 1));
@@ -39,7 +39,10 @@ final class StagedEvents {
     return rows.getValuePrefix(Tables.staged(revision, sub), 0) != null;
   }
 
-  /** Stores a piece. Overwrites existing rows, because they may stem from a source that is no longer followed. */
+  /**
+   * Stores some events of an incomplete revision. Overwrites existing rows, because they may stem from a cluster that the standby
+   * no longer follows.
+   */
   static void add(BatchOverlay rows, FollowedRevision piece) {
     int sub = piece.getOffset();
     for (Event event : piece.getEventsList()) {

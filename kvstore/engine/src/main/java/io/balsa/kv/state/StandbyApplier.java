@@ -29,7 +29,7 @@ final class StandbyApplier {
     this.batch = batch;
   }
 
-  /** Returns the standby's position before the changes. */
+  /** Applies changes of the followed cluster. Returns the position that the standby had in that cluster's history before them. */
   StandbyPosition apply(FollowedChanges changes) {
     StandbyPosition before = AlarmTable.standby(rows).orElseThrow(KvError.NOT_STANDBY::exception);
     StandbyPosition after = changes.getPosition();
@@ -37,8 +37,8 @@ final class StandbyApplier {
       throw KvError.OTHER_SOURCE.exception();
     }
     if (after.getTimeline().isEmpty() || after.getIndex() >= before.getIndex()) {
-      // Never lower the safe increase of the revision. The sending process may not know that
-      // another timeline has been seen since its start.
+      // Never lower the number that a promotion must add to the revision. The sending process may
+      // not know that a newer log (timeline) has been seen in the archive since its start.
       long safeBump = Math.max(before.getSafeBump(), after.getSafeBump());
       applyFollowed(changes, after.toBuilder().setSafeBump(safeBump).build());
     }

@@ -154,7 +154,7 @@ public final class StateFiles {
     }
   }
 
-  /** Returns the place in the archive from which a standby with this state continues, if there is one. */
+  /** Returns the archived log entry after which a standby with this state continues; the default instance if there is none. */
   private static StandbyPosition positionOf(OrderedReader rows, AppliedStateRow state) {
     TimelineRow timeline = TimelineTable.load(rows);
     if (!TimelineTable.isOpen(timeline)) {

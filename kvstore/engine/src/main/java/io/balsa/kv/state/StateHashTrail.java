@@ -7,7 +7,7 @@ import java.util.Optional;
  * Thread-safe.
  */
 public final class StateHashTrail {
-  /** The upper halves of the hashes, which the multiplication mixes best. */
+  /** The upper 32 bits of each state hash, which are the best mixed bits of a multiplicative hash. */
   private final int[] ring;
 
   private long firstIndex;

@@ -59,8 +59,8 @@ public final class StateImporter implements AutoCloseable {
   }
 
   /**
-   * Makes the state that of a member whose cluster continues. The members import at different entries, so their state
-   * hashes start at 0 instead of covering the imported rows.
+   * Sets the applied entry and the alarms, for a member of etcd that continues its cluster's log. The members import at different
+   * entries, so their state hashes start at 0 instead of covering the imported rows.
    */
   public void continueAfter(EntryId applied, List<Alarm> alarms) {
     continued = Optional.of(applied);
@@ -77,7 +77,7 @@ public final class StateImporter implements AutoCloseable {
     LeaseTable.store(rows, lease);
   }
 
-  /** Sets the encoded row of the archive's timeline. */
+  /** Sets the encoded row that names the cluster's log in its backup archive. */
   public void setTimeline(byte[] row) {
     rows.put(Tables.TIMELINE, row);
   }
@@ -110,7 +110,10 @@ public final class StateImporter implements AutoCloseable {
     writtenBytes += writer.writtenBytes();
   }
 
-  /** Needs no undo log, because an interrupted import starts again with an empty state. */
+  /**
+   * Writes the collected rows and returns a new snapshot. Needs no undo log, because an interrupted import starts again with an
+   * empty state.
+   */
   private StoreSnapshot writeStep(StoreWrites step, long revision) {
     store.write(step);
     return store.snapshot();

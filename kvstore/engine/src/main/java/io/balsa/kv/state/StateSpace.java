@@ -16,8 +16,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The live and dead bytes of the state, and the freeing of the dead ones. The sizes are those of the history's uncompressed rows, which
- * contain every key and value. Thread-safe. All methods throw {@link io.balsa.raft.model.NodeStoppedException} once the state is closed.
+ * Measures the state's live bytes and its dead bytes (deleted, but still in the files), and frees the dead ones. The sizes are
+ * those of the history's uncompressed rows, which contain every key and value. Thread-safe. All methods throw {@link
+ * io.balsa.raft.model.NodeStoppedException} once the state is closed.
  */
 public final class StateSpace {
   /**
@@ -151,7 +152,10 @@ public final class StateSpace {
     }
   }
 
-  /** Returns the compacted part of the history. If nothing was removed from it, the dead rows may be those of an undone batch. */
+  /**
+   * Returns the history rows to rewrite: usually the compacted part. If nothing was removed since the last rewrite, returns the
+   * whole history, because the deleted rows may then be those of a batch that was rolled back.
+   */
   private RowRange deadHistory() {
     long removed = removedBytes();
     long through =

@@ -208,8 +208,9 @@ final class HistoryFeed {
           }
           sendToSharers(sharers, shared, batch.next());
         });
-    // A parked stream keeps its memory only if it had to wait for it and few streams are parked.
-    // Many parked streams would take the whole budget.
+    // A stream that waits for another stream's disk read (a parked stream) keeps its memory only if
+    // it had to wait for it and few streams are parked. Many parked streams would take the whole
+    // budget.
     if (parked.contains(first.stream) && (!hasWaitedForMemory || parked.size() > DISK_READS_MAX)) {
       reserved.release(); // A stream with a reservation shares no reads.
     }
@@ -295,7 +296,10 @@ final class HistoryFeed {
     }
   }
 
-  /** Passes a batch to the action: now if it is in memory, later if it is on disk, and never if the stream is parked. */
+  /**
+   * Reads a batch of history and passes it to the action: now if it is in memory, and later if it is on disk. The action never
+   * runs if the stream must first wait for another read of the disk ({@link #parked}).
+   */
   private void read(
       Watcher first,
       HistoryPosition from,
@@ -332,7 +336,10 @@ final class HistoryFeed {
     parked.clear();
   }
 
-  /** Ends the watchers that have lost their permission before the action delivers any events. */
+  /**
+   * Passes the result of a read to the action, after cancelling the watchers that have lost their permission. If the history was
+   * compacted, cancels {@code first} instead.
+   */
   private void receive(Watcher first, Supplier<HistoryBatch> read, Consumer<HistoryBatch> action) {
     try {
       HistoryBatch batch = read.get();

@@ -17,13 +17,13 @@ import java.util.Objects;
  * thread of {@link DiskReads}, so it uses only the final fields of watchers.
  */
 final class SharedRead {
-  /** Contains one watcher of each interest. */
+  /** Contains one watcher for each combination of keys and options ({@link Watcher.Interest}). */
   private final WatcherIndex index = new WatcherIndex();
 
-  /** For each interest, the indexes of its {@link #events}. */
+  /** For each combination of watched keys and options, the indexes of the {@link #events} that match it. */
   private final Map<Watcher.Interest, BitSet> shares = new HashMap<>();
 
-  /** The same sets by the watchers in the index, which saves hashing their keys for each event. */
+  /** The sets of {@link #shares}, keyed by the watchers in {@link #index}, which saves hashing their keys for each event. */
   private final Map<Watcher, BitSet> indexedShares = new HashMap<>();
 
   private final List<SharedEvent> events = new ArrayList<>();
@@ -37,7 +37,7 @@ final class SharedRead {
     }
   }
 
-  /** The filter of the read. */
+  /** Returns whether any of the watchers needs an event, and whether with its {@code prev_kv}. The read uses this as its filter. */
   Selection select(Bytes key, Event.EventType type) {
     selection = Selection.NONE;
     index.forEachMatch(
@@ -50,7 +50,7 @@ final class SharedRead {
     return selection;
   }
 
-  /** Receives the result of the read. */
+  /** Stores the events that were read, and records which watchers each of them matches. */
   void distribute(HistoryBatch batch) {
     for (Event event : batch.events()) {
       index.forEachMatch(

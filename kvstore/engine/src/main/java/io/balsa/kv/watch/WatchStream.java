@@ -69,7 +69,7 @@ public final class WatchStream {
   boolean isWaitingForDisk;
 
   /**
-   * Whether the stream's buffer was full at its last turn to read the history. It then joins no reads of other streams, which
+   * Whether the stream's buffer was full at its last turn to read the history. It then shares no reads of other streams, which
    * could fill its buffer before each of its own turns.
    */
   boolean hasMissedTurn;

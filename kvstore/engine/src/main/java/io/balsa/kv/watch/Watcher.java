@@ -52,10 +52,11 @@ final class Watcher {
   /** The position in {@link #nextRevision} before which the watcher's events, if it has any, were sent as fragments. */
   int nextSub;
 
-  /** The state of {@link #nextRevision} while it is assembled from several reads. */
+  /** The partial response for {@link #nextRevision}, if that revision is so large that it needs several reads; otherwise null. */
   @Nullable LargeRevision largeRevision;
 
-  // Owned by PendingEvents.
+  // The live events that are collected for the next response, and their size. Managed by
+  // PendingEvents.
   List<SharedEvent> pending = List.of();
   long pendingBytes;
 

@@ -33,7 +33,7 @@ import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The content of the file. {@code SnapshotExchangeTest} restores one with etcd. */
+/** Tests the content of a file that is exported in etcd's format. {@code SnapshotExchangeTest} restores such a file with etcd. */
 final class EtcdExportTest {
   private static final byte[] NONE = {};
 
@@ -137,7 +137,7 @@ final class EtcdExportTest {
         .isEqualTo(new RevisionKey(3, 0, false).encode());
   }
 
-  /** The put and the deletion of the same key, at revisions 2 and 3. */
+  /** Checks that the file contains the put and the deletion of the same key, at revisions 2 and 3. */
   private static void checkEvents(Content file) throws IOException {
     List<ByteBuffer> events = List.copyOf(file.entries("key").keySet());
     assertThat(events)

@@ -149,7 +149,10 @@ final class EtcdSnapshotTest {
     }
   }
 
-  /** A restore must raise the revision of such a file, like that of any other backup of Balsa. */
+  /**
+   * A file that Balsa has exported has etcd's format, but a restore must raise its revision like that of any other backup of
+   * Balsa.
+   */
   @Test
   void backupOfBalsaIsNotFromEtcd() throws IOException {
     try (EtcdSnapshot snapshot = EtcdSnapshot.open(saveEmptyState(StoreVersion.FIRST))) {

@@ -17,7 +17,10 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Each row has the tolerated failures, and the findings with their members. An exclamation mark means critical. */
+/**
+ * Tests the health report for each fault. Each expected text has the number of tolerated failures, and then the findings with
+ * their members. An exclamation mark means critical.
+ */
 final class DiagnosisTest {
   private static HealthReport report(Consumer<Scene> fault) {
     Scene scene = new Scene();

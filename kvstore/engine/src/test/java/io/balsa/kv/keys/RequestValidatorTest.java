@@ -103,7 +103,7 @@ final class RequestValidatorTest {
     rejected(
         KvError.TOO_MANY_OPS,
         () -> check.txn(txn(List.of(txnOp(gets(128), List.of())), List.of())));
-    // Siblings don't share the remaining limit.
+    // Each of two nested transactions may use all that remains of their parent's operation limit.
     RequestOp large = txnOp(gets(126), List.of());
     accepted(() -> check.txn(txn(List.of(large, large), List.of())));
   }

@@ -334,7 +334,7 @@ class LessorTest {
     assertThat(requests.size()).as("requests that one thread has answered").isEqualTo(2);
   }
 
-  /** Like other threads, makes a further request whenever a waiting one is being answered. */
+  /** Requests a leadership confirmation, and another one whenever a waiting request completes, as concurrent threads would. */
   private static void requestWhileAnswering(
       LeadershipConfirmation leadership, List<CompletableFuture<Long>> requests) {
     CompletableFuture<Long> request = leadership.confirm();

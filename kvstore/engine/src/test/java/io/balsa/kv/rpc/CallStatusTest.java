@@ -47,7 +47,7 @@ final class CallStatusTest {
     assertThat(KvError.values())
         .allSatisfy(
             error -> assertThat(CallStatus.of(error).code().name()).isEqualTo(error.code().name()));
-    // As in etcd, some errors lack the prefix.
+    // As in etcd, some error texts lack a prefix such as "etcdserver: ".
     assertThat(KvError.values())
         .filteredOn(error -> error.code() != KvError.Code.UNKNOWN && error != KvError.NOT_PROPOSED)
         .allSatisfy(error -> assertThat(error.text()).matches("(etcdserver|auth|balsa): .+"));

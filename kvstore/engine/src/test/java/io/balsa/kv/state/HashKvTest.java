@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 final class HashKvTest {
   private final KvFixture kv = new KvFixture();
 
-  /** Has the same history, but doesn't remove compacted versions. */
+  /** A second state with the same history, which doesn't remove compacted versions. */
   private final KvFixture lazy = new KvFixture();
 
   @AfterEach

@@ -180,7 +180,7 @@ public final class KvFixture implements AutoCloseable {
             + prev;
   }
 
-  /** Names the current incarnation of a lease. */
+  /** Returns a lease's id and current grant index, by which a leader's command refers to it. */
   SeenLease.Builder seen(long id) {
     long grantIndex = machine.leases().lookup(id).map(LeaseRecord::grantIndex).orElse(0L);
     return SeenLease.newBuilder().setId(id).setGrantIndex(grantIndex);

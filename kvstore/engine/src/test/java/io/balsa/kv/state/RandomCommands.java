@@ -73,7 +73,7 @@ final class RandomCommands extends RandomRequests {
     return command.setMemberRemoved(MemberRemoved.newBuilder().setId(random.nextInt(3)));
   }
 
-  /** Names an earlier incarnation in one of four cases. */
+  /** Returns a command's reference to a lease. In one of four cases, it refers to an earlier grant of the lease's id. */
   private SeenLease.Builder seen(LongUnaryOperator grantIndex) {
     long id = lease();
     return SeenLease.newBuilder()

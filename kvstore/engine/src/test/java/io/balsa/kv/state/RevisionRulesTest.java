@@ -220,7 +220,10 @@ class RevisionRulesTest {
     assertThat(kv.history(3)).isEqualTo(expected);
   }
 
-  /** Surprising, but etcd behaves this way and its clients may rely on it. */
+  /**
+   * Without a sort order, only the first {@code limit + 1} keys are sorted. That is surprising, but etcd does so, and clients may
+   * rely on it.
+   */
   @Test
   void sortTargetWithoutOrderSortsOnlyLimitedKeys() {
     kv.put("c", "1");

@@ -351,7 +351,7 @@ final class StandbyRulesTest {
     return followed(FollowedChanges.newBuilder().addAllRevisions(List.of(revisions)));
   }
 
-  /** Returns the new revision or the error. */
+  /** Applies changes of the followed cluster, and returns the new revision or the error. */
   private Object followed(FollowedChanges.Builder changes) {
     Object result = apply(KvCommand.newBuilder().setFollowedChanges(changes));
     return result instanceof KvError ? result : machine.events().currentRevision();

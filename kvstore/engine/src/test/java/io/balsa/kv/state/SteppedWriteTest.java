@@ -46,7 +46,10 @@ final class SteppedWriteTest {
     assertThat(interruptions).hasValueGreaterThan(100);
   }
 
-  /** Opens a copy of the rows. With further crashes, does the same before each write of the recovery. */
+  /**
+   * Recovers a copy of the store as after a crash, and checks its rows. With further crashes, does the same before each write of
+   * the recovery.
+   */
   private void crashAndCheck(
       FailingStore crashed, KvStateConfig config, List<Integer> expected, int furtherCrashes) {
     crashed.flush();

@@ -21,7 +21,7 @@ final class PageReader {
 
   private long windowAt;
 
-  /** The end of the last page that was read on its own. */
+  /** The file offset after the last page that was read without read-ahead. */
   private long lastSingle = -1;
 
   PageReader(BboltFile file) {

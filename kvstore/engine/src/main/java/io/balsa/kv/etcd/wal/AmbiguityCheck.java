@@ -54,7 +54,7 @@ final class AmbiguityCheck {
     alarms.addAll(database.readAlarms());
   }
 
-  /** Describes the next command of the log if it may be ambiguous. */
+  /** Checks the next command of the log. Returns a description of the command if its effect may depend on the release of etcd. */
   Optional<String> next(KvCommand command) throws IOException {
     if (isAmbiguousDuringAlarm(command)) {
       return Optional.of("a request with limited permissions during an alarm");
@@ -212,7 +212,7 @@ final class AmbiguityCheck {
     return !AuthCommands.isValid(granted) || (changesType && sameKey.size() > 1);
   }
 
-  /** Applies the rules of the newest release, except those about the keys of leases. */
+  /** Returns whether the newest release of etcd accepts the command by its alarms and permissions. Ignores the keys of leases. */
   private boolean isAllowed(KvCommand command) {
     return hasSpace(command)
         && (!auth.enabled() || succeeds(() -> CommandAuthorizer.check(command, auth, NO_KEYS)));

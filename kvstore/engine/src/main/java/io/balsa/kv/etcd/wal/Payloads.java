@@ -15,7 +15,7 @@ final class Payloads {
 
   private Payloads() {}
 
-  /** The result refers to the given bytes instead of copying them. */
+  /** Parses a message. The result refers to the given bytes instead of copying them. */
   static <T> T parse(Parser<T> parser, ByteString bytes) throws InvalidProtocolBufferException {
     CodedInputStream in = bytes.newCodedInput();
     in.enableAliasing(true);

@@ -60,7 +60,10 @@ public final class Compactor {
   /** The size of all events that were ever removed. Stored with {@link #removedBefore}. */
   private volatile long removedBytes;
 
-  /** See {@link #keptDeletionBytes()}. Stored with {@link #removedBefore}. */
+  /**
+   * The size of the deletion events in the compacted revision itself, which only a later compaction removes. Stored with {@link
+   * #removedBefore}.
+   */
   private volatile long keptDeletionBytes;
 
   /** The times of those removed revisions that reveal a wrong clock. Stored with {@link #removedBefore}. */
@@ -198,7 +201,7 @@ public final class Compactor {
     return new HistoryPosition(Math.max(1, revision), 0);
   }
 
-  /** Scans a batch of events, and deletes the rows that they make removable. Returns the target. */
+  /** Scans a batch of events, and deletes the rows that they make removable. Returns the compacted revision at which the scan ends. */
   private long scan(PublishedState now) {
     OrderedReader rows = now.snapshot();
     if (now.state().compacted() != scanTarget && resumeAt.revision() >= scanTarget) {

@@ -14,7 +14,7 @@ public interface EventFilter {
   enum Selection {
     NONE,
     EVENT,
-    /** Costs one more read of the store. */
+    /** The event with its {@code prev_kv}, which costs one more read of the store. */
     EVENT_WITH_PREV_KV;
 
     public static Selection event(boolean withPrevKv) {

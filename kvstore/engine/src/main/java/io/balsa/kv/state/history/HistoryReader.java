@@ -127,7 +127,7 @@ public final class HistoryReader implements EventSource {
       return new HistoryBatch(events, HistoryPosition.startOf(revision));
     }
 
-    /** Returns false if the event is selected and doesn't fit. */
+    /** Adds an event to the batch if the filter selects it. Returns false if it is selected, but doesn't fit. */
     private boolean tryAdd(byte[] encoded, HistoryPosition at) {
       EventRow row = EventRow.decode(encoded);
       EventType type = row.isDelete() ? EventType.DELETE : EventType.PUT;

@@ -12,7 +12,7 @@ import java.util.List;
 
 /** Lists the changes of one key without reading the history of other keys. Stateless. */
 public final class KeyChanges {
-  /** The index orders sub-revisions as unsigned numbers. */
+  /** The sub-revision that sorts last, because the index orders sub-revisions as unsigned numbers. */
   private static final int HIGHEST_SUB_REVISION = 0xffff_ffff;
 
   private KeyChanges() {}

@@ -39,7 +39,10 @@ public final class MvccWriter {
   /** The events so far, in order; empty once their total size has exceeded {@link #eventBytesMax}. */
   private final List<Event> events = new ArrayList<>();
 
-  /** See {@link RevisionEvents#omittedPrevKvs}. Has the size of {@link #events}. */
+  /**
+   * For each of the {@link #events}, the position of a {@code prev_kv} that wasn't read; see {@link
+   * RevisionEvents#omittedPrevKvs}.
+   */
   private final List<HistoryPosition> omittedPrevKvs = new ArrayList<>();
 
   private long eventBytes;

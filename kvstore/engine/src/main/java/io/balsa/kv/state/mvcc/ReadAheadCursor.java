@@ -34,7 +34,7 @@ final class ReadAheadCursor implements VersionCursor {
   private long readBytes;
   private long lastSlowRead = -SLOW_DISTANCE_MAX;
 
-  /** The number of keys, from the current one on, that the last window has covered. */
+  /** The number of keys, from the current one on, whose values are already prefetched. */
   private long covered;
 
   /** @param scanFrom opens a second cursor over the same range, from a key on */

@@ -30,8 +30,8 @@ public final class RevisionStamps {
   }
 
   /**
-   * Finds the revisions on both sides of a time, by ever finer samples, because wrong clocks rule out a binary search. Fails
-   * with COMPACTED unless stamps prove the result.
+   * Finds the revisions directly before and after a time. Uses ever finer samples, because wrong clocks rule out a binary search.
+   * Fails with COMPACTED unless the stored timestamps prove the result.
    *
    * @return points whose indexes are revisions. Without a point before the time, the store was still empty
    */

@@ -41,7 +41,7 @@ final class CachedRangeReader {
   private @Nullable Checkpoints earlierCounts;
   private final Checkpoints newCounts = new Checkpoints();
 
-  /** The number of keys that weren't counted, because {@link #earlierCounts} contains it; otherwise -1. */
+  /** The number of keys in the rest of the range, if {@link #earlierCounts} has it from an earlier page; otherwise -1. */
   private long remaining = RemainingCounts.UNKNOWN;
 
   /** The first row of the segment that is being read; null before the first segment boundary. */
@@ -53,7 +53,7 @@ final class CachedRangeReader {
   /** Whether the values of the segment that is being read will be cached. The response must contain all of them. */
   private boolean isSegmentEncoded;
 
-  /** Whether these values will probably stay in the range cache, so that the store needn't cache them, too. */
+  /** Whether the current segment's values will probably stay in the range cache, so that the store needn't cache them, too. */
   private boolean isSegmentLasting;
 
   /**

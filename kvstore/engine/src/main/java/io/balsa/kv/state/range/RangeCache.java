@@ -35,7 +35,7 @@ public final class RangeCache {
    */
   private static final long SEGMENT_BYTES_MAX = 4 << 20;
 
-  /** A segment with values can use at most this fraction of the cache. */
+  /** A segment with values can use at most the cache's size divided by this number. */
   private static final int SEGMENTS_MIN = 16;
 
   /** The heap size of a segment without its keys and values. */

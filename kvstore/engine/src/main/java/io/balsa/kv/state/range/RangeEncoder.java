@@ -50,7 +50,7 @@ final class RangeEncoder implements RangeSink {
     this.memory = memory;
   }
 
-  /** Like {@link ResultMemory#onRow}. */
+  /** Reports that the read has visited a row. Throws if the read must not take any longer; see {@link ResultMemory#onRow}. */
   void onRow() {
     memory.onRow();
   }

@@ -21,7 +21,10 @@ final class RemainingCounts {
   /** The minimum number of keys between two remembered rows. */
   private static final int DISTANCE_MIN = 256;
 
-  /** The distance grows with the number of counted keys, by this divisor. A million keys need about 600 rows. */
+  /**
+   * Two remembered rows are at least the number of keys counted so far, divided by this number, apart. A million keys then need
+   * about 600 rows.
+   */
   private static final int DISTANCE_DIVISOR = 128;
 
   private static final int ROW_BYTES_MAX = 256;
@@ -40,7 +43,10 @@ final class RemainingCounts {
     private long lastCount;
     private long total;
 
-    /** Offers the number of keys before a row. Must be called in ascending order. */
+    /**
+     * Remembers the number of keys before a row, unless the row is too long or too close to the last remembered one. Must be
+     * called in ascending order.
+     */
     void offer(byte[] row, long count) {
       long distance = Math.max(DISTANCE_MIN, count / DISTANCE_DIVISOR);
       if (count - lastCount >= distance && row.length <= ROW_BYTES_MAX) {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The rows of a store snapshot with the writes of the current batch on top, so that each command sees the changes of
- * the commands before it. When the writes fill a step, they move to the store, so a batch of any size needs bounded
+ * the commands before it. At a size limit, the writes move to the store (a step), so a batch of any size needs bounded
  * memory. Confined to one thread.
  */
 public final class BatchOverlay implements OrderedReader, AutoCloseable {
@@ -58,7 +58,7 @@ public final class BatchOverlay implements OrderedReader, AutoCloseable {
     this.steps = steps;
   }
 
-  /** Invariant: a cached version always equals the version in the rows. */
+  /** Returns the cache of the keys' newest versions. Invariant: a cached version always equals the version in the rows. */
   public VersionCache versionCache() {
     return versionCache;
   }
@@ -123,17 +123,17 @@ public final class BatchOverlay implements OrderedReader, AutoCloseable {
     return afterStep != null;
   }
 
-  /** Whether the batch should end, so that the next command probably needs only one step. */
+  /** Whether the batch should end, so that the next command's changes probably fit into a single write to the store. */
   public boolean isFull() {
     return hasSpilled() || writes.bytes() > stepBytes / 2;
   }
 
-  /** Reports work that reads no row of this overlay. */
+  /** Reports that the command is making progress, during work that reads no row of this overlay. */
   public void onProgress() {
     steps.onProgress();
   }
 
-  /** The writes since the latest step. */
+  /** The writes that are still in memory, and haven't moved to the store yet. */
   public StoreWrites writes() {
     return writes;
   }
@@ -165,7 +165,7 @@ public final class BatchOverlay implements OrderedReader, AutoCloseable {
     return writes.lookup(key) == null ? base.getValuePrefix(key, bytesMax) : get(key);
   }
 
-  /** The overlay must not be written to while the cursor is open. */
+  /** Iterates over the stored rows, merged with the batch's writes. The overlay must not be written to while the cursor is open. */
   @Override
   public StoreCursor cursor(byte[] fromKey, byte[] toKey, Direction direction) {
     StoreCursor rows = base.cursor(fromKey, toKey, direction);

@@ -19,10 +19,10 @@ final class CachedValues {
 
   private static final int SMALL_BYTES_MAX = 2 << 10;
 
-  /** A value can use at most this fraction of the memory. */
+  /** A single value can use at most the cache's memory divided by this number. */
   private static final int VALUES_MIN = 16;
 
-  /** A full cache checks its oldest value for one in this number of rejected values. */
+  /** Each time a full cache has rejected this many values, it checks whether its oldest value is unused and can be evicted. */
   private static final int MISSES_PER_CHECK = 8;
 
   private final ValuePages pages;

@@ -11,12 +11,16 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * The claims of lock calls on their keys (decision 38). They are stored in the row that attaches a key to its lease, and
- * disappear with it. An empty row means that withdrawing a claim never deletes the key. That is the case if a client has put the
- * key directly, or if the key has had too many claims. Confined to the apply thread.
+ * Records which lock calls share a lock's key, as one claim per call, so that only the last call to give up deletes the key
+ * (decision 38). The claims are stored in the row that attaches the key to its lease, and disappear with it. An empty row means
+ * that withdrawing a claim never deletes the key. That is the case if a client has put the key directly, or if the key has had
+ * too many claims. Confined to the apply thread.
  */
 public final class ClaimTable {
-  /** Replaces the number of claims in the state hash when an abort sets the fence. */
+  /**
+   * Enters the state hash instead of a key's number of claims, when an aborted lock call fences the joins that are still in
+   * flight.
+   */
   private static final int FENCED = -1;
 
   public static final int CLAIMS_PER_KEY_MAX = 256;
@@ -60,7 +64,7 @@ public final class ClaimTable {
     return response;
   }
 
-  /** Removes a claim, and returns whether it was the key's last one. */
+  /** Unregisters a lock call as a user of its key, and returns whether it was the key's last user. */
   private static boolean withdraw(BatchOverlay rows, byte[] key, TicketClaim claim, long index) {
     byte[] row = rows.get(key);
     List<Long> ids = decode(row == null ? Tables.EMPTY_VALUE : row);

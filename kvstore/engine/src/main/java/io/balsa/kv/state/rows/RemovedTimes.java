@@ -15,7 +15,7 @@ public final class RemovedTimes {
 
   private final NavigableMap<Long, Long> times = new TreeMap<>();
 
-  /** The revision before the largest jump since the last step back, and the size of this jump. */
+  /** The revision before the clock's largest forward jump since its last step back, and the size of this jump. */
   private long beforeJump;
 
   private long jumpMillis;
@@ -55,7 +55,7 @@ public final class RemovedTimes {
     times.forEach((revision, timeMillis) -> out.putLong(revision).putLong(timeMillis));
   }
 
-  /** Reads the rest of a buffer, which may be empty. */
+  /** Decodes the timestamps from the rest of a buffer, which may be empty. */
   static RemovedTimes read(ByteBuffer in) {
     RemovedTimes result = new RemovedTimes();
     if (in.hasRemaining()) {

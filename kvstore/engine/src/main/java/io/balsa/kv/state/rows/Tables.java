@@ -8,7 +8,7 @@ import java.util.Arrays;
 
 /** The key layout of each table in the ordered store. Stateless and thread-safe. */
 public final class Tables {
-  /** The tables order lease ids as unsigned numbers. */
+  /** The lease id that sorts last, because the tables order lease ids as unsigned numbers. */
   private static final long HIGHEST_LEASE_ID = 0xffff_ffff_ffff_ffffL;
 
   /*

@@ -19,7 +19,7 @@ import java.util.Optional;
 public final class TimelineTable {
   private TimelineTable() {}
 
-  /** Returns the default instance if the state was never archived. */
+  /** Returns the row that names the state's log in the archive; the default instance if the state was never archived. */
   public static TimelineRow load(OrderedReader rows) {
     byte[] row = rows.get(Tables.TIMELINE);
     try {
@@ -29,22 +29,25 @@ public final class TimelineTable {
     }
   }
 
-  /** Returns whether the log of a cluster continues the timeline. */
+  /** Returns whether the archived log (timeline) that the row names belongs to this cluster and hasn't ended. */
   public static boolean isCurrent(TimelineRow row, long clusterId) {
     return isOpen(row) && row.getClusterId() == clusterId;
   }
 
-  /** Returns whether the state has a timeline, and hasn't recorded where it left it. */
+  /** Returns whether the row names an archived log (timeline), and has no index at which the state has left that log. */
   public static boolean isOpen(TimelineRow row) {
     return !row.getId().isEmpty() && row.getEndIndex() == 0;
   }
 
-  /** Applies the command at a log index. */
+  /** Applies a command that starts, updates or ends the cluster's log in the archive. {@code index} is that of the command's entry. */
   public static void start(BatchOverlay rows, TimelineStart start, long index) {
     after(load(rows), start, index).ifPresent(row -> store(rows, row));
   }
 
-  /** Returns the row after the command at a log index; empty if the command is ignored. The first of several new timelines wins. */
+  /**
+   * Returns the row after the command at a log index; empty if the command is ignored. If several commands start a new log
+   * (timeline) in the archive, the first one wins, unless a later one takes the archive over.
+   */
   public static Optional<TimelineRow> after(TimelineRow old, TimelineStart start, long index) {
     boolean isCurrent = isCurrent(old, start.getClusterId());
     if (isCurrent && old.getId().equals(start.getId())) {
@@ -113,7 +116,10 @@ public final class TimelineTable {
     return ArchiveWriter.newBuilder().setTerm(writer.term()).setNonce(writer.nonce()).build();
   }
 
-  /** Makes a restored state leave its timeline after an entry, unless it has already left it. */
+  /**
+   * Records that a restored state shares the old cluster's archived log only through this index, unless an end is recorded
+   * already.
+   */
   public static void end(OrderedReader rows, long index, StoreWrites writes) {
     ended(rows, index).ifPresent(row -> writes.put(Tables.TIMELINE, row));
   }
@@ -124,7 +130,7 @@ public final class TimelineTable {
     return endedAt(old, old.getEndIndex() == 0 ? index : old.getEndIndex());
   }
 
-  /** Records that a standby has followed its source's timeline through an entry. */
+  /** Records the index through which a standby has applied the archived log of the cluster that it follows. */
   public static void branchAt(BatchOverlay rows, long index) {
     endedAt(load(rows), index).ifPresent(row -> rows.put(Tables.TIMELINE, row));
   }

@@ -63,7 +63,7 @@ public final class UndoLog {
   }
 
   /**
-   * Writes a step that is undone unless {@link #commit} follows.
+   * Writes a part of a batch, which is rolled back unless {@link #commit} follows.
    *
    * @param before the rows before the first step of the batch
    */
@@ -182,7 +182,7 @@ public final class UndoLog {
     }
   }
 
-  /** Returns the writes to which the next row is added. */
+  /** Writes the collected rows to the store if they have reached the size limit. Returns the writes to which the next row is added. */
   private StoreWrites writeIfFull(StoreWrites writes) {
     if (writes.bytes() < stepBytes) {
       return writes;

@@ -125,7 +125,7 @@ public final class VersionCache {
     return checksum == VersionShard.FREE ? 1 : checksum;
   }
 
-  /** Uses the high bits, because the low ones select the set. */
+  /** Returns the shard for a key's checksum. Uses the high bits, because the low ones select the set within the shard. */
   private VersionShard shardOf(int checksum) {
     return shards[(checksum >>> (Integer.SIZE - SHARD_BITS)) & (shards.length - 1)];
   }

@@ -224,7 +224,10 @@ final class VersionShard {
         && Arrays.equals(kept, 1, 1 + row.length, row, 0, row.length);
   }
 
-  /** Returns -1 for a key that is never cached. */
+  /**
+   * Returns the slot of a key, and allocates one if necessary, which may evict another key. Returns -1 for a key that is never
+   * cached.
+   */
   private int findOrAllocate(byte[] row, int checksum) {
     int slot = find(row, checksum);
     if (slot >= 0 || slotsMax == 0 || row.length > KEY_BYTES_MAX) {
@@ -260,7 +263,10 @@ final class VersionShard {
     return -1;
   }
 
-  /** Chooses slots in round-robin order, but spares those with a value if possible, because their keys are in demand. */
+  /**
+   * Returns the slot to evict, in round-robin order. Spares slots with a cached value if possible, because their keys are in
+   * demand.
+   */
   private int victim(int checksum) {
     int firstSlot = firstSlot(checksum);
     for (int checked = 0; checked <= SLOTS_PER_SET; checked++) {

@@ -41,7 +41,10 @@ final class RocksDatabase extends Database implements Prefetcher {
   /** The part of the block cache in which indexes, filters and blocks with several hits are safe from scans. */
   private static final double CACHE_PRIORITY_FRACTION = 0.5;
 
-  /** One flush and two compactions, so that a long compaction doesn't hold up that of level 0, and with it all writes. */
+  /**
+   * The number of RocksDB's background jobs: one flush and two compactions, so that a long compaction doesn't hold up that of
+   * level 0, and with it all writes.
+   */
   private static final int BACKGROUND_JOBS = 3;
 
   static {

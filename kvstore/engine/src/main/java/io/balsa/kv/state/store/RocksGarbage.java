@@ -39,7 +39,7 @@ final class RocksGarbage {
     }
   }
 
-  /** See {@link OrderedStore#takeTombstoneRanges}. */
+  /** Returns the ranges that have so many tombstones that a rewrite pays off; see {@link OrderedStore#takeTombstoneRanges}. */
   List<RowRange> takeTombstoneRanges() {
     ColumnFamilyHandle general = columns.general();
     FileTotals files = database.fileTotals(general);
@@ -54,13 +54,19 @@ final class RocksGarbage {
         .toList();
   }
 
-  /** See {@link OrderedStore#appendOnlyBytes}. Rows in memtables count with their overhead. */
+  /**
+   * Returns the uncompressed size of the append-only table's values, including deleted ones that aren't reclaimed yet. Rows in
+   * memtables count with their overhead.
+   */
   long appendOnlyBytes() {
     return database.fileTotals(columns.appendOnly()).valueBytes()
         + property(columns.appendOnly(), "rocksdb.cur-size-all-mem-tables");
   }
 
-  /** See {@link OrderedStore#keyBytes}. Takes the lower of two bounds: the compressed rows, and all uncompressed keys. */
+  /**
+   * Estimates the disk space of these rows without long values, for {@link OrderedStore#keyBytes}. Takes the lower of two bounds:
+   * the compressed rows, and all uncompressed keys.
+   */
   long keyBytes(List<RowRange> ranges) {
     ColumnFamilyHandle general = columns.general();
     long unflushedRows =

@@ -23,7 +23,10 @@ final class RocksStoreSnapshot implements StoreSnapshot {
   private final Snapshot snapshot;
   private final ReadOptions options;
 
-  /** Created when it is first needed, because most snapshots replace each other before a client reads them. */
+  /**
+   * The options for reads that must not use the disk. Created on demand, because most snapshots are replaced before a client
+   * reads them.
+   */
   private volatile @Nullable ReadOptions memoryOptions;
 
   /** Creates a snapshot. Takes ownership of the caller's reference to the database. */

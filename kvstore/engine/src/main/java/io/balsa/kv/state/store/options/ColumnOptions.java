@@ -84,7 +84,8 @@ public final class ColumnOptions {
   }
 
   /**
-   * Each memtable gets half of the configured size, because both memtables are flushed when one is full.
+   * Returns the options that both column families share. Each memtable gets half of the configured size, because both memtables
+   * are flushed when one is full.
    *
    * @param properties the options for which the Java API has no setter
    */
