@@ -28,7 +28,7 @@ final class ClientTraining {
           "endpoint health");
   private static final byte[] TXN = "\nput a c\n\n\n".getBytes(StandardCharsets.UTF_8);
 
-  /** Prevents timeouts on a busy build machine. */
+  /** Long timeouts for {@code balsactl}, so that its commands don't fail on a busy build machine. */
   private static final Map<String, String> PATIENCE =
       Map.of("ETCDCTL_DIAL_TIMEOUT", "1m", "ETCDCTL_COMMAND_TIMEOUT", "1m");
 

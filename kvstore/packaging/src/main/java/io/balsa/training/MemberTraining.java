@@ -27,7 +27,7 @@ import org.rocksdb.util.Environment;
 
 /**
  * Runs members with and without TLS. {@link ApplicationCalls} and {@link ClientTraining} call them from other processes, so that
- * neither archive contains the classes of the other program.
+ * neither program's JVM class archive contains the classes of the other program.
  */
 final class MemberTraining {
   private static final String WATCH =

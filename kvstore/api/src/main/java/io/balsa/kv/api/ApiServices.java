@@ -41,7 +41,7 @@ public final class ApiServices {
 
   private ApiServices() {}
 
-  /** The empty request and response of a method. */
+  /** The protobuf default instances of a gRPC method's request and response. */
   public record Prototypes(Message request, Message response) {}
 
   /**
@@ -56,7 +56,7 @@ public final class ApiServices {
         .orElseThrow();
   }
 
-  /** Returns the empty messages of a {@linkplain #method method}. */
+  /** Returns the default instances of a {@linkplain #method method}'s request and response. */
   public static Prototypes prototypes(String fullName) {
     MethodDescriptor<?, ?> method = method(fullName);
     return new Prototypes(

@@ -11,7 +11,7 @@ import io.balsa.kv.proto.WatchCreateRequest;
  * @param end the first key after the range; empty for a single key; a zero byte if the range has no end
  */
 public record KeySpan(ByteString key, ByteString end) {
-  /** The smallest key, and the end of a range without an end. */
+  /** A single zero byte: the smallest key. As a range end, it means that the range has no upper bound. */
   public static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
   public static final KeySpan ALL = new KeySpan(ZERO, ZERO);

@@ -107,9 +107,9 @@ public enum KvError {
   OTHER_SOURCE(
       Code.FAILED_PRECONDITION,
       "balsa: these changes don't continue the standby cluster's history: see 'balsactl standby status', and start the follower again"),
-  /** A member that starts or is unfit has refused the call, which had no effect. The reason follows the text. */
+  /** A member that is starting or can't serve has refused the call, which had no effect. The reason is appended to the text. */
   NOT_READY(Code.UNAVAILABLE, "balsa: this member isn't ready"),
-  /** A member has become unfit during the call, whose outcome is unknown. The reason follows the text. */
+  /** A member became unable to serve during the call, whose outcome is unknown. The reason is appended to the text. */
   CALL_ABANDONED(Code.UNAVAILABLE, "balsa: this member can't continue the call"),
   UNKNOWN_METHOD(Code.UNKNOWN, "etcdserver: unknown method"),
   REQUEST_CANCELED(Code.CANCELLED, "etcdserver: request canceled");

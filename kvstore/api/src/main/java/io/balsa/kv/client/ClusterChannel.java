@@ -95,7 +95,7 @@ final class ClusterChannel extends Channel {
     return next;
   }
 
-  /** Logs in at the first member that can serve it. A login may be repeated. */
+  /** Logs in at the current member, and fails over to the others. A login is safe to repeat. */
   CompletableFuture<Void> logIn() {
     return logIn(current(), otherMembers());
   }
@@ -111,7 +111,7 @@ final class ClusterChannel extends Channel {
                     : CompletableFuture.failedFuture(failure));
   }
 
-  /** See {@link StoreClient#connect}. */
+  /** Connects to the first member that serves clients. Returns each member's failure if none does; see {@link StoreClient#connect}. */
   Map<String, Status> connect(Duration limit) throws InterruptedException {
     if (members.size() == 1 && current().awaitConnection(limit)) {
       return Map.of(); // Without a choice, a probe would only delay the first request.

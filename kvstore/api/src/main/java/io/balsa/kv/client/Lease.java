@@ -37,7 +37,7 @@ public final class Lease implements AutoCloseable {
 
   private volatile boolean isClosed;
 
-  /** Null unless {@link #renewUntilClosed} was called. */
+  /** Receives the reason of each failed renewal; null unless {@link #renewUntilClosed} was called. */
   private volatile @Nullable Consumer<Status> onFailure;
 
   /** @param requestedAt a reading of {@link System#nanoTime} before the lease was requested */

@@ -47,7 +47,8 @@ final class MemberConnection {
   synchronized CompletableFuture<String> token() {
     CompletableFuture<String> known = token.get();
     if (known == null || known.isCompletedExceptionally()) {
-      // Calls share the login, so the cancellation of one call must not end it.
+      // Log in outside the caller's gRPC context. Calls share the login, so cancelling one call
+      // must not cancel it.
       Context previous = Context.ROOT.attach();
       try {
         known = login.tokenFrom(channel);

@@ -53,8 +53,7 @@ final class RetryingCall<Q, R> extends ClientCall<Q, R> {
   private static final Set<String> QUEUEING = Set.of("Lock", "Campaign");
 
   /**
-   * The pause before a retry after "too many requests". There is no backoff, because other clients with the same name compete for
-   * the permitted calls.
+   * The pause before a retry after "too many requests". There is no backoff, because clients with the same name share a rate limit, and compete for its calls.
    */
   private static final long LIMIT_PAUSE_MILLIS = 50;
 
@@ -69,7 +68,7 @@ final class RetryingCall<Q, R> extends ClientCall<Q, R> {
   private final CallOptions givenOptions;
   private final Context context = Context.current();
 
-  /** What the caller has done since the start, for the next attempt. Guarded by this, like the fields below. */
+  /** The caller's actions on this call so far, which a retry replays. Guarded by this, like the fields below. */
   private final List<Consumer<ClientCall<Q, R>>> steps = new ArrayList<>();
 
   private @Nullable ClientCall<Q, R> call;
@@ -197,7 +196,7 @@ final class RetryingCall<Q, R> extends ClientCall<Q, R> {
     private final long pauseMillis;
     private volatile boolean wasSent;
 
-    /** Kept here because gRPC replaces most status codes of credentials with INTERNAL. */
+    /** Why the login has failed, or null. Kept here because gRPC replaces most status codes of failed credentials with INTERNAL. */
     private volatile @Nullable Status loginFailure;
 
     Attempt(MemberConnection member, Listener<R> listener, Metadata headers, long pauseMillis) {

@@ -30,7 +30,7 @@ public final class Watch implements AutoCloseable {
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private final WatchPosition position;
 
-  /** Null before the start and after the end. Guarded by this. */
+  /** The current gRPC stream; null before the watch starts and after it ends. Guarded by this. */
   private @Nullable ClientCall<WatchRequest, WatchResponse> call;
 
   /** @param listener receives events, progress notifications and the cancellation */
@@ -130,7 +130,10 @@ public final class Watch implements AutoCloseable {
         && !caller.isCancelled();
   }
 
-  /** Called by one thread at a time. The next response arrives only after the listener has returned. */
+  /**
+   * Receives the responses of one watch stream, on one thread at a time. The next response arrives only after the listener has
+   * returned.
+   */
   private final class Responses extends ClientCall.Listener<WatchResponse> {
     private final ClientCall<?, ?> source;
 

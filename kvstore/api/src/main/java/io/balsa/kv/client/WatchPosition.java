@@ -15,10 +15,10 @@ final class WatchPosition {
   /** The first revision that isn't known to be delivered completely; 0 while it is unknown. */
   private long revision;
 
-  /** The number of delivered events of this revision. */
+  /** How many events of {@link #revision} have been delivered to the listener. */
   private long delivered;
 
-  /** The number of events of this revision that the current stream has received. */
+  /** How many events of {@link #revision} the current stream has received, including repeated ones. */
   private long received;
 
   WatchPosition(long startRevision) {

@@ -18,13 +18,16 @@ import org.jspecify.annotations.Nullable;
  * After the last response, the methods throw the {@link io.grpc.StatusRuntimeException} that has ended it. Thread-safe.
  */
 public final class WatchQueue implements AutoCloseable {
-  /** The encoded size of the queued responses; a larger one is queued alone. Further responses wait in the store. */
+  /**
+   * The maximum total encoded size of the queued responses; a larger response is queued alone. Further responses wait in the
+   * store.
+   */
   private static final int BYTES_MAX = 512 << 10;
 
   /** The maximum number of queued responses. It limits the responses per round trip of a reader that forwards them in batches. */
   private static final int RESPONSES_MAX = 512;
 
-  /** An empty element marks the end. */
+  /** The responses that the reader hasn't taken yet. An empty element marks the end of the watch. */
   private final BlockingQueue<Optional<WatchResponse>> responses = new LinkedBlockingQueue<>();
 
   private final Semaphore room = new Semaphore(BYTES_MAX);

@@ -62,7 +62,7 @@ public final class BalsaCtl implements Invocation.Source {
   static final int SUCCESS = 0;
   static final int FAILED = CtlException.FAILED;
 
-  /** Read by the configuration of logback, when a command loads it. */
+  /** The system property with the log level. Logback's configuration reads it if a command loads logback. */
   private static final String LOG_LEVEL = "balsa.log.level";
 
   /** Strong references, because java.util.logging forgets the level of a logger that is garbage-collected. */
@@ -127,7 +127,7 @@ public final class BalsaCtl implements Invocation.Source {
     for (String name : CommandIndex.neededFor(program, wanted)) {
       line.addSubcommand(CommandIndex.type(name));
     }
-    // A command with an alias is listed twice.
+    // Copy to a set, because the map contains a command with an alias twice.
     for (CommandLine command : Set.copyOf(line.getSubcommands().values())) {
       adaptHelp(command);
       if (program.isEtcdTool()) {
@@ -180,7 +180,8 @@ public final class BalsaCtl implements Invocation.Source {
     if (!spec.subcommands().isEmpty()) {
       spec.usageMessage().synopsisSubcommandLabel("COMMAND");
     }
-    // Most commands have too many options to list each of them twice.
+    // Leave the options out of the synopsis. Most commands have too many to list them there as
+    // well.
     spec.usageMessage().abbreviateSynopsis(true);
     command.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_OPTION_LIST, new OptionSections());
     command.getSubcommands().values().forEach(BalsaCtl::adaptHelp);
@@ -211,7 +212,7 @@ public final class BalsaCtl implements Invocation.Source {
     return command.getCommand() instanceof DoctorCommand ? DoctorCommand.NO_REPORT : usual;
   }
 
-  /** Returns the exit code that etcdctl has. */
+  /** Returns the exit code that etcdctl uses for this kind of invalid command line. */
   private static int exitCode(ParameterException exception) {
     if (exception instanceof UnmatchedArgumentException unmatched && unmatched.isUnknownOption()) {
       return FAILED;

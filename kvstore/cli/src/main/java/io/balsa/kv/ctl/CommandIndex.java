@@ -48,7 +48,7 @@ import picocli.CommandLine.HelpCommand;
  * commands would take longer than most requests. Stateless.
  */
 final class CommandIndex {
-  /** In the order in which the help lists them. */
+  /** The commands of {@code balsactl} by name, in the order in which the help lists them. */
   private static final Map<String, Class<?>> OF_BALSACTL =
       ImmutableMap.<String, Class<?>>builder()
           .put("get", GetCommand.class)

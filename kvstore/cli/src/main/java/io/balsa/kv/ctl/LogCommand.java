@@ -3,7 +3,7 @@ package io.balsa.kv.ctl;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.HelpCommand;
 
-/** {@code balsactl log}. */
+/** {@code balsactl log} inspects the Raft log of a stopped member. */
 @Command(
     name = "log",
     description = "Inspects the Raft log of a stopped member.",

@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code balsactl log dump}. */
+/** {@code balsactl log dump} lists the entries of a log, one per line. */
 @Command(
     name = "dump",
     description = "Lists the entries of a log, one per line. Doesn't change the log.",

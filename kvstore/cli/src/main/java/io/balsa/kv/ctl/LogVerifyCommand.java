@@ -21,7 +21,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code balsactl log verify}. */
+/** {@code balsactl log verify} verifies the checksums of all records and entries of a log. */
 @Command(
     name = "verify",
     description =

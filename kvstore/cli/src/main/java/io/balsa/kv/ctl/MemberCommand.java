@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code balsactl member}. */
+/** {@code balsactl member} shows and changes the members of a running cluster. */
 @Command(
     name = "member",
     description = "Shows and changes the members of a running cluster.",
@@ -39,7 +39,7 @@ import picocli.CommandLine.Spec;
 final class MemberCommand {
   @Spec private CommandSpec command = CommandSpec.create();
 
-  /** How the member list is read. */
+  /** The consistency of the member list: linearizable ({@code l}) or serializable ({@code s}). */
   enum Consistency {
     l,
     s
@@ -91,7 +91,7 @@ final class MemberCommand {
     return BalsaCtl.SUCCESS;
   }
 
-  /** Writes to stderr, so that the table stays the same as that of etcdctl. */
+  /** Prints a note for each voter that counts towards no quorum yet. Uses stderr, so that the table stays the same as etcdctl's. */
   private void explainPendingVoters(Client client) {
     try {
       client

@@ -33,7 +33,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code balsactl member join}. */
+/** {@code balsactl member join} prepares the first start of a member: adds it to the running cluster. */
 @Command(
     name = "join",
     description = {
@@ -114,7 +114,7 @@ final class MemberJoinCommand implements Callable<Integer> {
             + "). Repeat this command when the cluster is running");
   }
 
-  /** Returns nothing if the member can't be reached or has no leader. Throws if it rejects the call. */
+  /** Returns the member list; empty if the asked member can't be reached or has no leader. Throws if it rejects the call. */
   private static Optional<List<Member>> members(StoreClient store, Consumer<String> onUnavailable) {
     try {
       return Optional.of(store.members());

@@ -13,7 +13,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code balsactl member remove}. */
+/** {@code balsactl member remove} removes members from the cluster. */
 @Command(
     name = "remove",
     description = "Removes members from the cluster. Their processes exit with code 4.")

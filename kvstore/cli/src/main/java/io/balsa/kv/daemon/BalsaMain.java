@@ -46,7 +46,10 @@ public final class BalsaMain {
   private static final int FAILED = 1;
   private static final int INVALID_USAGE = 2;
 
-  /** The code of {@code -XX:+ExitOnOutOfMemoryError}, which covers neither direct memory nor threads. */
+  /**
+   * The exit code after running out of memory or threads. It equals that of {@code -XX:+ExitOnOutOfMemoryError}, which itself
+   * covers neither direct memory nor threads.
+   */
   private static final int OUT_OF_MEMORY = 3;
 
   private static final int REMOVED = 4;

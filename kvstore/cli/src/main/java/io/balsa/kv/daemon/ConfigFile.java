@@ -79,11 +79,14 @@ final class ConfigFile {
       Set.of(
           // As in etcd, the certificate of a client needn't be valid for the client's address.
           "client-transport-security.skip-client-san-verification",
-          // Requests to the registry and its responses are small.
+          // Size limits are unnecessary, because the messages of the discovery service are small.
           "discovery-config.client.max-request-bytes",
           "discovery-config.client.max-recv-bytes");
 
-  /** Unknown keys that are refused: Balsa's own, and those whose misspelling would leave a port unprotected. */
+  /**
+   * Matches the unknown keys that are an error: those that look like a setting of Balsa, or like a misspelled security setting,
+   * which would leave a port unprotected.
+   */
   private static final String SENSITIVE =
       ".*(balsa|secur|transport|cert|auth|trust|allow|tls.|.tls|crl|cipher|suites|crypt|cors|white|(ca|key).?file).*";
 

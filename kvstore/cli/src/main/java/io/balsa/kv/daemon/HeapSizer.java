@@ -40,8 +40,8 @@ final class HeapSizer implements Runnable {
   static final Duration STARVED_DELAY = Duration.ofSeconds(20);
 
   /**
-   * The default {@linkplain io.balsa.kv.server.config.JvmHeap#baseBytes base} of the heap, and the largest for which this class
-   * is used. With larger caches, each collection could take as long as an election timeout.
+   * The default {@linkplain io.balsa.kv.server.config.JvmHeap#baseBytes part of the heap that sizes the caches}, and the largest
+   * for which this class is used. With larger caches, each collection could take as long as an election timeout.
    */
   static final long BASE_BYTES_MAX = 512L << 20;
 
@@ -52,7 +52,7 @@ final class HeapSizer implements Runnable {
 
   private static final long BUSY_GROWTH_BYTES = 24 << 20;
 
-  /** The live data of a new member. */
+  /** The live heap data of a new member, which is assumed until the first full collection. */
   private static final long IDLE_BYTES = 8 << 20;
 
   private final Heap heap;

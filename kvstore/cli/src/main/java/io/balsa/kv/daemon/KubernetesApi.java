@@ -42,7 +42,10 @@ final class KubernetesApi implements StatefulSetApi {
 
   private final String set;
 
-  /** Kept while the CA stays the same, because connections are reused only with the same factory. Guarded by this. */
+  /**
+   * The TLS socket factory. Cached while the CA stays the same, because connections are reused only with the same factory.
+   * Guarded by this.
+   */
   private @Nullable Trust trust;
 
   private record Trust(String certificates, SSLSocketFactory sockets) {}

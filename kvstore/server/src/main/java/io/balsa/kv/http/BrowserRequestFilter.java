@@ -46,9 +46,10 @@ public final class BrowserRequestFilter implements HttpHandler {
     } else if (origins.contains(ANY) && !exchange.hasClientCertificate()) {
       exchange.allowOrigin(ANY);
     } else if (hasEffect(exchange) && isForeign(origin, exchange)) {
-      // Browsers send simple POST requests without a preflight request, and only hide the response.
-      // They let every page open a WebSocket. They also add the user's client certificate, which is
-      // why the default, all origins, doesn't apply to connections with a certificate.
+      // Reject the request here, because CORS wouldn't stop it. Browsers send simple POST requests
+      // without a preflight request, and only hide the response. They let every page open a
+      // WebSocket. They also add the user's client certificate, which is why the default, all
+      // origins, doesn't apply to connections with a certificate.
       exchange.respond(
           HttpReply.text(
               HttpResponseStatus.FORBIDDEN,

@@ -91,7 +91,7 @@ public final class ClientSession {
         .thenRun(this::onUser);
   }
 
-  /** The budget for input whose user isn't known yet. */
+  /** Returns the memory budget for headers and other input whose user isn't known yet. */
   MemoryBudget headers() {
     return memory.headers();
   }

@@ -78,7 +78,10 @@ final class GatewayCall extends JsonCall implements HttpExchange.BodyReader {
     }
   }
 
-  /** As in etcd, only the input ends: earlier requests get their responses, and watches continue. */
+  /**
+   * Ends only the request stream after an invalid request, as etcd does. Earlier requests get their responses, and watches
+   * continue.
+   */
   @Override
   void onInvalidLaterRequest(CallException invalid) {
     inputStatus = invalid.status();

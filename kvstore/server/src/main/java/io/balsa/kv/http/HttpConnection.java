@@ -89,7 +89,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
   /** Set while a body is being received that is a stream of requests. */
   private @Nullable JsonFramer framer;
 
-  /** Whether the handler has yet to consume a part of such a body. Further input is queued. */
+  /** Whether the handler has yet to consume the latest part of a streamed request body. Further input is queued meanwhile. */
   private boolean awaitsReader;
 
   /** The request that is being processed. While this field is set, further requests are queued. */
@@ -137,7 +137,10 @@ public final class HttpConnection extends ChannelDuplexHandler {
         .addLast(new HttpConnection(handler, bodyBytesMax, requests, incomplete::onPart));
   }
 
-  /** Hand-written probes end their lines without a carriage return. The lines that frame chunks still need one. */
+  /**
+   * Configures the HTTP decoder. It accepts lines without a carriage return, which hand-written probes send. The lines that frame
+   * chunks still need one.
+   */
   private static HttpDecoderConfig decoderConfig(IncompleteHeaders incomplete) {
     return new HttpDecoderConfig()
         .setHeadersFactory(counting(DefaultHttpHeadersFactory.headersFactory(), incomplete))
@@ -297,7 +300,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
     return false;
   }
 
-  /** Pauses the input until the request's token is verified. Without a user, the body is then discarded. */
+  /** Pauses the input until the request's token is verified. If that fails, the body is discarded. */
   private void identify(ChannelHandlerContext ctx, HttpRequest request) {
     awaitsMemory = true;
     String token = GatewayMetadata.token(request.headers());
@@ -523,12 +526,16 @@ public final class HttpConnection extends ChannelDuplexHandler {
     } else if (!(event instanceof IdleStateEvent)) {
       super.userEventTriggered(ctx, event);
     } else if ((current == null && !awaitsMemory) || hasUnsentOutput(ctx)) {
-      // An open stream may be silent indefinitely, as long as there is nothing to send.
+      // Close the connection only in these cases: an open response stream may be idle indefinitely
+      // while there is nothing to send.
       var unused = ctx.close();
     }
   }
 
-  /** The client may wait for its page, or may be gone. Long work is cancelled, but a response is still sent. */
+  /**
+   * Handles a half-close by the client, which may still wait for its response or may be gone. Long work is cancelled, but a
+   * response is still sent.
+   */
   private void onInputShutdown(ChannelHandlerContext ctx) {
     isClosing = true;
     if (current == null) {

@@ -64,7 +64,7 @@ public final class HttpExchange {
   /** The origin whose pages may read the response; set before other threads receive the exchange. */
   private @Nullable String allowedOrigin;
 
-  /** Accessed only by the event loop. */
+  /** Receives a streamed request body; null to discard it. Accessed only by the event loop. */
   private @Nullable BodyReader bodyReader;
 
   /** Receives a stream of requests while the body is open. Called on the event loop. */
@@ -199,7 +199,7 @@ public final class HttpExchange {
   private void addHeaders(HttpHeaders headers) {
     headers.add(extraHeaders);
     if (!head.protocolVersion().isKeepAliveDefault() && HttpUtil.isKeepAlive(head)) {
-      // Without this confirmation, an HTTP/1.0 client waits for the connection to close.
+      // Confirm the keep-alive. Otherwise, an HTTP/1.0 client waits for the connection to close.
       headers.set(HttpHeaderNames.CONNECTION, HttpHeaderValues.KEEP_ALIVE);
     }
     String origin = allowedOrigin;

@@ -18,7 +18,7 @@ public final class IncompleteHeaders extends ChannelInboundHandlerAdapter {
   /** The undecoded bytes that an HTTP/2 connection may hold without reserving memory. They may belong to a frame of any type. */
   private static final int HTTP2_UNCOUNTED_BYTES = 32 << 10;
 
-  /** What each header counts in addition to its text, for its objects. */
+  /** The memory that is charged for each header's objects, in addition to its text. */
   static final int HEADER_BYTES = 64;
 
   /** The received bytes are in memory twice: as bytes and as text. */
@@ -33,7 +33,7 @@ public final class IncompleteHeaders extends ChannelInboundHandlerAdapter {
 
   private long reservedBytes;
 
-  /** The size of the largest head so far. */
+  /** The size of the largest request head so far. It stays reserved, because the decoder's buffer never shrinks. */
   private long keptBytes;
 
   private IncompleteHeaders(MemoryBudget headers, int uncountedBytes, long bytesMax) {
@@ -64,7 +64,7 @@ public final class IncompleteHeaders extends ChannelInboundHandlerAdapter {
     undecodedBytes += HEADER_BYTES;
   }
 
-  /** Called for each decoded part of HTTP/1.1. A head counts until the connection closes, because the decoder's buffer never shrinks. */
+  /** Called for each decoded part of HTTP/1.1. The memory of a request head stays reserved until the connection closes, because the decoder's buffer never shrinks. */
   void onPart(Object part) {
     if (part instanceof HttpRequest head) {
       keep(head.uri().length() + head.method().name().length(), head.headers());

@@ -66,7 +66,8 @@ abstract class JsonCall implements CallTransport {
     this.rpc = route.rpc();
     this.prototypes = route.prototypes();
     this.alloc = exchange.alloc();
-    // A certificate identifies no user here, because browsers present it for every page.
+    // Don't derive a user from the client certificate, because browsers present it for the requests
+    // of every web page.
     this.connection = new Connection(exchange.client(), null, null, null, RESPONSE_COPIES);
     this.headers = headers;
     this.exchangeBytes = exchange.heapBytes();

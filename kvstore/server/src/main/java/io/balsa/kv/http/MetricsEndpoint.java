@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Serves {@code /metrics} in the format that the request's Accept header selects. The parameter {@code name[]} selects
- * metrics. Runs on a lane of its own, because some metrics require blocking system calls.
+ * metrics. Runs on a separate serial executor, because some metrics require blocking system calls.
  */
 public final class MetricsEndpoint implements HttpHandler {
   private static final Logger log = LoggerFactory.getLogger(MetricsEndpoint.class);
@@ -62,7 +62,10 @@ public final class MetricsEndpoint implements HttpHandler {
     }
   }
 
-  /** Prometheus can prefer its protobuf format, whose library isn't included, but by default also accepts text. */
+  /**
+   * Returns the format that the Accept header prefers, or else text. Prometheus can prefer its protobuf format, whose library
+   * isn't included, but by default also accepts text.
+   */
   private ExpositionFormatWriter formatFor(@Nullable String accepted) {
     ExpositionFormatWriter preferred = formats.findWriter(accepted);
     return preferred.isAvailable() ? preferred : formats.getPrometheusTextFormatWriter();

@@ -15,7 +15,7 @@ import java.util.function.Supplier;
  * parameter {@code exclude} skips a check; {@code verbose} also lists successful checks.
  */
 public final class ProbeEndpoints {
-  /** After this time, a stall is a hang, and a restart may help. */
+  /** How long the member's work must make no progress before {@code /livez} fails, because a restart may then help. */
   private static final Duration HUNG_AFTER = Duration.ofMinutes(1);
 
   private record Check(String name, Supplier<CompletableFuture<Optional<String>>> problem) {

@@ -31,19 +31,22 @@ final class WebSocketCall extends JsonCall {
   /** The maximum size of a client's message. */
   private static final int MESSAGE_BYTES_MAX = (int) MemoryBudget.SMALL_BYTES;
 
-  /** The messages that wait for their task. One read can yield thousands, so the next read waits for all of them. */
+  /**
+   * The number of received messages that wait to be processed. One socket read can yield thousands, so the next read waits for
+   * all of them.
+   */
   private final AtomicInteger queuedMessages = new AtomicInteger();
 
-  /** What each message counts in addition to its text, for its objects. */
+  /** The memory that is charged for each message's objects, in addition to its text. */
   private static final int MESSAGE_OVERHEAD_BYTES = 64;
 
-  /** The size of the messages since the handler last had received all of them. */
+  /** The size of the messages that have arrived since the handler last caught up with the input. */
   private final AtomicLong unconsumedBytes = new AtomicLong();
 
   private final MemoryBudget.Reservation userMemory;
   private final MemoryBudget.Reservation anonymousMemory;
 
-  /** Set before the first task is submitted. */
+  /** The Netty context of the WebSocket. Set before the call's first task is submitted. */
   private @Nullable ChannelHandlerContext context;
 
   private WebSocketCall(JsonGateway gateway, JsonGateway.Route route, HttpExchange exchange) {

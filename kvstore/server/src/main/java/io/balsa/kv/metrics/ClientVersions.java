@@ -12,7 +12,7 @@ public final class ClientVersions {
 
   private static final String UNKNOWN = "unknown";
 
-  /** Clients choose the text, so its length and the number of versions are limited. */
+  /** The longest version text that gets its own counter. Clients choose the text, so the number of versions is limited too. */
   private static final int LENGTH_MAX = 16;
 
   private static final int VERSIONS_MAX = 50;

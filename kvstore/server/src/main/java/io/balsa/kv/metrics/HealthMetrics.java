@@ -34,7 +34,7 @@ final class HealthMetrics {
   private final Supplier<CompletableFuture<HealthReport>> reports;
   private volatile @Nullable Sample latest;
 
-  /** Guarded by this. */
+  /** The latest collection of the health report, which may be in flight. Guarded by this. */
   private CompletableFuture<Void> collection = CompletableFuture.completedFuture(null);
 
   HealthMetrics(Supplier<CompletableFuture<HealthReport>> reports) {
@@ -81,7 +81,7 @@ final class HealthMetrics {
         .callback(gauge -> current().ifPresent(report -> show.accept(report, gauge)));
   }
 
-  /** Waits on the caller's thread, because a future's own timeout would start a permanent one. */
+  /** Waits briefly for the health report. Blocks the caller, because a future's own timeout would start a permanent thread. */
   private void awaitCollection() {
     try {
       collection.get(PATIENCE.toNanos(), TimeUnit.NANOSECONDS);
@@ -92,7 +92,10 @@ final class HealthMetrics {
     }
   }
 
-  /** Returns empty after a failed collection, which the alert on missing reports then shows. */
+  /**
+   * Refreshes the health report, and returns it unless it is too old. Empty after a failure, which triggers the alert on missing
+   * reports.
+   */
   synchronized Optional<HealthReport> current() {
     if (collection.isDone()) {
       collection =

@@ -29,7 +29,7 @@ public final class SlowRequestLog implements CallObserver {
 
   public SlowRequestLog(SlowLimits limits) {
     this.requestNanos = limits.request().toNanos();
-    // etcd applies its limit for commands to requests that only read, too.
+    // As in etcd, --warning-apply-duration also applies to read-only requests.
     this.readNanos = Math.min(requestNanos, limits.apply().toNanos());
   }
 

@@ -52,7 +52,7 @@ final class ForceNewCluster {
    */
   private static final Logger log = LoggerFactory.getLogger(ForceNewCluster.class);
 
-  /** How long a member that ignores the flag waits for its first leader, in election timeouts. */
+  /** How many election timeouts a member waits for a leader before it stops, if it ignores a leftover {@code --force-new-cluster}. */
   private static final int WAIT_ELECTIONS = 20;
 
   private static final long READ_BYTES = 1 << 20;
@@ -69,7 +69,7 @@ final class ForceNewCluster {
     }
   }
 
-  /** Applies the flag, if it is set, which changes the identity of the directory. */
+  /** Applies {@code --force-new-cluster} if it is set, which gives the directory the identity of a new cluster. */
   static void apply(
       ServerConfig config,
       DataDirectory directory,
@@ -130,7 +130,10 @@ final class ForceNewCluster {
     }
   }
 
-  /** Returns the timeline at the end of the log. The flushed state may not know it yet. */
+  /**
+   * Returns the backup timeline (the cluster's history in the archive) as of the end of the log. The flushed state may not know
+   * it yet.
+   */
   private static TimelineRow latestTimeline(
       Path state, KvStateConfig config, LogStore raftLog, RestoredState stored) {
     TimelineRow row = StateFiles.timeline(state, config);

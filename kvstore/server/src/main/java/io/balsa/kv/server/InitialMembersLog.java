@@ -36,7 +36,8 @@ final class InitialMembersLog implements Consumer<NodeStatus> {
     origin
         .peerUrls()
         .forEach((member, urls) -> descriptions.put(member.toNodeId(), member + " at " + urls));
-    // The flags may have changed since the first start, so they only provide the names.
+    // Take only the members' names and URL texts from the flags, not the set of members: the flags
+    // may have changed since the first start.
     for (String name : flags.peerUrls().keySet()) {
       MemberId member = flags.memberId(name);
       String urls = String.join(", ", MemberUrls.texts(flags.peerUrlsOf(name)));

@@ -278,8 +278,8 @@ public final class LocalMember {
     unknownPeers.serve(created.membership().peerPort());
     VersionFile version = directory.versionFile();
     node.addListener(status -> version.raise(status.committedMembership().version()));
-    // Record the Raft cluster id no earlier than here, because a blank log that has replaced a lost
-    // one may have joined another cluster.
+    // Record the Raft cluster id no earlier than here, because an empty log that has replaced a
+    // lost one may have joined another cluster.
     node.addListener(status -> known.recordCluster(node.identity().cluster()));
     // Update the members file only once the member is ready. While it is being refilled, it replays
     // outdated member lists.
@@ -417,9 +417,9 @@ public final class LocalMember {
             .removed()
             .thenRun(
                 () -> {
-                  // Don't mark the directory of an initial member that has joined no cluster. After
-                  // losing its data, it may have wrongly derived the removed id from its flags; see
-                  // TentativeIdentity.
+                  // Mark the directory as removed, except for an initial member that has joined no
+                  // cluster. After losing its data, it may have wrongly derived the removed id from
+                  // its flags; see TentativeIdentity.
                   if (!directory.identity().origin().isFounder()
                       || engine.context().node().identity().cluster() != 0) {
                     directory.markRemoved();

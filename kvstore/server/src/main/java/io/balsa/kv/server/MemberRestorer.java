@@ -83,13 +83,13 @@ public final class MemberRestorer {
       boolean skipsHashCheck,
       StateSource.Progress progress) {
 
-    /** Returns the increase of the revision, given the default of the source. */
+    /** Returns the number to add to the restored revision: the option's value, or else 0 for a standby and the default for others. */
     public long bump(long defaultBump) {
       return bumpRevision.orElse(standby ? 0 : defaultBump);
     }
   }
 
-  /** The options that change the state, with the defaults for the file. */
+  /** The effective restore options that change the state, after the source's defaults have been filled in. */
   private record Revisions(boolean standby, long bump, boolean markCompacted) {
 
     static Revisions of(Options options, long defaultBump) {
@@ -284,7 +284,7 @@ long revision, boolean hasAlarm) {}
     }
   }
 
-  /** Returns the new revision. */
+  /** Turns the restored state into that of a new cluster, and creates its Raft log. Returns the new revision. */
   private long startNewCluster(
       DataDirectory directory, ServerConfig config, Revisions revisions, List<Alarm> alarms) {
     AppliedStateRow state =

@@ -29,7 +29,10 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs the library's {@link DirectoryRepair} on the closed data directory of a member. Blocks until a quorum confirms, or the timeout. */
+/**
+ * Repairs a member's closed, damaged data directory with the library's {@link DirectoryRepair}. Blocks until a quorum of the
+ * cluster confirms the repair, or until the timeout.
+ */
 final class SelfRepair {
   private static final Logger log = LoggerFactory.getLogger(SelfRepair.class);
 

@@ -52,7 +52,7 @@ public final class StoppedMemberState implements StateSource {
    */
   private static final GroupId GROUP = GroupId.DEFAULT;
 
-  /** Bounds the memory of the responses to one batch. */
+  /** The size of the log entries that are replayed in one batch. It bounds the memory of their responses. */
   private static final long BATCH_BYTES = 64 << 10;
 
   private static final int COPY_BYTES = 128 << 10;
@@ -196,7 +196,7 @@ public final class StoppedMemberState implements StateSource {
         }
       }
     } else if (disk.exists(from)) {
-      // Unlike a copy of the file, this doesn't copy permissions that forbid writing.
+      // Copy the bytes, because a file copy would also copy read-only permissions.
       try (Disk.File in = disk.open(from, Disk.Access.READ);
           Disk.File out = disk.open(to, Disk.Access.CREATE)) {
         ByteBuffer part = ByteBuffer.allocate(COPY_BYTES);
@@ -250,7 +250,8 @@ public final class StoppedMemberState implements StateSource {
       } else if (received.isPresent()
           && log != null
           && log.base().index() < received.get().index()) {
-        // The member stopped before it could reset its log to the snapshot.
+        // Use the snapshot's membership and time: the member stopped before it could reset its log
+        // to the snapshot.
         membership = received.get().membership().membership();
         timeMillis = received.get().timeMillis();
       } else {
@@ -288,7 +289,7 @@ public final class StoppedMemberState implements StateSource {
         entry(audit, log.lastIndex()).map(Entry::timeMillis).orElse(log.base().timeMillis());
   }
 
-  /** Returns an error about a temporary copy as one about the original. */
+  /** Rewrites an error message about a temporary copy so that it names the original's path. */
   private static String describe(@Nullable String error, Path copy, Path original) {
     return firstSentence(error).replace(copy.toString(), original.toString());
   }
@@ -302,7 +303,7 @@ public final class StoppedMemberState implements StateSource {
     return Objects.requireNonNull(applied, "the state wasn't created");
   }
 
-  /** Returns the result of {@link #createState}. */
+  /** Returns how far {@link #createState} could recover the data, and the problems that it found. */
   public Recovered recovered() {
     return new Recovered(
         applied().revision(),

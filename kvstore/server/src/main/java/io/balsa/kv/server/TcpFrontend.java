@@ -59,7 +59,7 @@ final class TcpFrontend implements Frontend {
   private final ServerConfig config;
   private final ResourceStack resources;
 
-  /** With a self-signed certificate, empty until {@link #createFiles}. */
+  /** The client port's TLS contexts; empty without TLS. With a self-signed certificate, also empty until {@link #createFiles}. */
   private Optional<ReloadingTls> tls;
 
   private final ClientSockets clients;

@@ -85,8 +85,8 @@ final class TentativeIdentity {
         directory.clear();
         List<String> listed = right.origin().peerUrls().getOrDefault(right.member(), List.of());
         if (MemberLocation.isDeclared(config, listed)) {
-          // Record the former URLs as the directory's location, so that the declared move is
-          // carried out under the new id.
+          // Record the former URLs as the directory's location, so that the move that
+          // --balsa-moved-from declares is carried out under the new id.
           directory.location().settle(new MemberLocation.Place(listed, "", "").endpoint());
         }
       }

@@ -16,7 +16,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.Mixin;
 
-/** {@code balsactl auth}. */
+/** {@code balsactl auth} enables and disables authentication. */
 @Command(
     name = "auth",
     description = "Enables and disables authentication.",

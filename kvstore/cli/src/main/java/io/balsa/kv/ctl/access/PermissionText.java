@@ -12,7 +12,7 @@ final class PermissionText {
 
   private PermissionText() {}
 
-  /** Returns several lines, without a line break at the end. */
+  /** Lists the key ranges that a role may read and write, on several lines and without a final line break. */
   static String of(String role, List<Permission> permissions) {
     boolean isRoot = role.equals("root") && permissions.isEmpty();
     List<Permission> shown =

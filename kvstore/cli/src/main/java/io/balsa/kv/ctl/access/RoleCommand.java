@@ -19,7 +19,7 @@ import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code balsactl role}. */
+/** {@code balsactl role} defines roles, which may read or write ranges of keys. */
 @Command(
     name = "role",
     description = "Defines roles, which may read or write ranges of keys.",

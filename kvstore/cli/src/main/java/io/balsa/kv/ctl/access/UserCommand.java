@@ -25,7 +25,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code balsactl user}. */
+/** {@code balsactl user} manages users, their passwords and their roles. */
 @Command(
     name = "user",
     description = "Manages users, their passwords and their roles.",

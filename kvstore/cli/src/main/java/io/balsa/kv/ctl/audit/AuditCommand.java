@@ -28,7 +28,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code balsactl audit}. */
+/** {@code balsactl audit} reads the backup archive, and lists which user changed which keys, users, roles and members. */
 @Command(
     name = "audit",
     description = "Lists who changed which keys, users, roles and members, from the archive.")
@@ -83,7 +83,10 @@ public final class AuditCommand implements Callable<Integer> {
     return 0;
   }
 
-  /** Starts at the last snapshot before {@link #since}, and continues after each gap with the next snapshot. */
+  /**
+   * Replays the archive and prints the changes. Starts at the last snapshot before {@link #since}, and continues with the next
+   * snapshot wherever archived entries are missing.
+   */
   private void list(ArchiveReplay replay) throws IOException {
     TimelineReader timeline = replay.timeline();
     List<ArchivedObject> snapshots = timeline.snapshots();
@@ -150,15 +153,15 @@ public final class AuditCommand implements Callable<Integer> {
   }
 
   /**
-   * Returns whether an entry may be later than the time that the span locates in the log. The entry's own timestamp ({@code
-   * isLater}) decides only between the points of a resolved span.
+   * Returns whether the entry at this index may be later than a time. {@code span} holds the log positions around that time. The
+   * entry's own timestamp ({@code isLater}) decides only between these positions, and only if the timestamps there are reliable.
    */
   private static boolean reaches(LogTimes.Span span, long index, boolean isLater) {
     return span.before().filter(point -> index <= point.index()).isEmpty()
         && (!span.isResolved() || passes(span, index, isLater));
   }
 
-  /** Returns whether an entry is certainly later than the time that the span locates in the log. */
+  /** Returns whether the entry at this index is certainly later than a time. {@code span} holds the log positions around that time. */
   private static boolean passes(LogTimes.Span span, long index, boolean isLater) {
     return span.after().filter(point -> index >= point.index()).isPresent()
         || (span.isResolved()

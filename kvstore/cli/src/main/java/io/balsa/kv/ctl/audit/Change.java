@@ -36,7 +36,7 @@ final class Change {
     return this;
   }
 
-  /** Adds a number, a text unless it is empty, or secret data as a {@link ByteString}. */
+  /** Adds a named detail to the line: a number, a text, or secret data as a {@link ByteString}. Ignores an empty text. */
   Change with(String name, Object detail) {
     if (!detail.equals("")) {
       details.put(name, detail);

@@ -19,14 +19,17 @@ public final class ArchiveHealth {
 
   private ArchiveHealth() {}
 
-  /** Returns the time since a leader last recorded that the timeline is restorable, by this machine's clock; empty if none has. */
+  /**
+   * Returns the time since a leader last confirmed that this archived history is restorable, by this machine's clock; empty if
+   * none has.
+   */
   static Optional<Duration> proofAge(TimelineHead head) {
     return head.provenMillis() == 0
         ? Optional.empty()
         : Optional.of(Duration.ofMillis(System.currentTimeMillis() - head.provenMillis()));
   }
 
-  /** Returns why a restore of the timeline may lack recent changes. */
+  /** Returns why a restore of this archived history may lack recent changes; empty if it is up to date. */
   public static Optional<String> complaint(TimelineReader timeline) throws IOException {
     Optional<String> move = ArchivedRevisions.describeMove(timeline);
     if (move.isPresent()) {

@@ -68,7 +68,7 @@ public final class ArchiveOptions {
     return archive;
   }
 
-  /** Returns the timeline of {@code --timeline}, or else the one that was current at the moment. */
+  /** Returns the archived history that {@code --timeline} names, or else the one that was current at the given moment. */
   public TimelineReader timeline(CommandSpec command, Moment moment) throws IOException {
     return timeline(command, moment, ArchivedRevisions::timelineAt);
   }
@@ -96,7 +96,10 @@ public final class ArchiveOptions {
     }
   }
 
-  /** Returns the timeline of {@code --timeline}, or else all except those of trial restores, the oldest first. */
+  /**
+   * Returns the archived history that {@code --timeline} names, or else all histories except those of trial restores, the oldest
+   * first.
+   */
   public List<TimelineReader> timelines(CommandSpec command) throws IOException {
     List<TimelineReader> all = timeline.isEmpty() ? open(command).readAll() : List.of();
     return all.isEmpty() ? List.of(timeline(command, Moment.LATEST)) : all;
@@ -106,7 +109,7 @@ public final class ArchiveOptions {
     return timeline.isPresent();
   }
 
-  /** Returns whether {@code --timeline} permits a timeline. */
+  /** Returns whether {@code --timeline} is unset or names this id. */
   boolean includes(String id) {
     return timeline.orElse(id).equals(id);
   }
@@ -129,7 +132,10 @@ public final class ArchiveOptions {
     return complaint.isEmpty();
   }
 
-  /** Returns the owner's timeline, or that of a restored cluster that can already be restored and only waits to become the owner. */
+  /**
+   * Returns the archive's current history (timeline). Prefers that of a newly restored cluster if it is already restorable, and
+   * only waits to take over the archive.
+   */
   private TimelineReader newestTimeline(CommandSpec command) throws IOException {
     Optional<TimelineReader> successor =
         open(command).ownership().successor().map(open(command)::read);
@@ -147,8 +153,8 @@ public final class ArchiveOptions {
   }
 
   /**
-   * Like {@link #timeline}, for the cluster that writes the timeline {@code id}. Earlier timelines count as this cluster's past
-   * only if its timeline owns the archive.
+   * Like {@link #timeline}, for the cluster whose archived history has this id. Earlier histories count as this cluster's past
+   * only if the cluster owns the archive.
    */
   public TimelineReader timelineOf(CommandSpec command, String id, Moment moment)
       throws IOException {
@@ -157,7 +163,7 @@ public final class ArchiveOptions {
         : open(command).read(id);
   }
 
-  /** Returns a replay into a new temporary state. */
+  /** Returns a replay that applies the archived history to a new temporary state machine. */
   public ArchiveReplay replay(CommandSpec command, TimelineReader source) throws IOException {
     return new ArchiveReplay(source, scratchState(command), position -> {});
   }

@@ -20,7 +20,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code balsactl backup claim}. */
+/**
+ * {@code balsactl backup claim} makes a running cluster the owner of the archive that its members' flags name. The cluster begins
+ * a new timeline (a separate history in the archive).
+ */
 @Command(
     name = "claim",
     description = "Gives a running cluster the archive in its members' flags, in a new timeline.",
@@ -142,8 +145,8 @@ final class BackupClaimCommand implements Callable<Integer> {
   }
 
   /**
-   * Returns the running members that haven't reached the timeline, or else a leader that hasn't confirmed its upload. Fails if a
-   * member reports an error.
+   * Returns the members for which the command still waits: those that are running but haven't reached the cluster's new history
+   * (timeline) in the archive, or else the leader until it has confirmed an upload. Fails if a member reports an error.
    */
   private static List<String> waitingMembers(ClusterStatusResponse status, String timeline) {
     List<String> waiting = new ArrayList<>();

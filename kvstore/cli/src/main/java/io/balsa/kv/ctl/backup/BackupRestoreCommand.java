@@ -31,7 +31,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code balsactl backup restore}. */
+/** {@code balsactl backup restore} creates the data directory of a member of a new cluster from an archive. */
 @Command(
     name = "restore",
     description = "Creates the data directory of a member of a new cluster from an archive.",
@@ -109,7 +109,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
     }
   }
 
-  /** Prints which timeline is restored, and which archived writes the restore doesn't include. */
+  /** Prints which of the archive's histories is restored, and which archived writes the restore doesn't include. */
   private void describe(TimelineReader timeline, long index) throws IOException {
     PrintWriter out = command.commandLine().getOut();
     Optional<TimelineHead> head = archive.open(command).ownership().head(timeline.id());

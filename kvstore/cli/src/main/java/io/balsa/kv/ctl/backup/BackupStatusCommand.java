@@ -19,7 +19,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code balsactl backup status}. */
+/**
+ * {@code balsactl backup status} lists the periods that can be restored. Fails if no leader has recently confirmed that the
+ * archive is up to date.
+ */
 @Command(
     name = "status",
     description =

@@ -27,7 +27,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code balsactl backup verify}. */
+/** {@code balsactl backup verify} replays an archive from each snapshot to the next, and compares the hashes of the states. */
 @Command(
     name = "verify",
     description =
@@ -43,7 +43,7 @@ final class BackupVerifyCommand implements Callable<Integer> {
   @Mixin private Output output = new Output();
   @Spec private CommandSpec command = CommandSpec.create();
 
-  /** The checkpoint covers all commands, and the checksum the keys that are actually stored. */
+  /** The hashes by which two states are compared: {@code checkpoint} covers all applied commands, and {@code keys} the stored keys. */
   private record Hashes(Checkpoint checkpoint, HashKv keys) {}
 
   @Override
@@ -86,7 +86,7 @@ final class BackupVerifyCommand implements Callable<Integer> {
     return Arrays.asList(problem.timeline(), from, null, null, null, problem.description());
   }
 
-  /** Replays like {@code backup restore}, which also compares each segment's checkpoint. */
+  /** Replays the archive for the verifier as {@code backup restore} does, which includes checking each log segment's state hash. */
   private final class StoreReplay implements ArchiveVerifier.Replay<Hashes> {
     private final KvStateMachine state;
     private @Nullable ArchiveReplay replay;

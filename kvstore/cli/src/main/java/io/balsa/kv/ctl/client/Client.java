@@ -81,7 +81,10 @@ public final class Client {
     return timeout.orElse(Duration.ofSeconds(5));
   }
 
-  /** Sets the time limit of further clients, unless the user or an earlier call has set one. Returns whether it has done so. */
+  /**
+   * Sets the call timeout of the clients created from now on, unless the user or an earlier call has set one. Returns whether it
+   * did.
+   */
   public boolean replaceDefaultTimeout(Duration limit) {
     boolean isDefault = timeout.isEmpty();
     timeout = timeout.or(() -> Optional.of(limit));

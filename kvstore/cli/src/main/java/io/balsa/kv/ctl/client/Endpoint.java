@@ -135,7 +135,7 @@ public final class Endpoint {
       client.user(login.substring(0, colon), login.substring(colon + 1));
     } else {
       String advice = "set ETCDCTL_PASSWORD, or use --user NAME:PASSWORD";
-      // Kept, so that a command with several connections asks once.
+      // Remember the password, so that a command with several connections asks only once.
       password = Optional.of(PasswordPrompt.ask("Password of " + login + ": ", advice));
       client.user(login, password.get());
     }

@@ -66,7 +66,7 @@ public final class EnvironmentDefaults implements IDefaultValueProvider {
     return variable("ETCDCTL_" + name).orElse(null);
   }
 
-  /** Returns the member's key, if the URL is that of the member's archive. */
+  /** Returns the archive key file from the member's environment variables, if these name the same archive URL. */
   public Optional<Path> keyFileOf(String url) {
     return archiveUrl()
         .filter(url::equals)

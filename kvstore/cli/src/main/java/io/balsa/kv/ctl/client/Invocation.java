@@ -72,7 +72,8 @@ public final class Invocation implements AutoCloseable {
   private static synchronized void delete(Path dir) {
     try {
       if (Files.exists(dir)) {
-        // After the rename, a database that is still open can't add files.
+        // Rename the directory first, so that a database that is still open can't add files during
+        // the deletion.
         Disk.ofSystem().deleteAll(Files.move(dir, Path.of(dir + ".deleted")));
       }
     } catch (IOException e) {

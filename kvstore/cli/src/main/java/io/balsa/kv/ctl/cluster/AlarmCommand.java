@@ -10,7 +10,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.Mixin;
 
-/** {@code balsactl alarm}. */
+/** {@code balsactl alarm} lists and disarms alarms, such as NOSPACE. */
 @Command(
     name = "alarm",
     description = "Shows and ends alarms, such as that of a full store.",

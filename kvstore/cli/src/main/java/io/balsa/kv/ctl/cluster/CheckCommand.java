@@ -15,7 +15,7 @@ import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code balsactl check}. */
+/** {@code balsactl check} measures a cluster's performance by writing keys, which it deletes afterwards. */
 @Command(
     name = "check",
     description = "Measures a cluster by writing keys, which it deletes afterwards.",
@@ -46,7 +46,7 @@ public final class CheckCommand {
     }
   }
 
-  /** The options of both checks. */
+  /** The cleanup after {@code check perf} and {@code check datascale}, with its options. */
   static final class Cleanup {
     @Option(names = "--auto-compact", description = "Compact the history afterwards.")
     private boolean compacts;
@@ -162,7 +162,7 @@ public final class CheckCommand {
     }
   }
 
-  /** Deletes the keys also if the check is interrupted. */
+  /** Writes the test keys and then deletes them, also if the check is interrupted. */
   private static void write(
       Client client, WriteLoad writes, long keys, int perSecond, String prefix, Cleanup cleanup)
       throws InterruptedException {

@@ -16,7 +16,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code balsactl defrag}. */
+/** {@code balsactl defrag} reduces the disk space of the members at the endpoints, one after the other. */
 @Command(
     name = "defrag",
     description = "Reduces the disk space of the members at the endpoints, one after the other.")

@@ -9,7 +9,7 @@ import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code balsactl downgrade}. */
+/** {@code balsactl downgrade} prepares a cluster of etcd for an older version. */
 @Command(
     name = "downgrade",
     description = "Prepares a cluster of etcd for an older version.",

@@ -26,7 +26,7 @@ import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code balsactl endpoint}. */
+/** {@code balsactl endpoint} checks and compares the members at the endpoints. */
 @Command(
     name = "endpoint",
     description = "Checks and compares the members at the endpoints.",

@@ -14,7 +14,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code balsactl move-leader}. */
+/** {@code balsactl move-leader} transfers the leadership to another member. */
 @Command(name = "move-leader", description = "Transfers the leadership to another member.")
 public final class MoveLeaderCommand implements Callable<Integer> {
   @Parameters(

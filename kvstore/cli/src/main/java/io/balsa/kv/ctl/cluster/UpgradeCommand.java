@@ -19,7 +19,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.Mixin;
 
-/** {@code balsactl upgrade}. */
+/** {@code balsactl upgrade} shows and finalizes an upgrade to a newer release of Balsa. */
 @Command(
     name = "upgrade",
     description = "Shows and finalizes an upgrade to a newer release of Balsa.",

@@ -14,7 +14,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code balsactl doctor}. */
+/** {@code balsactl doctor} says what is wrong with the cluster, and what to do next. */
 @Command(
     name = "doctor",
     description = "Says what is wrong with the cluster, and what to do next.",

@@ -17,7 +17,7 @@ record EndpointFailure(String url, String reason, String remedy) implements Endp
   /** @param pattern matches the status code, its description or one of its causes */
   private record Remedy(String pattern, String text) {}
 
-  /** The first match applies. */
+  /** The advice for each kind of failure. The first match applies. */
   private static final List<Remedy> REMEDIES =
       List.of(
           new Remedy(

@@ -30,7 +30,7 @@ final class StatusQuery implements AutoCloseable {
   /** @param refusal why the member has returned only its public status */
   record Answer(
       String url, StoreClient member, ClusterStatusResponse status, Optional<Status> refusal) {
-    /** Returns a line about the refusal, or nothing. */
+    /** Returns a line that says why the member has withheld its detailed status; empty if it hasn't. */
     String note() {
       return refusal
           .map(reason -> "No details from " + EndpointFailure.of(url, reason) + "\n")

@@ -13,7 +13,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code balsactl top}. */
+/** {@code balsactl top} shows the health, the members, their links and the load, until it is interrupted. */
 @Command(
     name = "top",
     description =

@@ -7,7 +7,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code balsactl completion}. */
+/** {@code balsactl completion} prints a script that completes commands and options in a shell. */
 @Command(
     name = "completion",
     description = "Prints a script that completes commands and options in a shell.",

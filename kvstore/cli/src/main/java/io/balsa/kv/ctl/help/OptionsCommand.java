@@ -8,7 +8,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code balsactl options}. */
+/** {@code balsactl options} lists the options that all commands for a running cluster have. */
 @Command(
     name = "options",
     description = "Lists the options that all commands for a running cluster have.")

@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code balsactl version}. */
+/** {@code balsactl version} shows the version of balsactl and of etcd's API. */
 @Command(name = "version", description = "Shows the version of balsactl and of etcd's API.")
 public final class VersionCommand implements Callable<Integer> {
   @Spec private CommandSpec command = CommandSpec.create();

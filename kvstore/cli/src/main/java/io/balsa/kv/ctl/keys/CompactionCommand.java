@@ -8,7 +8,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code balsactl compaction}. */
+/** {@code balsactl compaction} deletes the history before a revision. */
 @Command(name = "compaction", description = "Deletes the history before a revision.")
 public final class CompactionCommand implements Callable<Integer> {
   @Parameters(paramLabel = "REVISION", description = "Oldest revision that remains readable.")

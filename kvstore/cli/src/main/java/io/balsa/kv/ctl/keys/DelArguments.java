@@ -33,7 +33,7 @@ final class DelArguments {
   @Option(names = "--prev-kv", description = "Also show the deleted keys and values.")
   private boolean hasPrevious;
 
-  /** Returns whether the second key might be meant as another key to delete. */
+  /** Returns whether a range end was given without {@code --range}. The user may have meant it as a second key to delete. */
   boolean isDoubtful() {
     return end.isPresent() && !isRange;
   }

@@ -9,7 +9,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code balsactl del}. */
+/** {@code balsactl del} deletes a key, or a range of keys. */
 @Command(name = "del", description = "Deletes a key, or a range of keys.")
 public final class DelCommand implements Callable<Integer> {
   private static final Duration TIME_TO_INTERRUPT = Duration.ofSeconds(2);

@@ -13,7 +13,7 @@ import picocli.CommandLine.Parameters;
 
 /** The arguments of {@code get}, also within a transaction. */
 final class GetArguments {
-  /** How a read is served. */
+  /** The consistency of a read: linearizable ({@code l}) or serializable ({@code s}). */
   enum Consistency {
     l,
     s

@@ -12,7 +12,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code balsactl get}. */
+/** {@code balsactl get} shows a key, or a range of keys. */
 @Command(name = "get", description = "Shows a key, or a range of keys.")
 public final class GetCommand implements Callable<Integer> {
   @Mixin private GetArguments arguments = new GetArguments();

@@ -27,7 +27,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code balsactl make-mirror}. */
+/** {@code balsactl make-mirror} copies keys to another cluster, and then each of their changes, until it is interrupted. */
 @Command(
     name = "make-mirror",
     description =
@@ -43,7 +43,7 @@ public final class MakeMirrorCommand implements Callable<Integer> {
   private static final int REPORT_SECONDS = 30;
   private static final int PAGE_KEYS = 50;
 
-  /** Below the limit for requests, which is 1.5 MiB by default. */
+  /** The size at which a batch of mirrored keys is sent. It is below the request limit, which is 1.5 MiB by default. */
   private static final int TXN_BYTES = 1 << 20;
 
   @Parameters(paramLabel = "URL", description = "Client URL of the other cluster.")
@@ -155,7 +155,7 @@ public final class MakeMirrorCommand implements Callable<Integer> {
     }
   }
 
-  /** Returns the revision of the copied keys. */
+  /** Copies the existing keys to the target cluster, and returns the source revision at which they were read. */
   private long copyKeys(KeySpan span, KVGrpc.KVBlockingStub target) {
     RangeScan keys = client.store().scan(span.range().setLimit(PAGE_KEYS).build());
     Batch batch = new Batch(target);

@@ -6,7 +6,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code balsactl put}. */
+/** {@code balsactl put} writes a key. */
 @Command(
     name = "put",
     description = "Writes a key.",

@@ -12,7 +12,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code balsactl txn}. */
+/** {@code balsactl txn} executes a transaction, which it reads from the standard input. */
 @Command(
     name = "txn",
     description = "Executes a transaction, which it reads from the standard input.",

@@ -20,7 +20,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code balsactl watch}. */
+/** {@code balsactl watch} shows the changes of a key or a range of keys, until it is interrupted. */
 @Command(
     name = "watch",
     description = "Shows the changes of a key or a range of keys, until it is interrupted.",

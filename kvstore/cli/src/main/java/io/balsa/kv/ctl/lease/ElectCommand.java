@@ -19,7 +19,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code balsactl elect}. */
+/** {@code balsactl elect} takes part in an election among clients, and leads until it is interrupted. */
 @Command(
     name = "elect",
     description = "Takes part in an election among clients, and leads until it is interrupted.")

@@ -32,7 +32,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code balsactl lease}. */
+/** {@code balsactl lease} grants, renews and revokes leases. */
 @Command(
     name = "lease",
     description = "Grants, renews and revokes leases. Keys of a lease are deleted when it ends.",

@@ -17,7 +17,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code balsactl lock}. */
+/** {@code balsactl lock} waits for a lock, and holds it while a program runs, or until it is interrupted. */
 @Command(
     name = "lock",
     description =

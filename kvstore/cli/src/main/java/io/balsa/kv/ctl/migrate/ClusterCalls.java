@@ -28,11 +28,11 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/** The calls that are made to both clusters, to compare them. All methods block. */
+/** The calls that are made to both a standby cluster and its source, to compare them. All methods block. */
 abstract class ClusterCalls implements AutoCloseable {
   private static final long FIRST_AUTH_REVISION = 1;
 
-  /** The checksum of a large history takes long. */
+  /** The deadline of a HashKV call, which takes long for a large history. */
   private static final long HASH_MINUTES = 30;
 
   private static final int PAGE_KEYS = 500;
@@ -71,7 +71,7 @@ abstract class ClusterCalls implements AutoCloseable {
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  /** The granted TTLs of those leases that haven't expired. Each takes a call, so many share a round trip. */
+  /** Returns the granted TTL of each lease that hasn't expired. Each lease needs its own call, so the calls run concurrently. */
   final Map<Long, Long> grantedTtls(Collection<Long> leases) {
     LeaseGrpc.LeaseFutureStub stub = LeaseGrpc.newFutureStub(member.channel());
     Map<Long, Long> ttls = new TreeMap<>();
@@ -89,7 +89,7 @@ abstract class ClusterCalls implements AutoCloseable {
     return ttls;
   }
 
-  /** Fails like the call of a blocking stub. */
+  /** Waits for the result of a call, and throws its failure as a blocking gRPC stub would. */
   private static <T> T await(Future<T> call) {
     try {
       return call.get();

@@ -32,7 +32,7 @@ final class ClusterFollower {
   private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** The TTL of a lease that has already ended on the source, in seconds. */
+  /** The TTL in seconds with which the standby grants a copied key's lease, if that lease has already ended on the source. */
   private static final long ENDED_TTL = 2;
 
   private final SourceCluster source;
@@ -47,7 +47,7 @@ final class ClusterFollower {
   private final FollowedBatch batch = new FollowedBatch(FollowedBatch.BYTES, commands::add);
   private final Map<Long, Long> leaseTtls = new HashMap<>();
 
-  /** The leases of the keys that are sent but not yet visible. */
+  /** The leases of the keys that are being sent to the standby cluster, but aren't visible there yet. */
   private final Set<Long> pendingLeases = new TreeSet<>();
 
   /** The current revision of the standby cluster. */

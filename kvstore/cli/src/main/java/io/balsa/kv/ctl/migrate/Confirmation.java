@@ -18,7 +18,7 @@ final class Confirmation {
     this.in = in;
   }
 
-  /** Begins to wait for the key. Returns false if that was done before. */
+  /** Starts to wait for Enter in the background. Returns false if an earlier call has already done so. */
   boolean request() {
     if (answer.isPresent()) {
       return false;

@@ -34,7 +34,7 @@ final class DataComparison {
     throw difference(revision);
   }
 
-  /** Compares the checksums. Returns false if they don't cover the same revisions. */
+  /** Returns true if both clusters' checksums are equal, and false if they don't cover the same revisions. Throws if they differ. */
   private static boolean hasEqualHistory(
       SourceCluster source, StandbyCluster standby, long revision) {
     try {

@@ -94,7 +94,8 @@ final class Migration {
       if (!StandbyCluster.isPromoted(e)) {
         throw e;
       }
-      // The response to the promotion was lost, or an earlier run was killed after the promotion.
+      // The standby is already promoted: the response was lost, or an earlier run was killed after
+      // the promotion.
       retry(
           (source, standby) -> {
             if (!source.isBlocked()) {

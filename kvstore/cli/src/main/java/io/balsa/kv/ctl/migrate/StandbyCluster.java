@@ -16,7 +16,7 @@ final class StandbyCluster extends ClusterCalls {
     super(member);
   }
 
-  /** Returns the revision and the position, and changes nothing. */
+  /** Returns the standby's revision and how far it has followed its source. Changes nothing. */
   CommandDone state() {
     return send(FollowedChanges.getDefaultInstance());
   }

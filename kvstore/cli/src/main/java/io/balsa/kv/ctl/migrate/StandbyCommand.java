@@ -11,7 +11,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.Mixin;
 
-/** {@code balsactl standby}. */
+/** {@code balsactl standby} keeps a standby cluster up to date, and promotes it: after a failure, or to move from etcd. */
 @Command(
     name = "standby",
     description =

@@ -33,7 +33,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code balsactl standby follow}. */
+/** {@code balsactl standby follow} applies each change of an archive or a running cluster to a standby cluster. */
 @Command(
     name = "follow",
     description = "Applies each change of an archive or a running cluster to a standby cluster.",
@@ -115,7 +115,7 @@ final class StandbyFollowCommand implements Callable<Integer> {
     }
   }
 
-  /** Returns the archive's current timeline, which must be that of the standby cluster. */
+  /** Returns the archive's current history (timeline). Fails if the standby cluster has followed a different one. */
   private TimelineReader timeline(ArchiveOptions archive, StandbyCluster standby)
       throws IOException {
     CommandDone now = send(standby, FollowedChanges.getDefaultInstance());
@@ -141,7 +141,7 @@ final class StandbyFollowCommand implements Callable<Integer> {
 
   /**
    * Records in the standby cluster by how much a promotion must raise its revision to exceed all archived revisions. Clients may
-   * have seen those of another timeline.
+   * have seen revisions of another history in the archive.
    */
   private void recordSafeBump(ArchiveOptions archive, StandbyCluster standby, CommandDone now)
       throws IOException {

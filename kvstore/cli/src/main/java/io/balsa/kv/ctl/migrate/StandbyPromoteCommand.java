@@ -24,7 +24,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code balsactl standby promote}. */
+/** {@code balsactl standby promote} opens a standby cluster for writes. */
 @Command(
     name = "promote",
     description = "Opens a standby cluster for writes.",
@@ -43,7 +43,7 @@ import picocli.CommandLine.Spec;
     })
 @OutputFormats(Printer.Format.simple)
 final class StandbyPromoteCommand implements Callable<Integer> {
-  /** A source counts as running for this time after it was last seen. */
+  /** How long the source cluster must have been silent before an unplanned promotion is allowed, unless it is forced. */
   private static final Duration SILENCE_MIN = Duration.ofSeconds(30);
 
   @ArgGroup(exclusive = false)

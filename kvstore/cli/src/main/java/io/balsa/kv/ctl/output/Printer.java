@@ -75,7 +75,7 @@ public final class Printer {
         + (isLong ? "… (" + Output.bytes(value.size()) + ")" : "");
   }
 
-  /** Prints a line in every format. */
+  /** Prints a line of text, whichever output format is chosen. */
   public void line(String line) {
     write(line + "\n");
   }

@@ -47,7 +47,7 @@ public final class Reply {
     return this;
   }
 
-  /** With --hex, the JSON of this message contains hexadecimal ids of members. */
+  /** Marks the reply as containing member ids, which its JSON shows in hexadecimal if {@code --hex} is set. */
   public Reply withMemberIds() {
     hasMemberIds = true;
     return this;

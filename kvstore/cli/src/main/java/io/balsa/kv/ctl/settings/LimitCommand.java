@@ -20,7 +20,7 @@ import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code balsactl limit}. */
+/** {@code balsactl limit} limits the calls per second of clients, or blocks a client. */
 @Command(
     name = "limit",
     description = "Limits the calls per second of clients, or blocks a client.",

@@ -20,7 +20,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code balsactl log-level}. */
+/** {@code balsactl log-level} shows the log levels of the members, or changes them for a while. */
 @Command(
     name = "log-level",
     description = {

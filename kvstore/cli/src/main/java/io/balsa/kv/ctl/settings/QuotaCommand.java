@@ -26,7 +26,7 @@ import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code balsactl quota}. */
+/** {@code balsactl quota} limits the size of the keys and values with a prefix. */
 @Command(
     name = "quota",
     description = "Limits the size of the keys and values with a prefix.",

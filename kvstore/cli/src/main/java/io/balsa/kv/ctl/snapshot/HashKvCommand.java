@@ -19,7 +19,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code etcdutl hashkv}. */
+/** {@code etcdutl hashkv} shows a checksum of the keys and history in a snapshot. */
 @Command(name = "hashkv", description = "Shows a checksum of the keys and history in a snapshot.")
 public final class HashKvCommand implements Callable<Integer> {
   @Parameters(paramLabel = "FILE", description = "Snapshot to read.")

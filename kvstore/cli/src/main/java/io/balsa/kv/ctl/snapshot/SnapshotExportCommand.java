@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code balsactl snapshot export}. */
+/** {@code balsactl snapshot export} saves the data of a stopped member to a file, also after a crash. */
 @Command(
     name = "export",
     description = "Saves the data of a stopped member to a file, also after a crash.",

@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code balsactl snapshot restore}. */
+/** {@code balsactl snapshot restore} creates the data directory of a member of a new cluster from a snapshot or an old directory. */
 @Command(
     name = "restore",
     description =

@@ -27,7 +27,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code balsactl snapshot save}. */
+/** {@code balsactl snapshot save} saves a snapshot of a running member to a file. */
 @Command(
     name = "save",
     description = "Saves a snapshot of a running member to a file.",

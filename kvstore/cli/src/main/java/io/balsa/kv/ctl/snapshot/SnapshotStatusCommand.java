@@ -20,7 +20,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code balsactl snapshot status}. */
+/** {@code balsactl snapshot status} verifies every byte of a snapshot and describes its contents. */
 @Command(
     name = "status",
     description = "Verifies every byte of a snapshot and describes its contents.",

@@ -10,7 +10,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Joins the keys of several revisions. Stateless. */
+/** Merge-joins sorted listings of one key range at different revisions, so that each key's versions can be compared. Stateless. */
 final class KeyMerge {
   private KeyMerge() {}
 

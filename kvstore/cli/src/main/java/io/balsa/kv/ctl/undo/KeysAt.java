@@ -21,7 +21,10 @@ import java.util.stream.Stream;
 record KeysAt(long revision, Iterable<KeyValue> keys) {
   private static final int PAGE_BYTES = 1 << 20;
 
-  /** Replaces {@code --command-timeout}, because a stream lasts as long as the whole comparison. */
+  /**
+   * The deadline of a range stream. It replaces {@code --command-timeout}, because the stream stays open until all keys are
+   * compared.
+   */
   private static final Duration STREAM_TIMEOUT = Duration.ofHours(1);
 
   static KeysAt inHistory(StoreClient store, KeySpan span, Moment moment) {

@@ -12,7 +12,8 @@ record KubernetesNamespace(String prefix, String name) {
     if (path[0].equals("namespaces")) {
       return path.length == 2 && path[1].equals(name);
     }
-    // RESOURCE/NAMESPACE/NAME, but GROUP/RESOURCE/… for custom resources, and services/specs/….
+    // Find the namespace in the path. Most keys are RESOURCE/NAMESPACE/NAME, but custom resources
+    // (GROUP/RESOURCE/…) and services (services/specs/…) have one more segment before it.
     int position = path[0].contains(".") || path[0].equals("services") ? 2 : 1;
     return path.length == position + 2 && path[position].equals(name);
   }

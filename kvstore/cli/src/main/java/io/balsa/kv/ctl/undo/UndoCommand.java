@@ -48,7 +48,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code balsactl undo}. */
+/** {@code balsactl undo} shows how keys differ from an earlier moment, and writes the old values back. */
 @Command(
     name = "undo",
     description = "Shows how keys differ from an earlier moment, and writes the old values back.",
@@ -63,7 +63,10 @@ import picocli.CommandLine.Spec;
     })
 @OutputFormats({Printer.Format.simple, Printer.Format.json})
 public final class UndoCommand implements Callable<Integer> {
-  /** The heap for each key that is sorted in memory, of which the key takes about a fifth. */
+  /**
+   * The heap size is divided by this to limit the number of keys that are sorted in memory. A key really takes about a fifth of
+   * it.
+   */
   private static final int HEAP_BYTES_PER_KEY = 256;
 
   private static final int CACHED_LEASES_MAX = 20_000;
@@ -143,7 +146,10 @@ public final class UndoCommand implements Callable<Integer> {
     }
   }
 
-  /** Fills the plan, and returns the options with which a later run continues it. */
+  /**
+   * Compares the old and the current keys, and adds the necessary writes to the plan. Returns the command-line options with which
+   * a later run continues this undo.
+   */
   private String preview(String start, UndoPlan plan) throws IOException {
     KeySpan span = KeySpan.ofPrefix(ByteText.encode(start));
     KeysAt old = read(span, to);

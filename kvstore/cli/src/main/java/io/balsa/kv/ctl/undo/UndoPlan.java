@@ -57,7 +57,7 @@ final class UndoPlan implements AutoCloseable {
     size++;
   }
 
-  /** Passes on all writes in the order of their ranks. */
+  /** Calls the action for each planned write, sorted by the rank with which it was added. */
   void forEach(Consumer<TxnRequest> action) throws IOException {
     Slot last = new Slot(Long.MIN_VALUE, 0, 0);
     for (long done = 0; done < size; done += slotsMax) {

@@ -99,7 +99,10 @@ final class UndoRules {
         && one.map(KeyValue::getLease).equals(other.map(KeyValue::getLease));
   }
 
-  /** Returns whether the current value was written after the key's first change, which counts as the accident. */
+  /**
+   * Returns whether the key was written again after its first change since {@code old}. That first change counts as the mistake
+   * to undo.
+   */
   private static boolean isWrittenAgain(Optional<KeyValue> old, Optional<KeyValue> now) {
     return now.isPresent()
         && (now.get().getVersion() != old.map(KeyValue::getVersion).orElse(0L) + 1

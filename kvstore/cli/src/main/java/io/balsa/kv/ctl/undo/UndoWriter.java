@@ -126,7 +126,7 @@ final class UndoWriter {
     window = failed.isEmpty() ? Math.min(window + 1, WINDOW_KEYS_MAX) : 1;
   }
 
-  /** Returns false if the write must be repeated. */
+  /** Waits for a write's response. Returns false if the write must be repeated. */
   private boolean await(Call call) {
     try {
       if (Client.await(call.response).getSucceeded()) {

@@ -31,7 +31,7 @@ public final class SrvLookup implements AutoCloseable {
 
   private static final long TIMEOUT_MILLIS = 3_000;
 
-  /** The priority and the weight, which don't matter for members of a cluster. */
+  /** The size of an SRV record's priority and weight, which are skipped because they don't matter for members of a cluster. */
   private static final int IGNORED_BYTES = 2 * Short.BYTES;
 
   private final EventLoopGroup thread =

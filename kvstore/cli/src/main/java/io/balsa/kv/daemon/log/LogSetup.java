@@ -93,7 +93,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
     return MarkerFactory.getMarker("FATAL");
   }
 
-  /** Returns whether the log has the format that programs read. */
+  /** Returns whether the log is written as JSON. */
   public static boolean isJson() {
     LogSettings settings = chosen;
     return settings != null && settings.format() == Format.JSON;

@@ -25,7 +25,7 @@ public final class RecentLog extends AppenderBase<ILoggingEvent> {
   private static final Pattern OWN_LOGGER =
       Pattern.compile("io\\.balsa\\.(?!kv\\.daemon\\.discovery\\.).*");
 
-  /** The lines about slow requests and locks quote a key, which may be a secret such as a session's id. */
+  /** Matches the key in a line about a slow request or a lock. It is removed, because it may be a secret such as a session's id. */
   private static final Pattern KEY = Pattern.compile("key \".*");
 
   // Guarded by this.
@@ -88,7 +88,8 @@ public final class RecentLog extends AppenderBase<ILoggingEvent> {
   private static String message(ILoggingEvent event) {
     String text =
         KEY.matcher(String.valueOf(event.getFormattedMessage())).replaceAll("key (omitted)");
-    // Cuts between words, because the credentials in half a URL wouldn't be recognized.
+    // Truncate long messages between words, because the credentials in half a URL wouldn't be
+    // recognized for redaction.
     return text.length() <= MESSAGE_CHARS_MAX
         ? text
         : text.substring(0, text.lastIndexOf(' ', MESSAGE_CHARS_MAX) + 1) + "...";

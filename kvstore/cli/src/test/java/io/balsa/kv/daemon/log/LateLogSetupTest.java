@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Needs a process of its own, because the configuration of the log is global. */
+/** Tests that log settings apply to existing loggers. Uses a separate process, because the log's configuration is global. */
 final class LateLogSetupTest {
   public static void main(String[] args) {
     Logger early = LoggerFactory.getLogger("early");

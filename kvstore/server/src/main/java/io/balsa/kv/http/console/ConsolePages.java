@@ -86,7 +86,7 @@ public final class ConsolePages implements HttpHandler {
     send(exchange, file.get(), isCached ? HttpResponseStatus.NOT_MODIFIED : HttpResponseStatus.OK);
   }
 
-  /** Remembers only files that exist, because clients can request any number of other paths. */
+  /** Returns a console file, and caches it. Doesn't cache misses, because clients can request any number of paths. */
   private Optional<ConsoleFile> find(String path) {
     ConsoleFile known = files.get(path);
     Optional<ConsoleFile> file = known == null ? ConsoleFile.read(path) : Optional.of(known);
@@ -94,7 +94,7 @@ public final class ConsolePages implements HttpHandler {
     return file;
   }
 
-  /** With the status "not modified", Netty sends the length of the content but not the content itself. */
+  /** Sends a file, compressed if the client accepts gzip. With the status "not modified", Netty sends only the content's length. */
   private static void send(HttpExchange exchange, ConsoleFile file, HttpResponseStatus status) {
     boolean isCompressed =
         exchange.headers().get(HttpHeaderNames.ACCEPT_ENCODING, "").contains("gzip");

@@ -39,7 +39,7 @@ final class LongStrings {
     return ByteBuffer.wrap(json, start, written - start);
   }
 
-  /** Reads four digits. Never reads beyond the closing quote, which isn't a digit. */
+  /** Parses the four hexadecimal digits of a Unicode escape. Never reads beyond the closing quote, which isn't a digit. */
   private static int hex(byte[] json, int start) throws IOException {
     int value = 0;
     for (int at = start; at < start + 4; at++) {

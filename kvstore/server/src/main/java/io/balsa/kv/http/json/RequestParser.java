@@ -183,7 +183,10 @@ final class RequestParser {
     throw invalid("must be an integer from " + range.min() + " to " + range.max());
   }
 
-  /** Accepts both alphabets, and line breaks. As in etcd, the length with the line breaks decides about padding. */
+  /**
+   * Reads a Base64 string in the standard or the URL-safe alphabet, and skips line breaks. As in etcd, the length including the
+   * line breaks decides whether padding is expected.
+   */
   @SuppressWarnings("ByteBufferBackingArray") // The buffers wrap whole arrays.
   private ByteString bytes() throws IOException {
     String rule = "must be a string in base64";
@@ -246,7 +249,7 @@ final class RequestParser {
     }
   }
 
-  /** Limits the length, because errors repeat the names of all enclosing fields. */
+  /** Reads a field name. Limits its length, because errors repeat the names of all enclosing fields. */
   private String name() throws IOException {
     String name = json.nextName();
     if (longStrings.containsKey(++strings) || name.length() > NAME_LENGTH_MAX) {

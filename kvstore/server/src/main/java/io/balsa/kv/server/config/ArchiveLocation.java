@@ -19,7 +19,7 @@ public final class ArchiveLocation {
   private static final int KEY_BYTES = 32;
   private static final int KEY_FILE_BYTES_MAX = 1024;
 
-  /** Doesn't repeat the URL, which may contain a secret by mistake. */
+  /** The error for an invalid archive URL. It doesn't repeat the URL, which may contain a secret by mistake. */
   private static final String INVALID_URL =
       "the URL of a backup must be file:///DIRECTORY or s3://BUCKET/PREFIX";
 

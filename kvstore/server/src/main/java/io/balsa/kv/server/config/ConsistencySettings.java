@@ -12,7 +12,10 @@ import java.util.stream.Stream;
  */
 public record ConsistencySettings(Duration pause, boolean atStart) {
 
-  /** The flags can shorten the interval but not extend it, because a comparison is cheap in Balsa. */
+  /**
+   * Reads etcd's corruption check flags. They can shorten the interval between checks but not extend it, because a check is cheap
+   * in Balsa.
+   */
   static ConsistencySettings of(Flags flags) {
     Duration hashes = flags.duration("compact-hash-check-time");
     if (hashes.isZero()) {

@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 public record DescriptorPlan(int limit) {
   private static final int LIMIT_MIN = 1024;
 
-  /** The limit of a JVM on macOS, which has no {@code /proc}. */
+  /** The limit of open files to assume if {@code /proc} doesn't tell it. This is the limit of a JVM on macOS. */
   private static final int LIMIT_ASSUMED = 10_240;
 
   private static final Pattern SOFT_LIMIT = Pattern.compile("Max open files +([0-9]+)");
@@ -26,7 +26,7 @@ public record DescriptorPlan(int limit) {
   /** The descriptors reserved for the JVM and its libraries, listening sockets, snapshots, and up to six connections for each peer. */
   private static final int PROCESS_FILES = 192;
 
-  /** The Raft log and the state each get this fraction of the limit. */
+  /** The Raft log and the state each get the limit of open files divided by this number. */
   private static final int STORAGE_FRACTION = 8;
 
   /** More files than RocksDB ever has. If its share of the descriptors reaches this number, it needs no limit. */
@@ -58,7 +58,10 @@ public record DescriptorPlan(int limit) {
         : KvStateConfig.UNLIMITED_OPEN_FILES;
   }
 
-  /** The connections to the client, HTTP and metrics ports together, and the threads that serve them. */
+  /**
+   * Returns the file descriptors that remain for connections to the client, HTTP and metrics ports, and for the threads that
+   * serve them.
+   */
   public int clientConnections() {
     return limit - PROCESS_FILES - NettyTransport.STRANGERS_MAX - 2 * (limit / STORAGE_FRACTION);
   }

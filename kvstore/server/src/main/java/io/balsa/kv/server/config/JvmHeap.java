@@ -11,7 +11,10 @@ public final class JvmHeap {
     return Runtime.getRuntime().maxMemory();
   }
 
-  /** Returns the {@linkplain MemoryPlan#baseBytes base} of the heap, which {@code bin/balsa} sets if it chooses a large heap. */
+  /**
+   * Returns the {@linkplain MemoryPlan#baseBytes part of the heap that sizes the caches and queues}. That is the whole heap,
+   * unless {@code bin/balsa} has chosen a large heap and set a smaller part.
+   */
   public static long baseBytes() {
     Long mib = Long.getLong("balsa.baseHeapMiB");
     return mib == null ? bytesMax() : Math.min(mib << 20, bytesMax());

@@ -123,7 +123,10 @@ public record ServerConfig(
   /** The upper bound of {@code --max-request-bytes}. A request must fit into one frame between members, which has 64 MiB. */
   private static final int REQUEST_BYTES_MAX = 60 << 20;
 
-  /** The chunks in memory while a member receives a snapshot, or sends two, besides those in flight. */
+  /**
+   * The number of chunks into which the memory for snapshots is divided. A member holds this many while it receives one snapshot
+   * or sends two, besides those in flight.
+   */
   private static final int SNAPSHOT_CHUNKS = 8;
 
   private static final Duration NEVER = Duration.ofNanos(Long.MAX_VALUE);
@@ -294,7 +297,10 @@ public record ServerConfig(
     return List.of();
   }
 
-  /** The silence after which a connection to a peer is replaced. The minimum tolerates pauses under short timeouts. */
+  /**
+   * Returns how long a peer connection may be silent before it is replaced. The minimum tolerates pauses if the election timeout
+   * is short.
+   */
   public Duration peerLivenessTimeout() {
     return Duration.ofMillis(Math.max(2_000, 3 * raft.electionTimeout().toMillis()));
   }
@@ -395,7 +401,8 @@ public record ServerConfig(
   private static long heapBytes(Flags flags) {
     long jvm = JvmHeap.bytesMax();
     long bytes = flags.given(MEMORY).map(size -> SizeFlags.bytes(MEMORY, size)).orElse(jvm);
-    // The JVM reports a little less than -Xmx, because its collector keeps some space empty.
+    // Allow an eighth of slack: the JVM reports a little less than -Xmx, because its collector
+    // keeps some space empty.
     if (bytes - bytes / 8 > jvm) {
       throw new UsageException(
           "--%s is %d MiB, but the JVM's heap has only %d MiB: reduce it, or increase the heap"

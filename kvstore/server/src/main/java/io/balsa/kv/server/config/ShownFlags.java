@@ -11,7 +11,7 @@ final class ShownFlags {
               + "|cipher-suites|tls-(min|max)-version|log-(level|outputs|format)"
               + "|balsa-(memory|peer-compression|backup-url|moved-from|bootstrap-quorum|stateful-set|console)");
 
-  /** Rules out the content of a PEM file that was passed instead of its path. */
+  /** Only values without white space are shown. This hides the content of a PEM file that was passed instead of its path. */
   private static final Pattern ONE_WORD = Pattern.compile("\\S+");
 
   private ShownFlags() {}

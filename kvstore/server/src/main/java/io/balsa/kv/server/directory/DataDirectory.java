@@ -101,7 +101,7 @@ public final class DataDirectory implements AutoCloseable {
         if (found.isEmpty()) {
           disk.replace(filesIn(dir), IDENTITY, self.encode());
         } else {
-          // The identity may not be durable yet if its writer crashed.
+          // Fsync the directory: the identity file may not be durable yet if its writer crashed.
           disk.force(filesIn(dir));
         }
         logLocation.recordBeforeCreation();

@@ -30,7 +30,10 @@ public final class EtcdFiles {
    */
   private static final Logger log = LoggerFactory.getLogger(EtcdFiles.class);
 
-  /** A directory that etcd takes for the newest segment of its log. etcd can't read it, names it, and exits. */
+  /**
+   * The name of a directory that keeps etcd from starting on outdated data. etcd takes it for its newest log segment, fails to
+   * read it, prints the name, and exits.
+   */
   private static final String MARKER =
       "ffffffffffffffff-0000000000000000.wal.outdated-because-Balsa-holds-the-data.wal";
 
@@ -211,7 +214,10 @@ public final class EtcdFiles {
     return snapDir() + "/* and " + walDir() + "/0*";
   }
 
-  /** Returns a line each for the log and the database, if they exist. Copies and refused starts of etcd don't change them. */
+  /**
+   * Returns a fingerprint of etcd's data: a line each for its log and its database, if they exist. Neither copying the files nor
+   * a refused start of etcd changes it.
+   */
   private List<String> fingerprint() throws IOException {
     List<String> lines = new ArrayList<>();
     List<String> segments = segments();
