@@ -11,7 +11,7 @@ import io.grpc.health.v1.HealthGrpc;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The extension beside the application's own gRPC and protobuf. */
+/** Tests the store's JUnit extension in an application that has its own gRPC and protobuf. */
 class StoreTest {
   @RegisterExtension static final EmbeddedStoreExtension STORE = new EmbeddedStoreExtension();
 

@@ -8,7 +8,7 @@ import io.etcd.jetcd.Client;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The extension beside jetcd. */
+/** Tests the store's JUnit extension with jetcd on the class path. */
 class StoreTest {
   @RegisterExtension static final EmbeddedStoreExtension STORE = new EmbeddedStoreExtension();
 

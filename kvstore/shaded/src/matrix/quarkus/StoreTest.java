@@ -7,7 +7,7 @@ import io.quarkus.test.junit.QuarkusTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The extension in a test of Quarkus, which has its own class loader. */
+/** Tests the store's JUnit extension under Quarkus, which has its own class loader. */
 @QuarkusTest
 class StoreTest {
   @RegisterExtension static final EmbeddedStoreExtension STORE = new EmbeddedStoreExtension();

@@ -164,7 +164,7 @@ final class ArchitectureTest {
         .check(CLASSES);
   }
 
-  /** Covers calls, constructors and method references. */
+  /** Searches the engine's calls, constructors and method references for the JDK's threads, clocks and random numbers. */
   @Test
   void engineTakesThreadsTimeAndRandomnessFromItsRuntime() {
     Pattern forbidden =

@@ -53,7 +53,8 @@ final class RetryingCall<Q, R> extends ClientCall<Q, R> {
   private static final Set<String> QUEUEING = Set.of("Lock", "Campaign");
 
   /**
-   * The pause before a retry after "too many requests". There is no backoff, because clients with the same name share a rate limit, and compete for its calls.
+   * The pause before a retry after "too many requests". There is no backoff, because clients with the same name share a rate
+   * limit, and compete for its calls.
    */
   private static final long LIMIT_PAUSE_MILLIS = 50;
 

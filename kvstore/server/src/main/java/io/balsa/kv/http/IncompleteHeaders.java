@@ -64,7 +64,10 @@ public final class IncompleteHeaders extends ChannelInboundHandlerAdapter {
     undecodedBytes += HEADER_BYTES;
   }
 
-  /** Called for each decoded part of HTTP/1.1. The memory of a request head stays reserved until the connection closes, because the decoder's buffer never shrinks. */
+  /**
+   * Called for each decoded part of HTTP/1.1. The memory of a request head stays reserved until the connection closes, because
+   * the decoder's buffer never shrinks.
+   */
   void onPart(Object part) {
     if (part instanceof HttpRequest head) {
       keep(head.uri().length() + head.method().name().length(), head.headers());

@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves {@code /metrics} in the format that the request's Accept header selects. The parameter {@code name[]} selects
- * metrics. Runs on a separate serial executor, because some metrics require blocking system calls.
+ * Serves {@code /metrics} in the format that the request's Accept header selects. The parameter {@code name[]} selects metrics.
+ * Runs on a separate serial executor, because some metrics require blocking system calls.
  */
 public final class MetricsEndpoint implements HttpHandler {
   private static final Logger log = LoggerFactory.getLogger(MetricsEndpoint.class);

@@ -23,7 +23,10 @@ final class EmbeddingIT {
   private static final int JARS_MAX = 60;
   private static final long BYTES_MAX = 35_000_000;
 
-  /** Applications also get the annotations of JSpecify and Error Prone, which have the scope "provided" in this build. */
+  /**
+   * The number of jars that applications get but this test doesn't see: the annotations of JSpecify and Error Prone, which have
+   * the scope "provided" in this build.
+   */
   private static final int HIDDEN_JARS = 2;
 
   static final class Application {

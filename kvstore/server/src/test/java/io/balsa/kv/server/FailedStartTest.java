@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Starts that fail because of real threads and file systems. */
 @Timeout(60)
 final class FailedStartTest {
-  /** The link stands for a parent directory without permissions, which wouldn't stop root. */
+  /** Uses a symbolic link loop to make the directory inaccessible, because missing permissions wouldn't stop root. */
   @Test
   void inaccessibleDataDirectoryIsReportedWithItsCause(@TempDir Path dir) throws IOException {
     Path loop = Files.createSymbolicLink(dir.resolve("loop"), dir.resolve("loop"));

@@ -7,7 +7,7 @@ import java.util.Optional;
 
 /** Runs the seeds of the {@link StoreSimulator} for batches, the shrinker and the search for planted bugs. */
 public final class StoreSeeds extends WorldRunner {
-  /** The shrinker tries fewer clients per workload than this. */
+  /** When a failing run is minimized, only client counts per workload below this number are tried. */
   private static final int CLIENTS = 4;
 
   @Override

@@ -98,7 +98,8 @@ final class Workloads {
           sometimes("minority", 70, AbsentMinority::new),
           sometimes("fitness", 25, FitnessOracle::new),
           sometimes("force-new-cluster", 5, ForcedCluster::new),
-          // Last, so that its checks include the timeline of a forced cluster.
+          // This comes last, so that its checks include what a cluster archives after
+          // --force-new-cluster.
           sometimes("archive", 30, ArchiveWorkload::new));
 
   record Choice(

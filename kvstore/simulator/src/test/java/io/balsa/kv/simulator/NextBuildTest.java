@@ -19,7 +19,7 @@ final class NextBuildTest {
   private static final List<String> WANTED =
       List.of("member upgraded", "member rolled back", "finalization refused", "upgrade finalized");
 
-  /** Public, because the patched copy is in another class loader. */
+  /** Supplies the seed runner of the patched build. Public, because that copy is in another class loader. */
   public enum Store implements Supplier<SeedRunner> {
     SEEDS;
 

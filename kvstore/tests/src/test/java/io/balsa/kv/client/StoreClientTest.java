@@ -234,7 +234,8 @@ final class StoreClientTest {
                 .build()) {
       links.open("client", "member", proxy, member);
       WatchQueue watch = client.watchQueue(KeySpan.ALL.watch().build());
-      // The TTL ends before the first ping, and therefore before the watch continues.
+      // Choose a TTL that ends before the first keep-alive ping detects the stall, and therefore
+      // before the watch reconnects.
       Lease lease = client.grantLease(Duration.ofSeconds(9)).join();
 
       links.stall(List.of("member"));

@@ -329,7 +329,7 @@ final class BackupCommandTest {
     }
   }
 
-  /** Restores a cluster, lets it archive, and returns the result of its claim after a restart with another location. */
+  /** Restores a cluster, lets it archive, and restarts it with another backup URL. Returns the result of {@code backup claim}. */
   private Ctl moveTo(Path next, Runnable whileStopped) {
     try (Cluster cluster = TestClusters.stopped(dir.resolve("moving"), 1)) {
       ClusterMember member = cluster.member(0);

@@ -30,7 +30,7 @@ final class DifferentialTest {
   private static final long SEED =
       Long.getLong("differential.seed", ThreadLocalRandom.current().nextLong(1_000_000));
 
-  /** Fixed by default, because a new seed may find another malformed request that etcd tolerates. */
+  /** The seed of the JSON requests. Fixed by default, because a new seed may find another malformed request that etcd tolerates. */
   private static final long JSON_SEED = Long.getLong("differential.seed", 1);
 
   @TempDir private Path dir;

@@ -19,7 +19,7 @@ final class HttpSocket implements AutoCloseable {
   private final Socket socket;
   private final InputStream in;
 
-  /** Negative for a chunked response. */
+  /** The Content-Length of the current response; negative for a chunked response. */
   private int contentLength;
 
   /** @param timeoutSeconds the limit for each read; 0 for none */

@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 
 /** The intended differences from etcd 3.7, each with a narrow matcher and a reason. */
 enum KnownDifference {
-  /** Balsa returns them in key order on every member. */
+  /** Balsa returns keys with equal sort values in key order, on every member. */
   SORT_TIES(
       "when etcd sorts more than twelve keys, keys with equal sort values have no defined order, because Go's sort isn't stable",
       (operation, etcd, balsa) ->
@@ -36,7 +36,7 @@ enum KnownDifference {
               && Stream.of(etcd, balsa)
                   .allMatch(error -> error.text().endsWith("(HTTP 400 [code, message])"))),
 
-  /** A client must not take a lost renewal for a success. */
+  /** Balsa fails a malformed lease renewal, so that the client doesn't mistake it for a success. */
   INVALID_JSON_RENEWAL(
       "a renewal in invalid JSON fails with status 400; etcd responds with status 200 and an empty body",
       (operation, etcd, balsa) ->
@@ -44,7 +44,7 @@ enum KnownDifference {
               && isInvalidJson(operation, balsa)
               && etcd.text().equals(JsonTransport.EMPTY_RESPONSE)),
 
-  /** A fault of Go's protobuf library before 1.36.12. */
+  /** etcd accepts text after a quoted number because of a bug in Go's protobuf library before 1.36.12. */
   TEXT_AFTER_NUMBER(
       "a quoted number that is followed by other text is refused; etcd reads `\"1,000\"` as 1",
       (operation, etcd, balsa) ->

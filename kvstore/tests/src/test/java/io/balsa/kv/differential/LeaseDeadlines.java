@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 final class LeaseDeadlines {
   private record Grant(long sentNanos, long ttlSeconds) {}
 
-  /** By the id in the operations, which may be a {@linkplain Symbols symbol}. */
+  /** The granted leases by the id that the operations use, which may be a {@linkplain Symbols placeholder}. */
   private final Map<Long, Grant> grants = new HashMap<>();
 
   /** @param sentNanos a time before the first server received the request */

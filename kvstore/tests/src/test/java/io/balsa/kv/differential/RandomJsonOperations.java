@@ -94,7 +94,7 @@ final class RandomJsonOperations {
     }
   }
 
-  /** Authentication stays off, because there is no user root. */
+  /** Adds a random request of the Auth service. Authentication stays off, because the user root is never created. */
   private void addAuth() {
     String user = random.of(List.of("'u'", "'u'", "'<\u00e4>'", "''"));
     String role = random.of(List.of("'r'", "'r'", "'a/b'", "''"));

@@ -163,7 +163,8 @@ final class RandomTxns {
     if (random.oneIn(3)) {
       compare.setRangeEnd(random.rangeEnd());
     }
-    // Mostly the value of the target, sometimes of another target or none.
+    // Usually set the value field that matches the comparison's target; sometimes set another
+    // field, or none.
     int valueKind = random.oneIn(10) ? random.below(6) : compare.getTargetValue();
     switch (valueKind) {
       case 0 -> compare.setVersion(random.of(0, 1, 2, 3, -1));

@@ -192,7 +192,8 @@ final class ServerPair implements AutoCloseable {
     send(operation);
     hasPendingEvents = true;
     if (known) {
-      // Must precede the next put, because the response contains the current revision.
+      // Wait for the cancellation before the next put, because its response contains the current
+      // revision.
       difference =
           await(
               step,

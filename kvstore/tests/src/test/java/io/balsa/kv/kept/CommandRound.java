@@ -56,7 +56,8 @@ record CommandRound(StoreMember member, int number) {
           failure { request_put { key: '#/txn' value: 'failure' } } }
         """
             .formatted("first ".repeat(100), "second ".repeat(300)));
-    // Most of the history remains, also that of the first round.
+    // Compact only a few revisions, so that most of the history remains, including that of the
+    // first round of commands.
     commit("compaction { revision: " + (2 * number) + " }");
     commit("auto_compaction { revision: " + (2 * number + 1) + " }");
   }

@@ -234,7 +234,7 @@ final class KeptFramesTest {
 
   @Test
   void openersUnderstandTheRecordedAcceptor() throws Exception {
-    // By the types of the connection's first frame and of the request.
+    // The recorded responses, by the types of the connection's first frame and of the request.
     Map<List<FrameType>, Bytes> responses = new HashMap<>();
     for (List<Exchange> connection : connections()) {
       FrameType first = FrameSocket.typeOf(connection.get(0).request());

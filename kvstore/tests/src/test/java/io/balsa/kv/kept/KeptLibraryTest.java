@@ -34,7 +34,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The directory and the archive of a {@link RaftServer}, and the calls of its clients. */
+/**
+ * Tests that this build reads what each release has recorded of a {@link RaftServer}: its directory, its archive and its clients'
+ * calls.
+ */
 @Timeout(120)
 @ParameterizedClass(name = "{0}")
 @MethodSource("releases")

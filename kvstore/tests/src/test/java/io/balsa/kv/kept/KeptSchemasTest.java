@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The protobuf schemas, and the flags of the store. */
+/** Tests that the protobuf schemas and the store's flags stay compatible with those of each release. */
 @ParameterizedClass(name = "{0}")
 @MethodSource("releases")
 final class KeptSchemasTest {

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The data directories, snapshots and archives of the store. */
+/** Tests that this build reads the data directories, snapshots and archives that each release of the store has written. */
 @Timeout(120)
 @ParameterizedClass(name = "{0}")
 @MethodSource("releases")
@@ -65,7 +65,7 @@ final class KeptStoreTest {
     kept.assertObserved(name + "-hash", LogTail.replay(kept.unzip(name, dir)).describe());
   }
 
-  /** This format has no place for the times and users of changes. */
+  /** Doesn't compare the times and users of changes, for which etcd's snapshot format has no place. */
   @Test
   void snapshotIsRestored() throws Exception {
     String file = kept.unzip("snapshots", dir).resolve("etcd").toString();
@@ -77,7 +77,8 @@ final class KeptStoreTest {
   void archiveIsVerifiedAndRestored() throws Exception {
     String url = kept.unzip("archive", dir).toUri().toString();
     Path key = Files.writeString(dir.resolve("key"), StoreRecorder.ARCHIVE_KEY);
-    // Without a timeline, the verification also fails if the archive is old.
+    // Pass --timeline, because without it the verification fails on an archive that wasn't updated
+    // recently.
     String timeline = "--timeline=" + ArchiveLocation.open(url, Optional.of(key)).readLatest().id();
     String from = "--from=" + url;
     String keyFile = "--key-file=" + key;

@@ -20,7 +20,10 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** The meaning of the recorded messages. A release has recorded a prefix of this list, so add new ones at the end. */
+/**
+ * The messages that each release's recorded frames must decode to. A release has recorded a prefix of this list, so add new ones
+ * at the end.
+ */
 final class PeerMessages {
   private static final NodeId A = NodeId.of("a");
   private static final NodeId B = NodeId.of("b");

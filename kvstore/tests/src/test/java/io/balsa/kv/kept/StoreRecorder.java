@@ -130,7 +130,10 @@ final class StoreRecorder {
     kept.zip("snapshots", snapshots);
   }
 
-  /** The table files get the first event of a revision, and the log gets the rest. */
+  /**
+   * Records a standby's directory with one revision split in two: its first event is in RocksDB's table files, and the rest only
+   * in the log.
+   */
   private void recordStandby() throws Exception {
     Path dir = scratch.resolve("standby");
     Ctl.expectSuccess(

@@ -34,7 +34,7 @@ final class AccessTable {
 
   static {
     Message none = Empty.getDefaultInstance();
-    // The first field of these requests is a key or a name.
+    // This message serves for all requests whose first field is a key or a name.
     Message named = RangeRequest.newBuilder().setKey(KEY).build();
     PutRequest put = PutRequest.newBuilder().setKey(KEY).build();
     Message txn =

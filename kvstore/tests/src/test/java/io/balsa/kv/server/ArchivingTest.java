@@ -137,7 +137,7 @@ final class ArchivingTest {
       assertThat(status(cluster).getError()).contains("has no --balsa-backup-url");
       member.stop();
       member.start("--balsa-backup-url=off");
-      // The new leader first has to commit its setting.
+      // Wait for the error to clear: the new leader first has to commit that the backup is off.
       cluster.await(() -> status(cluster).getError().isEmpty());
     }
   }

@@ -143,7 +143,8 @@ final class BalsaMainTest {
     command.addAll(1, options);
     command.addAll(List.of(args));
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
-    // The JVM prints an extra line if it finds options in these variables.
+    // Remove inherited settings. The JVM prints an extra line if it finds options in the
+    // environment.
     builder
         .environment()
         .keySet()

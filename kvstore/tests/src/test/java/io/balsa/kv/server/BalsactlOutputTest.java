@@ -105,7 +105,7 @@ final class BalsactlOutputTest {
     return lines;
   }
 
-  /** Also removes the padding of short ids, and replaces the numbers in tables. */
+  /** Masks the output that differs between runs, including the padding of short ids and the numbers in tables. */
   private static String mask(String output) {
     return EtcdctlOutputMask.all(output)
         .replaceAll(" +(?=\\{(cluster|id\\d)})", " ")

@@ -122,7 +122,8 @@ final class ClientMemoryTest {
 
     assertThat(client.kv().txn(nested(21, 3)).getResponsesCount()).isEqualTo(21);
     assertFails(KvError.TOO_MANY_OPS, () -> client.kv().txn(nested(22, 3)));
-    // The parser stops before it reaches the invalid end.
+    // The JSON is invalid at its end, but the parser must hit the limit on operations before it
+    // gets there.
     assertThat(post("kv/txn", "", "{\"compare\":[" + "{},".repeat(10_001) + "?"))
         .contains(KvError.TOO_MANY_OPS.text());
   }

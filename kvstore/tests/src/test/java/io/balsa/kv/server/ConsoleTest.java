@@ -247,7 +247,8 @@ final class ConsoleTest {
     post("kv/range", "{'key':'%s'}", "/config/first");
     page.await("/root/.test(document.querySelector('.load tbody')?.innerText)");
 
-    // A hidden tab doesn't poll, so its report ages.
+    // Hide the tab and advance its clock. A hidden tab doesn't poll, so its health report becomes
+    // outdated.
     page.run(
         "Object.defineProperty(document, 'hidden', {value: true}); const now = Date.now; let step = 0; Date.now = () => now() + 10000 * ++step");
     page.awaitText("Unknown. The last report is from");

@@ -109,7 +109,7 @@ final class DiskSpaceTest {
     }
   }
 
-  /** Counts hard links once. */
+  /** Returns the total size of the files in a directory. Counts hard links once. */
   private static long bytesIn(Path directory) {
     Map<Object, Long> sizes = new HashMap<>();
     try (Stream<Path> files = Files.walk(directory)) {

@@ -158,7 +158,7 @@ final class EtcdConversionTest {
     }
   }
 
-  /** All restores with the same flags write the same log and the same consistent index. */
+  /** A second etcd restore is hard to detect, because all restores with the same flags write the same log and consistent index. */
   @Test
   void secondRestoreIsNotIgnored() throws IOException {
     unpack("3.7");

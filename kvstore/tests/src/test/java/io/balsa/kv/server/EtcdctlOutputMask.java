@@ -32,7 +32,7 @@ enum EtcdctlOutputMask {
   REMAINING("remaining\\(\\d+s\\)", "remaining(R)"),
   REMAINING_JSON("\"ttl\":\\d+", "\"ttl\":R"),
   REMAINING_FIELDS("\"TTL\" : \\d+(?=\n\"GrantedTTL\")", "\"TTL\" : R"),
-  /** The number of renewals before the lease ended. */
+  /** Collapses repeated renewal lines, because the number of renewals before a lease ends varies. */
   RENEWALS("(?m)^(lease \\{lease\\d} keepalived with TTL\\(\\d+\\)\\n)\\1+", "$1"),
   /** An interrupted client only sometimes logs the call that it canceled. */
   CANCELED_CALL("(?m)^\\{\"level\":\"warn\".*context canceled\"}\\n", ""),

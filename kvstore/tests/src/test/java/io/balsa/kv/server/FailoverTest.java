@@ -105,7 +105,7 @@ final class FailoverTest {
     }
   }
 
-  /** The client can then renew its lease through another member before the lease expires. */
+  /** Ending the stream lets the client renew its lease through another member before the lease expires. */
   @Test
   void keepAliveStreamEndsWhenItsMemberHasNoLeader() throws Exception {
     try (Cluster cluster =

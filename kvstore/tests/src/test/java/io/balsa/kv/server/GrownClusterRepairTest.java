@@ -61,7 +61,7 @@ final class GrownClusterRepairTest {
       lost.forEach(ClusterMember::awaitReady);
       long foreign = cluster.member(0).server().node().identity().cluster();
       Disk.ofSystem().deleteAll(survivor.filesDir().resolve("log"));
-      // This start creates a blank log, which may join the other cluster.
+      // This start creates an empty log, which may join the other cluster.
       assertThatThrownBy(() -> KvServer.start(survivor.config("--balsa-self-repair=false")))
           .hasMessageContaining("The log was lost");
 

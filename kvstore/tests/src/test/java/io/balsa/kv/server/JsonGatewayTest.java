@@ -246,7 +246,8 @@ final class JsonGatewayTest {
 
   @Test
   void requestSizeLimitMatchesGrpc() throws Exception {
-    // The key needs 3 bytes, and the tag and length of the value need 4.
+    // The largest value that fits into a message: the key needs 3 bytes, and the value's tag and
+    // length need 4.
     int largest = MESSAGE_BYTES_MAX - 3 - 4;
     HttpResponse<String> larger = put(largest + 1);
     assertThat(larger.statusCode()).isEqualTo(429);

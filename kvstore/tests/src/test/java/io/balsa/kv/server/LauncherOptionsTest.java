@@ -68,7 +68,7 @@ final class LauncherOptionsTest {
     }
   }
 
-  /** Without this compiler, hashing a large snapshot takes three times as much CPU time. */
+  /** Without the optimizing JIT compiler, hashing a large snapshot takes three times as much CPU time. */
   @Test
   void onlySnapshotCommandsUseTheOptimizingCompiler() throws IOException {
     install(dir);
@@ -91,7 +91,7 @@ final class LauncherOptionsTest {
         .contains("-Xmx2G");
   }
 
-  /** Otherwise, the memory of a past load stays resident. */
+  /** Without {@code -XX:TrimNativeHeapInterval}, the native memory of a past load stays resident. */
   @Test
   void olderJvmReturnsFreeNativeMemoryIfItHasTheOption() throws IOException {
     install(dir);

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class MemberRestorerTest {
   @TempDir private Path parent;
 
-  /** After this error, the operator may restore again or start another member in the directory. */
+  /** A restore that fails while moving its files into place must leave nothing, so that the operator can use the directory again. */
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
   void failedPublishLeavesNoDirectory(int call) throws IOException {

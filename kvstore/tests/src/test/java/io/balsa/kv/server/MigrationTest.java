@@ -240,7 +240,7 @@ final class MigrationTest {
     }
   }
 
-  /** Returns the last revision. */
+  /** Grants a lease, writes and deletes some keys, and returns the last revision. */
   private static long fill(AuthClient source) {
     grant(source, 0, 3600);
     for (int i = 0; i < 40; i++) {
@@ -262,7 +262,7 @@ final class MigrationTest {
         .getID();
   }
 
-  /** Returns the last acknowledged value. */
+  /** Writes an increasing counter until the source blocks writes, and returns the last acknowledged value. */
   private static int writeUntilBlocked(AuthClient source) {
     int acknowledged = 0;
     try {

@@ -99,7 +99,8 @@ final class RangeStreamTest {
     Iterator<RangeStreamResponse> chunks = client.kv().rangeStream(all().build());
     RangeResponse.Builder merged = RangeResponse.newBuilder();
     merged.mergeFrom(chunks.next().getRangeResponse());
-    // The transport can't buffer the remaining chunks, so the server hasn't read them yet.
+    // Change keys in the remaining chunks. The server hasn't read these yet, because the transport
+    // can't buffer them.
     put("big/059", 5);
     put("big/060", 5);
     chunks.forEachRemaining(chunk -> merged.mergeFrom(chunk.getRangeResponse()));

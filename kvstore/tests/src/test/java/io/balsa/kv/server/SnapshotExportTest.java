@@ -174,7 +174,7 @@ final class SnapshotExportTest {
         "choose another name", "snapshot", "export", "--data-dir=" + dir, dir.toString());
   }
 
-  /** Returns the last revision. */
+  /** Puts the values into one key, one after another, and returns the last revision. */
   private static long write(Cluster cluster, String... values) {
     long revision = 0;
     try (MemberClient client = new MemberClient(cluster, 0)) {

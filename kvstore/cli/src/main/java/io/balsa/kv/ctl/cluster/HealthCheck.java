@@ -28,8 +28,8 @@ import java.util.stream.Collectors;
 record HealthCheck(String url, Duration took, String error) {
 
   /**
-   * Connects to a member, and returns a function that checks its health. A first read, which the member serves alone, loads the classes for requests:
-   * otherwise, the measured time would be mostly that of this JVM.
+   * Connects to a member, and returns a function that checks its health. A first read, which the member serves alone, loads the
+   * classes for requests: otherwise, the measured time would be mostly that of this JVM.
    */
   static Supplier<HealthCheck> prepare(Client client, String url) {
     long start = System.nanoTime();

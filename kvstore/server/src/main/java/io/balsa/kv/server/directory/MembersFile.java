@@ -26,7 +26,7 @@ public final class MembersFile implements AutoCloseable {
   private final Path dir;
   private final MemberIdentity self;
 
-  /** The content of the file, or else the members of the identity. */
+  /** The membership in the file or, without one, the members that the directory's identity file lists. */
   private Membership known;
 
   private long recordedCluster;

@@ -39,7 +39,10 @@ final class CallGuard extends Http2FrameListenerDecorator {
   private final HttpStreams http;
   private final ReceiveWindows.Window window;
 
-  /** Is told of each decoded frame. Rare frames needn't be reported, because the next frame resets its count. */
+  /**
+   * Limits the memory of incomplete headers, and is told of each decoded frame. Rare frames needn't be reported, because the next
+   * frame resets its count.
+   */
   private final IncompleteHeaders incomplete;
 
   private final AtomicInteger streams = new AtomicInteger();
@@ -49,7 +52,7 @@ final class CallGuard extends Http2FrameListenerDecorator {
   /** The number of calls for which this connection has reserved memory. One is always included, so that a probe is never refused. */
   private int coveredCalls = 1;
 
-  /** Set when the client starts its first call, before {@link #calls} learns of this connection. */
+  /** The connection's Netty context. Set when the client starts its first call, before {@link #calls} learns of this connection. */
   private @Nullable ChannelHandlerContext context;
 
   private CallGuard(
@@ -277,7 +280,7 @@ final class CallGuard extends Http2FrameListenerDecorator {
     long code =
         (reason == Reason.SLOW_RESPONSE ? Http2Error.CANCEL : Http2Error.REFUSED_STREAM).code();
     try {
-      // gRPC handles the cancellation as if the client had sent it.
+      // Pass a reset to gRPC, which then cancels the call as if the client had done so.
       listener.onRstStreamRead(ctx, stream.id(), code);
     } catch (Http2Exception e) {
       handler.onError(ctx, true, e);

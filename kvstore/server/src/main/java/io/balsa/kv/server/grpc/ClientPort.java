@@ -110,8 +110,8 @@ public final class ClientPort implements AutoCloseable {
             // Handlers run on the event loops: they never block, and passing a call to another
             // thread would take ten times as long as the call itself.
             .directExecutor()
-            // Netty would warn about each connection to a Unix socket. SocketInitializer sets the
-            // option.
+            // Unset SO_KEEPALIVE, or Netty would warn about each connection to a Unix socket.
+            // SocketInitializer sets the option instead.
             .withChildOption(ChannelOption.SO_KEEPALIVE, null)
             .withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WATER_MARK)
             .protocolNegotiator(

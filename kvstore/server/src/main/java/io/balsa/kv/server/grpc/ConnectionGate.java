@@ -19,24 +19,24 @@ import java.util.concurrent.RejectedExecutionException;
  */
 public final class ConnectionGate {
   /**
-   * How long a new connection is held while the member is unfit; as long as gRPC clients wait. A held client is served as soon as
-   * the member is fit, whereas a rejected one backs off.
+   * How long a new connection is left unanswered while the member can't serve; as long as gRPC clients wait. A waiting client is
+   * served as soon as the member recovers, whereas a rejected one backs off.
    */
   private static final Duration HOLD = Duration.ofSeconds(20);
 
   /**
-   * The hold time if the disk is full or the connection limit is reached. That rarely ends soon, and a client that tries its
-   * endpoints one by one should reach the next.
+   * How long a new connection is left unanswered if the disk is full or the connection limit is reached. That rarely ends soon,
+   * and a client that tries its endpoints one by one should reach the next.
    */
   private static final Duration SHORT_HOLD = Duration.ofSeconds(1);
 
-  /** A client that sends more than this doesn't wait for the settings. */
+  /** The most bytes that a client sends while it waits for the server's HTTP/2 settings. One that sends more isn't waiting. */
   private static final int HELD_BYTES_MAX = 512;
 
   private final Map<Channel, Runnable> connections = new ConcurrentHashMap<>();
   private volatile State state = State.FIT;
 
-  /** Must be called after each change of the member's fitness. */
+  /** Opens or closes the gate for gRPC clients. Must be called whenever the member's ability to serve changes. */
   public void onChange(State next) {
     state = next;
     connections.forEach(
@@ -49,7 +49,10 @@ public final class ConnectionGate {
         });
   }
 
-  /** Runs the listener on the connection's event loop after each change, until the connection is closed. */
+  /**
+   * Runs the listener on the connection's event loop whenever the member's ability to serve changes, until the connection is
+   * closed.
+   */
   void add(Channel connection, Runnable listener) {
     connections.put(connection, listener);
     connection.closeFuture().addListener(closed -> connections.remove(connection));
@@ -69,9 +72,9 @@ public final class ConnectionGate {
   }
 
   /**
-   * Returns whether a client passes the closed gate, so that it can learn what is wrong. Probes, browsers and other HTTP
-   * clients do, because they send a request without waiting for the settings. Balsa's own client does too, except on a
-   * spare connection, where it couldn't tell that its refused write had no effect.
+   * Returns whether a client passes the closed gate, so that it can learn what is wrong. Probes, browsers and other HTTP clients
+   * do, because they send a request without waiting for the settings. Balsa's own client does too, except on a connection beyond
+   * the connection limit, where it couldn't tell that its refused write had no effect.
    *
    * @param frames the bytes that have followed the client's preface so far; consumed by this method
    */

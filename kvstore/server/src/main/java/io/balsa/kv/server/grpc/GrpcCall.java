@@ -31,7 +31,7 @@ final class GrpcCall implements CallTransport {
   static final AttributeKey<CallTransport.Listener> STARTED =
       AttributeKey.valueOf(GrpcCall.class, "started");
 
-  /** The array of a header's name or value, and the reference to it. */
+  /** The memory overhead of a header's name or value: its array, and the reference to it. */
   private static final int ARRAY_BYTES = 24;
 
   /** The send buffer of a snapshot stream. gRPC's default holds one chunk, so encoding and sending would wait for each other. */

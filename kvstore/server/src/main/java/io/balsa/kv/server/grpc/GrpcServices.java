@@ -54,7 +54,7 @@ public final class GrpcServices {
         (call, headers) -> GrpcCall.start(dispatcher, rpc, call, headers));
   }
 
-  /** Keeps the service's schema, which reflection needs. */
+  /** Returns a definition of the service with these methods. Keeps the service's schema, which reflection needs. */
   static ServerServiceDefinition withMethods(
       ServiceDescriptor service, List<ServerMethodDefinition<?, ?>> methods) {
     ServiceDescriptor.Builder descriptor =

@@ -26,7 +26,7 @@ public final class HealthService implements Feature {
   /** The service name of the whole server. */
   private static final String ALL = "";
 
-  // Guarded by this.
+  // The open Watch calls, each with the name of its watched service. Guarded by this.
   private final Map<StreamCall<HealthCheckResponse>, String> watchers = new LinkedHashMap<>();
   private ServingStatus status = ServingStatus.NOT_SERVING;
   private boolean stopped;
@@ -44,7 +44,7 @@ public final class HealthService implements Feature {
     return CompletableFuture.completedFuture(answer(statusOf(ALL)));
   }
 
-  /** Accepts unknown service names, because clients may watch a service that doesn't exist yet. */
+  /** Serves a health {@code Watch} call. Accepts unknown service names, because clients may watch a service that doesn't exist yet. */
   private void watch(HealthCheckRequest request, StreamCall<HealthCheckResponse> call) {
     add(call, request.getService());
     call.onEnd(() -> remove(call));
@@ -63,7 +63,7 @@ public final class HealthService implements Feature {
     watchers.remove(call);
   }
 
-  /** Must be called after each change of the member's fitness. Has no effect after {@link #endStreams}. */
+  /** Updates the health status. Must be called whenever the member's ability to serve changes. No effect after {@link #endStreams}. */
   public synchronized void onChange(Fitness.State state) {
     if (!stopped) {
       publish(state == Fitness.State.FIT ? ServingStatus.SERVING : ServingStatus.NOT_SERVING);

@@ -83,7 +83,8 @@ final class HttpStream extends AbstractChannel {
         return false;
       }
     }
-    // A copy, because a small frame would keep the connection's whole receive buffer alive.
+    // Copy the data, because retaining a small frame would keep the connection's whole receive
+    // buffer alive.
     unread =
         unread.isReadable() ? unread.discardSomeReadBytes() : Unpooled.buffer(data.readableBytes());
     unread.writeBytes(data, data.readerIndex(), data.readableBytes());

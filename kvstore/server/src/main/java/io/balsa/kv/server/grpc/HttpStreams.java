@@ -34,7 +34,7 @@ import java.util.function.Consumer;
 final class HttpStreams {
   private static final AsciiString GRPC = AsciiString.cached("application/grpc");
 
-  /** What each header counts in addition to its name and value (RFC 9113 §6.5.2). */
+  /** The size that is counted for each header in addition to its name and value (RFC 9113 §6.5.2). */
   private static final int HEADER_OVERHEAD_BYTES = 32;
 
   /** Headers are in memory as bytes and as text. */
@@ -46,7 +46,7 @@ final class HttpStreams {
   private final Service service;
   private final Http2Connection.PropertyKey key;
 
-  /** The ids of streams ascend, so further headers of a stream up to this one are trailers. */
+  /** The highest stream id so far. Ids ascend, so further headers on a stream with this or a lower id are trailers. */
   private int lastStreamId;
 
   /**
@@ -65,7 +65,7 @@ final class HttpStreams {
     this.key = http2.connection().newKey();
   }
 
-  /** Returns false if the headers belong to a gRPC call. */
+  /** Handles the headers of a plain HTTP request and returns true. Returns false if they belong to a gRPC call. */
   boolean takesHeaders(
       ChannelHandlerContext ctx, Http2Stream stream, Http2Headers headers, boolean isLast) {
     if (stream.id() <= lastStreamId) {
@@ -123,7 +123,10 @@ final class HttpStreams {
     return request;
   }
 
-  /** Returns false if the data belongs to a gRPC call. Otherwise, it is returned to flow control once it was read. */
+  /**
+   * Passes data to its plain HTTP request, which returns it to flow control once it is read. Returns false if it belongs to a
+   * gRPC call.
+   */
   boolean takesData(Http2Stream stream, ByteBuf data, boolean isLast) {
     HttpStream channel = stream.getProperty(key);
     if (channel != null && !channel.receive(data, isLast)) {

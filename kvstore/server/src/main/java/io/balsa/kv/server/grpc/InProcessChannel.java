@@ -19,7 +19,8 @@ public final class InProcessChannel implements AutoCloseable {
   private final Executor callbacks;
   private final InProcessMonitor monitor = new InProcessMonitor();
 
-  // Guarded by this. Created on demand, because most members never need them.
+  // The in-process server and its channel. Guarded by this. Created on demand, because most members
+  // never need them.
   private @Nullable Server server;
   private @Nullable ManagedChannel channel;
   private boolean isClosed;

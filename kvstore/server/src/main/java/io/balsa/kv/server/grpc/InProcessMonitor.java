@@ -13,7 +13,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Like {@link ResponseMonitor}, for the streams of clients in this JVM. Thread-safe. */
+/** Like {@link ResponseMonitor}, for clients in this JVM: ends streams with unread responses while memory is scarce. Thread-safe. */
 final class InProcessMonitor implements ServerInterceptor {
   private final Set<Stream<?>> streams = ConcurrentHashMap.newKeySet();
 

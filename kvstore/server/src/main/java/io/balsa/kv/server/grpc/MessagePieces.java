@@ -31,7 +31,10 @@ final class MessagePieces extends ChannelOutboundHandlerAdapter {
   /** The compression flag and the length of a message. */
   private static final int HEADER_BYTES = 1 + Integer.BYTES;
 
-  /** Random bytes that clients never receive, so they can't store a value that looks like a piece. */
+  /**
+   * The random prefix that identifies a piece of a split message. Clients never receive it, so they can't store a value that
+   * looks like a piece.
+   */
   private static final ByteString MARK = randomMark();
 
   private static ByteString randomMark() {

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * calls of the connection aren't delayed. The connection must have the handler {@link MessagePieces}. Thread-safe.
  */
 final class PacedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
-  /** Shorter responses are never delayed. With the default limits, this includes all reads of single keys. */
+  /** The size up to which a response is never delayed. With the default limits, this includes all reads of single keys. */
   private static final int UNPACED_BYTES = 2 << 20;
 
   /** The smallest message that is paced. Such a message fills gRPC's buffer, so gRPC calls {@code onReady} after it. */

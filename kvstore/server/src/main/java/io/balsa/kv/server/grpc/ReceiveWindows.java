@@ -11,10 +11,10 @@ import java.util.function.LongSupplier;
  * limits the data that was read. Thread-safe.
  */
 final class ReceiveWindows {
-  /** Traffic is recent in this period and in the previous one. */
+  /** The length of the periods in which traffic is counted. The current period and the previous one count as recent. */
   private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** A window is resized after each such amount, so small calls hardly ever take the lock. */
+  /** A window is resized each time its connection has received this many bytes, so small calls hardly ever take the lock. */
   private static final int STEP_BYTES = FLOW_CONTROL_WINDOW_BYTES / 4;
 
   /**
@@ -70,7 +70,7 @@ final class ReceiveWindows {
     }
   }
 
-  /** The sums of two consecutive periods. */
+  /** A counter that keeps one sum for the current time period, and one for the previous period. */
   private static final class RecentCount {
     private long period;
     private long current;

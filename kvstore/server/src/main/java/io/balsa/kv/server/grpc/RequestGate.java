@@ -141,7 +141,8 @@ final class RequestGate {
      */
     private boolean mayFillWindow;
 
-    // The input since the last time that no message was incomplete or held.
+    // The frames and bytes received since the stream last had no incomplete message, and none that
+    // waited for memory.
     private long bufferedFrames;
     private long bufferedBytes;
 
@@ -186,8 +187,8 @@ final class RequestGate {
     }
 
     /**
-     * Returns whether the client may send a large request. On an anonymous connection, the call decides. If the stream has no
-     * call, its method is unknown, and gRPC has already answered it.
+     * Returns whether the client may send a large request. An authenticated connection always may; on any other, the call's
+     * listener decides. If the stream has no call, its method is unknown, and gRPC has already answered it.
      */
     private boolean acceptsLargeInput() {
       CallTransport.Listener call = stream.getProperty(callKey);
@@ -214,7 +215,8 @@ final class RequestGate {
     private boolean isAdmitted(Data data) {
       receivedBytes += data.bytes().readableBytes();
       long message = lengths.scan(data.bytes());
-      // gRPC rejects a message that exceeds the limit without reading it.
+      // Reserve nothing for a message that exceeds the size limit, because gRPC rejects it without
+      // reading it.
       largeMessageBytes =
           message > UNCOUNTED_BYTES && message <= limits.messageBytesMax() ? message : 0;
       long needed = neededBytes(largeMessageBytes);

@@ -58,7 +58,7 @@ final class CpuThrottling {
     }
   }
 
-  /** Includes the group's ancestors. A container finds its own group at the mount point. */
+  /** Returns the CPU limits of this process's cgroup and its ancestors. A container finds its own cgroup at the mount point. */
   private List<Limit> limits() throws IOException {
     List<Limit> limits = new ArrayList<>();
     for (String line : lines(root.resolve("proc/self/cgroup"))) {

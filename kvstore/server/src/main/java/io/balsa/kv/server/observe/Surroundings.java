@@ -9,7 +9,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** The latest observations outside the engine. Each source has its own lane, so a hung file delays no report. Thread-safe. */
+/**
+ * The latest observations of the member's process, certificates and settings, for the health report. Each source is sampled on
+ * its own executor, so a hung file delays no report. Thread-safe.
+ */
 public final class Surroundings implements Supplier<Observations> {
   private static final Duration INTERVAL = Duration.ofSeconds(5);
 

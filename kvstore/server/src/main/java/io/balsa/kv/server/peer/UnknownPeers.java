@@ -6,12 +6,15 @@ import io.balsa.raft.model.NodeId;
 import io.balsa.raft.transport.netty.UnknownPeerHandler;
 import java.util.concurrent.CompletableFuture;
 
-/** Passes the processes that aren't peers to the engine, and admits none of them before it exists. Thread-safe. */
+/**
+ * Forwards the connections and queries of unknown nodes to the {@link PeerPortService}. Admits no such node until that service
+ * exists. Thread-safe.
+ */
 public final class UnknownPeers implements UnknownPeerHandler {
-  /** Incomplete at first, because the service needs the Raft node, whose host starts the transport. */
+  /** The service that handles unknown nodes. It is created after the transport has started, because it needs the Raft node. */
   private final CompletableFuture<PeerPortService> service = new CompletableFuture<>();
 
-  /** Answers the processes from now on, including those that are already waiting. */
+  /** Lets this service answer unknown nodes from now on, including the queries that are already waiting. */
   public void serve(PeerPortService handler) {
     service.complete(handler);
   }

@@ -43,7 +43,7 @@ public final class PodReconciler {
   private final MemberContext member;
   private final RaftRuntime runtime;
 
-  /** The time of the last success or warning. Used only on the lane. */
+  /** The time of the last successful reconciliation or logged warning. Used only on the reconciler's serial executor. */
   private long quietSince;
 
   public PodReconciler(PodNames pods, StatefulSetApi api, Engine engine, ResourceStack resources) {
@@ -68,7 +68,10 @@ public final class PodReconciler {
     }
   }
 
-  /** Makes at most one change, and returns what prevents it. */
+  /**
+   * On the leader, makes at most one membership change towards the StatefulSet's size. Returns the problem that prevents scaling,
+   * if any.
+   */
   private Optional<String> step() {
     try {
       if (member.node().status().isLeader()) {

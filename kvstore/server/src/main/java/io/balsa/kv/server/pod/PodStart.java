@@ -43,7 +43,7 @@ public final class PodStart {
    */
   private static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(2);
 
-  /** After this time with a problem, the process exits, so that the pod's status shows it. */
+  /** How long a problem may block the pod's start. The process then exits, so that the pod's status shows the problem. */
   private static final Duration PROBLEM_MAX = Duration.ofMinutes(1);
 
   private final ServerConfig config;
@@ -285,7 +285,10 @@ public final class PodStart {
         + "). Check the pod's service account, its role and the network policies";
   }
 
-  /** Pauses for a reason that may rightly last for hours, such as another pod's copy of the data. */
+  /**
+   * Pauses without counting towards {@link #PROBLEM_MAX}, for a wait that may rightly last hours, such as while another pod
+   * copies the data.
+   */
   private void pause(String reason) {
     fineAt = runtime.nanoTime();
     pauseOrFail(reason);

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
  * listener's event loop.
  */
 final class AcceptBackpressure extends ChannelInboundHandlerAdapter {
-  /** The number of new connections in one iteration of all event loops. */
+  /** The maximum number of accepted connections that the event loops are still setting up. At this number, accepting pauses. */
   static final int PENDING_MAX = 4 * ClientLimits.WORKERS;
 
   private final Channel listener;

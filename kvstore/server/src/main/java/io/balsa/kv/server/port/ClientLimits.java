@@ -28,7 +28,10 @@ public record ClientLimits(
     Account calls,
     int cancellationsMax,
     Duration progressInterval) {
-  /** The spare connections of the client ports, and the regular and spare ones of the monitoring ports. */
+  /**
+   * The number of small connection limits for probes: one for connections beyond the client ports' limit, one for the monitoring
+   * ports, and one for connections beyond that.
+   */
   private static final int PROBE_LIMITS = 3;
 
   /**
@@ -37,7 +40,10 @@ public record ClientLimits(
    */
   public static final int FLOW_CONTROL_WINDOW_BYTES = 128 << 10;
 
-  /** Half the number of processors, up to 32. Handlers are so short that more threads only add context switches. */
+  /**
+   * The number of event loop threads for clients: half the processors, up to 32. Handlers are so short that more threads only add
+   * context switches.
+   */
   public static final int WORKERS =
       Math.min(32, Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
 

@@ -28,7 +28,10 @@ import java.util.concurrent.TimeUnit;
  */
 @Sharable
 public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
-  /** The lifetime of a spare connection. It exceeds the default request timeout, for which a health check may wait. */
+  /**
+   * The lifetime of a connection that was accepted beyond the limit, in case it is a probe. It exceeds the default request
+   * timeout, for which a health check may wait.
+   */
   private static final long SPARE_SECONDS = 10;
 
   private final int socketsMax;
@@ -60,7 +63,7 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     this.auth = auth;
   }
 
-  /** The limit while calls and watches borrow no memory. */
+  /** Returns the maximum number of connections. Fewer may fit while calls and watches borrow from the connections' memory. */
   public int connectionsMax() {
     return (int) Math.min(socketsMax, heap.bytesMax() / CONNECTION_BYTES);
   }

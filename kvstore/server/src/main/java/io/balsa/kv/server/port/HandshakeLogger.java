@@ -44,7 +44,7 @@ public final class HandshakeLogger extends ChannelInboundHandlerAdapter {
     ctx.fireChannelRead(message);
   }
 
-  /** {@link #userEventTriggered} reports the failure, and the TLS handler closes the connection. */
+  /** Logs only at debug level: {@link #userEventTriggered} reports the failed handshake, and the TLS handler closes the connection. */
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
     log.debug("a TLS handshake with {} failed", ctx.channel().remoteAddress(), cause);

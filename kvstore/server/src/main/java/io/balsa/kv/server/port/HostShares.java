@@ -37,7 +37,7 @@ final class HostShares {
     ranking.add(shareOf(arrival.host));
   }
 
-  /** Idempotent. */
+  /** Stops tracking a connection. Idempotent. */
   void remove(Arrival arrival) {
     NavigableSet<Arrival> own = hosts.get(arrival.host);
     if (own == null) {

@@ -46,7 +46,8 @@ final class GrpcServicesTest {
 
   @Test
   void malformedRequestFailsWithEtcdsCode() {
-    // The key of a put has the same field number as the name of a user, which must be UTF-8.
+    // Send a put with a binary key to UserGet. The key has the same field number as the user's
+    // name, which must be UTF-8.
     var method =
         KVGrpc.getPutMethod().toBuilder().setFullMethodName(Rpc.USER_GET.fullName()).build();
     PutRequest request = PutRequest.newBuilder().setKey(ByteString.fromHex("ff")).build();

@@ -50,7 +50,7 @@ final class HttpOverHttp2Test {
 
   private static final int FRAME_BYTES = 16 << 10;
 
-  /** Allows one request to wait. */
+  /** The memory budget for requests, sized so that only one request may wait for memory. */
   private final MemoryBudget requests = new MemoryBudget(ClientLimits.FLOW_CONTROL_WINDOW_BYTES);
 
   private final BlockingQueue<HttpExchange> exchanges = new LinkedBlockingQueue<>();

@@ -45,7 +45,7 @@ final class PacedResponseTest {
   private static final int MIB = 1 << 20;
   private static final ByteString LONG_VALUE = randomBytes(8 * MIB);
 
-  /** Long responses wait until a test lets time pass. */
+  /** The scheduler's clock. Long responses wait until a test advances it. */
   private final ManualRuntime runtime = new ManualRuntime(1);
 
   /** The calls with long responses. */

@@ -39,7 +39,7 @@ final class SelfSignedCertificateTest {
     assertThat(files.key()).hasContent(key);
   }
 
-  /** The encoding of times changes in 2050, and that of lengths at 128 and 256 bytes. */
+  /** Covers the boundaries of the DER encoding: that of times changes in 2050, and that of lengths at 128 and 256 bytes. */
   @Test
   void jdkVerifiesCertificatesOfAnyLength() throws Exception {
     KeyPair keys = KeyPairGenerator.getInstance("EC").generateKeyPair();

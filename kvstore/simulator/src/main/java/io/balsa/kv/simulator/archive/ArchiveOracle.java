@@ -78,7 +78,7 @@ final class ArchiveOracle {
     hasBeenContested = true;
   }
 
-  /** Returns the timeline that a restore without options uses; empty if it refuses. */
+  /** Returns the id of the archived history (timeline) that a restore without options uses; empty if that restore is refused. */
   Optional<String> latest() {
     try {
       return Optional.of(ArchivedRevisions.requireUnmoved(archive.readLatest()).id());
@@ -103,14 +103,14 @@ final class ArchiveOracle {
   }
 
   /**
-   * Returns whether the site asks the operator to claim the archive, after a delayed upload has made the previous owner look
-   * alive (decision 78).
+   * Returns whether the cluster asks the operator to run {@code backup claim}, because a delayed upload has made the archive's
+   * previous owner look alive (decision 78).
    */
   boolean isMisled(Site site) {
     return bucket.hasLateHeartbeat() && site.asksForClaim();
   }
 
-  /** Requires that a restore without options would use the cluster's timeline, or refuse to choose. */
+  /** Requires that a restore without options would use this cluster's archived history, or refuse to choose one. */
   void checkLatest(Site site) {
     compare(PromiseOracle.PROPERTY, latest().orElse(site.timeline()), site.timeline());
   }
@@ -146,7 +146,10 @@ final class ArchiveOracle {
         "--balsa-backup-url=" + url, "--balsa-backup-retention=" + retentionMillis + "ms");
   }
 
-  /** Notes the cluster's timeline. A restored cluster carries its parent's id until it begins its own. */
+  /**
+   * Records which archived history (timeline) the cluster writes, and checks its latest timestamp. A restored cluster carries its
+   * parent's timeline id until it begins its own.
+   */
   void register(Recording cluster) {
     String id = cluster.state.timeline().getId();
     if (!id.isEmpty()) {
@@ -163,7 +166,7 @@ final class ArchiveOracle {
         step);
   }
 
-  /** Returns the restorable intervals of a timeline, as of the last check. */
+  /** Returns the restorable intervals of one of the archive's histories, as of the last check. */
   List<Interval> offered(String timeline) {
     return offered.getOrDefault(timeline, List.of());
   }
@@ -188,7 +191,7 @@ final class ArchiveOracle {
         || step.timeMillis() <= cutoffMillis;
   }
 
-  /** Checks the listing of each timeline, and restores this many moments of it. */
+  /** For each history in the archive, checks the listed restorable intervals, and test-restores this many random moments. */
   void check(int moments) {
     for (String id : isContested ? List.<String>of() : timelines.keySet()) {
       try {
@@ -285,8 +288,8 @@ final class ArchiveOracle {
   }
 
   /**
-   * Restores by the timestamp of a step, and checks the result. Returns false if the restore is refused, which only a wrong clock
-   * excuses. Nothing excuses restoring another moment.
+   * Restores to the timestamp of a recorded command, and checks the result. Returns false if the restore is refused, which only a
+   * wrong clock excuses. Nothing excuses restoring another moment.
    */
   private boolean tryRestore(ArchiveReplay replay, Recording cluster, Step wanted)
       throws IOException {

@@ -96,8 +96,8 @@ public final class ArchiveWorkload implements Workload {
   }
 
   /**
-   * Once the faults have ended, claims the archive whenever the cluster asks for that, as an operator would. The cluster may ask
-   * only if its archive was disturbed.
+   * Once the faults have ended, runs {@code backup claim} whenever the cluster asks for that, as an operator would. The cluster
+   * may ask only if its archive was disturbed.
    */
   private void followAdvice() {
     while (run.phase() != Phase.CHECKS) {

@@ -42,7 +42,7 @@ final class PromiseOracle {
       promisedAt = run.now();
     }
     promise = promise.filter(said -> !isKept(said));
-    // Clocks drift by a few percent.
+    // Add a tenth to the time limit, because clocks drift by a few percent.
     long deadline = promisedAt + oracle.config.proofAgeMax().toNanos() * 11 / 10 + SECOND;
     run.check(
         promise.isEmpty() || run.now() < deadline,

@@ -51,7 +51,7 @@ final class SecondSite {
   private final Site production;
   private final Site self;
 
-  /** The source's timeline, and the last of its entries that this site has. */
+  /** The id of the source cluster's archived history, and the index of its last entry that this site has. */
   private String parent = "";
 
   private long index;
@@ -108,7 +108,7 @@ final class SecondSite {
     machine.start(flags);
   }
 
-  /** Blocks during the restore. */
+  /** Restores this site as a standby, and starts the processes that feed it from the archive. Blocks during the restore. */
   void startStandby() {
     isStandby = true;
     isFollowing = true;
@@ -226,7 +226,7 @@ final class SecondSite {
     }
   }
 
-  /** Blocks until the site has archived a write in a timeline that owns the archive. */
+  /** Promotes or restores this site. Blocks until it has become the archive's owner, and has archived a write of its own. */
   void takeOver() {
     boolean isDisaster = oracle.isQuick() && random.nextBoolean();
     if (isDisaster) {
@@ -262,7 +262,10 @@ final class SecondSite {
     run.reach(isStandby ? "archive's standby promoted" : "cluster restored from the archive");
   }
 
-  /** Blocks until the owner has claimed another location. The former archive must then refuse to restore the latest state. */
+  /**
+   * Restarts this site with another backup URL, and blocks until it has claimed that archive. The former archive must then refuse
+   * to restore the latest state.
+   */
   void moveArchive() {
     run.sleep(SECOND); // The last power failure must be over.
     machine.stop();
@@ -274,7 +277,10 @@ final class SecondSite {
     run.reach("archive moved");
   }
 
-  /** Runs this site as a trial restore. The production cluster must remain the archive's owner, and must not ask for a claim. */
+  /**
+   * Runs this site as a trial restore. The production cluster must remain the archive's owner, and must not ask the operator to
+   * run {@code backup claim}.
+   */
   private void rehearse() {
     awaitComplaint(self, () -> oracle.isMisled(production));
     run.sleep(random.nextLong(2 * oracle.config.proofAgeMax().toNanos()));

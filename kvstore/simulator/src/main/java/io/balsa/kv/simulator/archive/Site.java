@@ -42,7 +42,10 @@ record Site(
         .anyMatch(status -> status.getError().contains("balsactl backup claim"));
   }
 
-  /** Claims the archive, and blocks until the cluster has begun a new timeline for that. */
+  /**
+   * Makes this cluster the archive's owner, as {@code backup claim} does. Blocks until it has begun a new history (timeline) for
+   * that.
+   */
   void claim() {
     for (int attempt = 0; ; attempt++) {
       Reply<Message> reply =
@@ -58,7 +61,7 @@ record Site(
     }
   }
 
-  /** Blocks. The cluster may refuse the write, as when it is full. */
+  /** Puts a key and blocks for the response. Ignores a refusal, as when the store is full. */
   void write(String key) {
     run.await(
         client.call(Rpc.PUT, PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build()));

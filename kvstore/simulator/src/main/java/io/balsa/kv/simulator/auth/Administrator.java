@@ -36,7 +36,10 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Has root's certificate. Builds up users and roles, damages them at random, and switches authentication on and off. */
+/**
+ * A simulated client with root's certificate. Creates users and roles, damages them at random, and switches authentication on and
+ * off.
+ */
 final class Administrator {
   /** The maximum number of passwords in a run. Hashing one takes milliseconds of real time, even at the lowest bcrypt cost. */
   private static final int PASSWORDS_MAX = 5;

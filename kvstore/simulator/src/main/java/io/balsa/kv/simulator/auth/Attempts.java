@@ -211,7 +211,10 @@ final class Attempts {
     return span.delete().setPrevKv(changes(span));
   }
 
-  /** Decides whether the change also returns the previous values. */
+  /**
+   * Records the rights that a write to these keys needs. Returns whether it also requests the previous values, which is chosen at
+   * random.
+   */
   private boolean changes(KeySpan span) {
     boolean withPrevious = random.nextInt(3) == 0;
     needing(rights -> rights.writes(span) && (!withPrevious || rights.reads(span)));

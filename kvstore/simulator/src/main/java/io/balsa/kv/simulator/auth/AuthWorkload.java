@@ -32,8 +32,8 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 
 /**
- * Visitors with certificates, with new, old and forged tokens, and without credentials call random members, and each
- * member that is starting. They hold calls open and stop reading while the administrator changes their rights.
+ * Simulated clients ("visitors") with certificates, with new, old and forged tokens, and without credentials call random members,
+ * and each member that is starting. They hold calls open and stop reading while the administrator changes their rights.
  */
 public final class AuthWorkload implements Workload, MemberListener {
   /** The maximum number of logins in a run, because each takes milliseconds of real time. */
@@ -51,7 +51,7 @@ public final class AuthWorkload implements Workload, MemberListener {
   private final Attempts attempts;
   private final List<SimCall> calls = new ArrayList<>();
 
-  /** The newest comes first. */
+  /** The tokens that the clients use, the newest first. The last one is forged. */
   private final List<String> tokens = new ArrayList<>(List.of("forged.token"));
 
   private int logins;
@@ -219,7 +219,7 @@ public final class AuthWorkload implements Workload, MemberListener {
         : Optional.empty();
   }
 
-  /** A new user can log in, and use the token on every voter, but not after it has expired. */
+  /** Checks that a new user can log in and use the token on every voter, but not after it has expired. */
   @Override
   public void check() {
     SimClient root = newClient("root");

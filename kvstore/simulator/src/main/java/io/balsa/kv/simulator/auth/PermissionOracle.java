@@ -66,7 +66,7 @@ final class PermissionOracle implements CallOracle {
     run.cluster().history().addListener(this::onRevision);
   }
 
-  /** Checks a call that has just been opened, and only sends the attempt's request. */
+  /** Starts to check a call that has just been opened. The call must send no request other than the attempt's. */
   void follow(SimCall call, Attempt attempt) {
     call.member()
         .process()
@@ -188,7 +188,7 @@ final class PermissionOracle implements CallOracle {
         .anyMatch(error -> text.endsWith(error.text()));
   }
 
-  /** These errors tell something about the state, so they need the same permission as a response. */
+  /** Returns whether an error reveals something about the store's state, and therefore needs the same permission as a response. */
   private static boolean revealsState(CallStatus status) {
     return Statuses.is(
         status,
@@ -272,8 +272,8 @@ final class PermissionOracle implements CallOracle {
       } else if (call.rpc() != Rpc.LEASE_LEASES) { // It also needs the keys of all leases.
         checkRefusal(status.text());
       }
-      // The member is done with the token, except in a watch. That uses it after a read barrier,
-      // which can outlast the call.
+      // Record that the member is done with the token, except for a watch. A watch uses the token
+      // after a read barrier, which can outlast the call.
       if (token != null && call.rpc() != Rpc.WATCH) {
         token.onLastUse(call, process);
       }
@@ -292,8 +292,8 @@ final class PermissionOracle implements CallOracle {
     }
 
     /**
-     * A denial needs a reason in the cluster's policies during the call, or in a change that the member has applied during the
-     * call. The older state of a lagging member is no reason.
+     * Checks that a denial is justified by the cluster's users and roles during the call, or by a change that the member has
+     * applied during the call. The older state of a lagging member doesn't justify it.
      */
     private void checkRefusal(String reason) {
       if (isDenial(reason)) {

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 record Policy(AuthState state, Map<String, Long> epochs) {
   static final Policy INITIAL = new Policy(AuthState.INITIAL, Map.of());
 
-  /** Returns this object if the command changes no users or roles. */
+  /** Returns the users and roles after a command; this same object if the command doesn't change them. */
   Policy after(KvCommand command, long index) {
     AuthState next = stateAfter(command);
     if (next.equals(state)) {
@@ -49,7 +49,7 @@ record Policy(AuthState state, Map<String, Long> epochs) {
     }
   }
 
-  /** Returns 0 if the user doesn't exist. */
+  /** Returns the log index of the last command that invalidated the user's tokens; 0 if the user doesn't exist. */
   long epoch(String user) {
     return epochs.getOrDefault(user, 0L);
   }

@@ -33,7 +33,7 @@ final class PolicyHistory implements MemberListener {
   /** The index that each process must reach before it serves clients (decision 34). */
   private final Map<MemberProcess, Long> startIndexes = new HashMap<>();
 
-  /** The last policy whose rows were compared. */
+  /** The last version of the users and roles that was compared with a member's stored rows. */
   private Policy stored = Policy.INITIAL;
 
   PolicyHistory(StoreRun run) {
@@ -82,7 +82,7 @@ final class PolicyHistory implements MemberListener {
     }
   }
 
-  /** Checks what a restart would load. */
+  /** Checks the users and roles in the member's stored rows, which a restart would load. */
   private void compareRows(MemberProcess process, Engine engine) {
     PublishedState published = engine.context().state().retain();
     try (StoreSnapshot rows = published.snapshot()) {
@@ -111,7 +111,7 @@ final class PolicyHistory implements MemberListener {
     return sessions.computeIfAbsent(digest, first -> new Token.Sessions());
   }
 
-  /** Returns the index of the oldest state by which the process may decide now. */
+  /** Returns the log index of the oldest users and roles against which the process may check a request now. */
   long indexOf(MemberProcess process) {
     long start = startIndexes.getOrDefault(process, 0L);
     return process

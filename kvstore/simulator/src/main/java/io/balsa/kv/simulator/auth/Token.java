@@ -26,7 +26,7 @@ final class Token {
   private final long ttlNanos;
   private final Sessions sessions;
 
-  /** The memory that the members have of a simple token. */
+  /** Tracks when each member has learned of a simple token, and when it last used it. */
   static final class Sessions {
     /** The index of the command that issues the token. */
     long index;
@@ -59,7 +59,7 @@ final class Token {
             .findAny();
   }
 
-  /** Returns the name of a simple token in the log. */
+  /** Returns the SHA-256 hash by which the Raft log identifies a simple token. */
   static ByteString digest(String token) {
     byte[] secret = token.substring(0, token.indexOf('.')).getBytes(StandardCharsets.UTF_8);
     try {
@@ -69,7 +69,7 @@ final class Token {
     }
   }
 
-  /** Returns null if the policy has invalidated the token. */
+  /** Returns the token's user; null if the token is no longer valid with these users and roles. */
   @Nullable String userIn(Policy policy) {
     return epochs.contains(policy.epoch(user)) ? user : null;
   }
@@ -90,7 +90,7 @@ final class Token {
     return () -> isExpired;
   }
 
-  /** Reports an unchecked call, which may have extended the token's life. */
+  /** Records that a call which the oracle doesn't check has used the token, which may have extended its life. */
   void onUse(MemberProcess process) {
     sessions.onUse(process);
   }

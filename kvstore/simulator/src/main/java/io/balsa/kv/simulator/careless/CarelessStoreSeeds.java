@@ -7,7 +7,10 @@ import io.balsa.raft.testkit.simulator.WorldRunner;
 import io.balsa.raft.testkit.world.World;
 import java.util.Optional;
 
-/** Runs the store's careless operator. It has clusters of its own, because its mistakes can lose acknowledged writes. */
+/**
+ * Runs the seeds that simulate an operator's mistakes. They have clusters of their own, because the mistakes can lose
+ * acknowledged writes.
+ */
 public final class CarelessStoreSeeds extends WorldRunner {
   @Override
   protected Optional<Finding> run(World world, RunScope scope) {

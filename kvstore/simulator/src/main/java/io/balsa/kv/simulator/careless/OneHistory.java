@@ -25,7 +25,7 @@ final class OneHistory {
   private final Set<SimMember> serving = new HashSet<>();
   private Optional<HashKv> answer = Optional.empty();
 
-  /** Only reads that begin after this time count. */
+  /** Only reads that begin after this time are compared with earlier answers. */
   private long countsAfter;
 
   OneHistory(StoreRun run, List<SimMember> members) {
@@ -34,7 +34,7 @@ final class OneHistory {
     this.members = members;
   }
 
-  /** Allows the reads after this time to begin another history. */
+  /** Forgets the answers so far, and ignores reads that begin up to this time. Later reads may then show a different history. */
   void excuseUntil(long time) {
     countsAfter = time;
     answer = Optional.empty();

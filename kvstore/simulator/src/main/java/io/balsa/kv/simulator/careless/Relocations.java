@@ -216,7 +216,7 @@ final class Relocations implements MemberListener {
     return Objects.requireNonNull(cluster.get(name)).start(flags);
   }
 
-  /** Returns the error with which the process must exit. */
+  /** Waits for the process to exit, checks that its error contains the advice, and returns the error. */
   @CanIgnoreReturnValue
   private String refusal(MemberProcess process, String advice) {
     await(process.exited()::isDone, process.member(), "isn't refused");

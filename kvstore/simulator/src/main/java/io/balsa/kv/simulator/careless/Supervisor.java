@@ -51,7 +51,10 @@ final class Supervisor implements MemberListener {
     return isExisting;
   }
 
-  /** Returns whether the flag is new to this member. */
+  /**
+   * Lets the member's later starts copy all data from the leader into an empty directory. Returns false if that was already
+   * allowed.
+   */
   @CanIgnoreReturnValue
   boolean allowRefill(SimMember member) {
     return refilling.add(member);

@@ -23,7 +23,7 @@ public final class SimCall {
   private final @Nullable String token;
   private final Deque<Runnable> unread = new ArrayDeque<>(2);
 
-  /** Null if the member's port was closed. */
+  /** The member's side of this call; null if the member's port was closed. */
   private @Nullable SimTransport transport;
 
   private @Nullable Message request;

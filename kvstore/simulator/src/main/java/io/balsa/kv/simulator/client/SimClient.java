@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SimClient {
 
-  /** Longer than a member's own timeout for requests. */
+  /** The default timeout of a call. It is longer than a member's own timeout for requests. */
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   private static final String TOKEN = "token";

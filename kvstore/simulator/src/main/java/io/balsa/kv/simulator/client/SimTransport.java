@@ -28,7 +28,7 @@ final class SimTransport implements CallTransport {
   private final Pipe toClient;
   private final Deque<Message> requests = new ArrayDeque<>(2);
 
-  /** Null before the headers have arrived, and after the end was reported. */
+  /** Receives the call's events on the member. Null before the headers have arrived, and after the end was reported. */
   private CallTransport.@Nullable Listener listener;
 
   private int pulled;

@@ -38,8 +38,8 @@ public final class Statuses {
     if (rpc == Rpc.LOCK || rpc == Rpc.CAMPAIGN) {
       return true; // These calls write a key before they wait.
     }
-    // The Java client concludes nothing from these errors, but the store promises that they have no
-    // effect.
+    // The store promises that a call with one of these errors had no effect, although the Java
+    // client doesn't rely on that.
     if (is(
         status,
         KvError.NOT_PROPOSED,

@@ -22,7 +22,7 @@ final class DataFaults implements MemberListener {
   private final SimCluster cluster;
   private final Dice dice;
 
-  /** A member refuses a third repair within ten minutes, so no machine is damaged more than twice. */
+  /** The machines damaged so far. None is damaged more than twice, because a member refuses a third repair within ten minutes. */
   private final List<SimMember> damaged = new ArrayList<>();
 
   /** The ids of the directories that were damaged or lost, by member. */
@@ -47,7 +47,7 @@ final class DataFaults implements MemberListener {
         new Fault("damaged-copy", 20, this::startDamagedCopy));
   }
 
-  /** Strikes soon after the cluster has formed, because a repair takes most of the time that the faults last. */
+  /** Damages a member, or starts a damaged copy of it, soon after the cluster has formed. A repair takes most of the fault phase. */
   void damageEarly(SimMember victim) {
     boolean isFormed = cluster.running().size() > 2 && victim.isReady();
     if (!isFormed || !victim.hasFlushedState()) {
@@ -62,7 +62,10 @@ final class DataFaults implements MemberListener {
     }
   }
 
-  /** Interrupts repairs when the cluster has demoted the member, which still has its files. */
+  /**
+   * Often cuts a damaged member's power at a membership change. This interrupts its repair after the cluster has demoted it,
+   * while it still has its files.
+   */
   private void onMembersChanged() {
     for (SimMember member : damaged) {
       if (member.engine().isEmpty() && dice.random().nextInt(4) > 0) {
@@ -80,7 +83,7 @@ final class DataFaults implements MemberListener {
     return true;
   }
 
-  /** A member that serves from another directory is intact again, so the oracles no longer excuse it. */
+  /** Marks a damaged member as recovered once it serves from a new directory. The oracles then make no more exceptions for it. */
   @Override
   public void onReady(MemberProcess process) {
     SimMember member = process.member();

@@ -9,7 +9,7 @@ import java.util.SplittableRandom;
 
 /** Chooses the victims and durations of faults. */
 record Dice(StoreRun run, SplittableRandom random) {
-  /** Prefers the leader. */
+  /** Returns a random member for a fault, with a bias towards the leader. */
   SimMember victim() {
     SimMember any = oneOf(run.cluster().members());
     return random.nextInt(3) == 0 ? run.cluster().leader().orElse(any) : any;
@@ -25,7 +25,7 @@ record Dice(StoreRun run, SplittableRandom random) {
     return result;
   }
 
-  /** Returns up to eight election timeouts, and mostly less than two. */
+  /** Returns a random duration for a fault: up to eight election timeouts, and mostly less than two. */
   long nanos() {
     return 1 + random.nextLong((8 * run.electionNanos()) >> random.nextInt(5));
   }

@@ -66,7 +66,7 @@ public final class Faults implements Workload, MemberListener {
     dice.after(calmNanos, this::strikeRepeatedly);
   }
 
-  /** Strikes while further writes are likely to be in flight. */
+  /** After a new revision, sometimes drops the messages to a follower, because further writes are then likely to be in flight. */
   private void onRevision() {
     if (dice.random().nextInt(20) == 0) {
       dice.after(0, links::deafenFollower);
@@ -90,7 +90,7 @@ public final class Faults implements Workload, MemberListener {
     fault.strike().accept(victim);
   }
 
-  /** Strikes a member just when its role, leader or membership changes. Random times rarely meet these moments. */
+  /** Injects faults into a member just when its role, leader or membership changes. Random times rarely meet these moments. */
   @Override
   public void onOpened(MemberProcess process, Engine engine) {
     engine

@@ -107,7 +107,7 @@ public final class History {
     listeners.forEach(listener -> listener.onRevision(revision, events));
   }
 
-  /** Derives the previous version, so that those of the members can be checked. */
+  /** Returns the event with a {@code prev_kv} computed from this history, so that the members' own {@code prev_kv} can be checked. */
   private Event withPrevKv(Event event) {
     KeyValue kv = event.getKv();
     KeyValue previous = kv.getCreateRevision() > revision() ? null : get(kv.getKey(), revision());

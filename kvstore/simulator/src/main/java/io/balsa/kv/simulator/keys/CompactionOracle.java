@@ -53,7 +53,7 @@ public final class CompactionOracle implements Workload, CallOracle {
         .findFirst();
   }
 
-  /** Each member's count of its live bytes equals the size of its rows. */
+  /** Checks that each member's count of its live bytes equals the size of its rows. */
   @Override
   public void check() {
     Tables.Span log = Tables.log(0, 0, Long.MAX_VALUE - 1);

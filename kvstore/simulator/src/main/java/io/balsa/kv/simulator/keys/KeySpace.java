@@ -14,7 +14,7 @@ import java.util.SplittableRandom;
 /** The keys and values of a run. Most seeds have few small ones, so that requests conflict and runs are fast. */
 public final class KeySpace extends RandomRequests {
 
-  /** These keys follow those of all other workloads, so that a delete without an end affects no others. */
+  /** All keys of this workload. They sort after those of all other workloads, so that an open-ended range delete affects no others. */
   public static final KeySpan ALL = KeySpan.ofPrefix("~/");
 
   /** A lease that outlives the run. */
@@ -53,7 +53,7 @@ public final class KeySpace extends RandomRequests {
     return keys.get(random.nextInt(random.nextBoolean() ? HOT_KEYS : keys.size()));
   }
 
-  /** Nearly all values are unique. */
+  /** Returns a value of a random size. Most values are unique. */
   @Override
   protected ByteString value() {
     return switch (random.nextInt(12)) {

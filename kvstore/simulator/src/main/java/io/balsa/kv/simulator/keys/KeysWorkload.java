@@ -67,7 +67,7 @@ public final class KeysWorkload implements Workload, MemberListener {
     run.cluster().addListener(this);
   }
 
-  /** Reads a restored state before further writes evict what the caches hold. */
+  /** Reads from a member right after it has restored a snapshot, before further writes evict any stale cache entries. */
   @Override
   public void onOpened(MemberProcess process, Engine engine) {
     engine
@@ -83,7 +83,7 @@ public final class KeysWorkload implements Workload, MemberListener {
             });
   }
 
-  /** Fills the caches of a member that may soon need a snapshot. */
+  /** Lists the keys at a lagging member, to fill its caches before it may have to restore a snapshot. */
   private void listIfLagging(SimMember member) {
     Long revision = member.engine().orElseThrow().context().state().events().currentRevision();
     if (revision < run.cluster().history().revision()

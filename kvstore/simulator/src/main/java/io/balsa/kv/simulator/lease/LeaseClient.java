@@ -27,7 +27,7 @@ import java.util.SplittableRandom;
 final class LeaseClient {
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
-  /** Clients share these ids; with 0, the member chooses one. */
+  /** The lease ids that all clients share; with 0, the member chooses one. */
   private static final long[] IDS = {0, 0, 0x101, 0x102, 0x103, 0x104, -0x105, Long.MIN_VALUE};
 
   private static final int KEYS = 6;
@@ -128,7 +128,7 @@ final class LeaseClient {
     }
   }
 
-  /** Usually grants the id again at once. */
+  /** Revokes a lease, and usually grants the same id again at once. */
   private void revoke(long id) {
     call(Rpc.LEASE_REVOKE, LeaseRevokeRequest.newBuilder().setID(id));
     if (random.nextInt(4) > 0) {
@@ -154,7 +154,7 @@ final class LeaseClient {
         });
   }
 
-  /** Creates a key, or moves it from its lease. */
+  /** Puts a random key with this lease, which creates the key or moves it from its previous lease. */
   private void attach(long id) {
     ByteString key = LeaseOracle.PREFIX.concat(ByteString.copyFromUtf8("k" + random.nextInt(KEYS)));
     call(Rpc.PUT, PutRequest.newBuilder().setKey(key).setLease(id));

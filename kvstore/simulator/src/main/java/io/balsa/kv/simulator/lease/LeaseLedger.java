@@ -24,7 +24,7 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/** All incarnations of a cluster's leases, as its members apply them. The counterpart of {@code History} for leases. */
+/** Every lease of a cluster from its grant to its end, as its members apply them. The counterpart of {@code History} for leases. */
 public final class LeaseLedger implements MemberListener {
   private final World world;
   private final Consumer<Incarnation> onEnded;
@@ -32,7 +32,7 @@ public final class LeaseLedger implements MemberListener {
   private final Map<Long, Incarnation> existing = new TreeMap<>();
   private final Map<SimMember, List<Incarnation>> byMember = new HashMap<>();
 
-  /** The incarnations that the batch in progress has ended. */
+  /** The leases that the batch of commands in progress has ended. */
   private final List<Incarnation> justEnded = new ArrayList<>();
 
   private long newestIndex;
@@ -63,7 +63,7 @@ public final class LeaseLedger implements MemberListener {
     return leases.isEmpty() || leases.get(0).startNanos >= nanos || endedSince(id, nanos);
   }
 
-  /** Returns the incarnations that have existed at this time or later, the oldest first. */
+  /** Returns each grant of this lease id that has existed at this time or later, the oldest first. */
   List<Incarnation> since(long id, long nanos) {
     return byId.getOrDefault(id, List.of()).stream()
         .filter(lease -> lease.endNanos >= nanos)

@@ -38,7 +38,10 @@ public final class LeaseOracle implements Workload, MemberListener {
   private final LeaseLedger ledger;
   private final LeaseResponses responses;
 
-  /** A TTL is measured by the leader's clock, so it promises no real time if clocks drift or jump. */
+  /**
+   * Whether no clock drifts or jumps in this run. Only then is an early expiry an error, because the leader's clock measures the
+   * TTL.
+   */
   private final boolean hasExactClocks;
 
   /** The term of a stable leader that may let leases expire; 0 if there is none. */

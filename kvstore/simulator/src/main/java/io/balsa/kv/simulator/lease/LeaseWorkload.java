@@ -37,7 +37,7 @@ public final class LeaseWorkload implements Workload, MemberListener {
     clients.forEach(client -> run.after(run.electionNanos(), client::act));
   }
 
-  /** Delays new leaders, which must load the leases. */
+  /** Often stalls the lease thread of a new leader, which must load the leases. */
   @Override
   public void onOpened(MemberProcess process, Engine engine) {
     Stalls stalls = new Stalls(run, "lessor");

@@ -53,7 +53,7 @@ final class LocalLeases implements CallOracle, MemberListener {
     return hasLowLimit && run.phase() == Phase.FAULTS;
   }
 
-  /** Must be called when the faults end. */
+  /** Restores the usual limit on the number of leases. Must be called when the faults end. */
   void liftLimit() {
     withheld.forEach(MemoryBudget.Reservation::close);
   }

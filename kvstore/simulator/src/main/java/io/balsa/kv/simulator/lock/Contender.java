@@ -46,7 +46,7 @@ final class Contender {
   private final SplittableRandom random;
   private final KeepAlive keepAlive;
 
-  /** 0 if the member grants a lease for each call. */
+  /** The lease for this client's lock calls; 0 if the member grants a lease for each call. */
   private long lease;
 
   /** The result of the last successful campaign, which may be outdated. */

@@ -64,7 +64,7 @@ final class LockOracle implements CallOracle {
     final boolean beganStable;
     long lastRevision = Long.MAX_VALUE;
 
-    /** The time from which its claim on the key must be gone. */
+    /** The time by which this call, once cancelled, must have given up its lock key. */
     long withdrawnNanos = FOREVER;
 
     Attempt(SimCall call, ByteString name, ByteString key) {

@@ -68,7 +68,7 @@ public final class LockWorkload implements Workload, CallOracle {
     run.every(500 * MILLI, () -> observe(observer));
   }
 
-  /** Lets the queue change between a call's read and the start of its watch. */
+  /** Sometimes stalls the member, so that the lock's queue can change between a call's read and the start of its watch. */
   @Override
   public void onStart(SimCall call) {
     if (call.rpc() == Rpc.LOCK || call.rpc() == Rpc.CAMPAIGN || call.rpc() == Rpc.OBSERVE) {

@@ -38,7 +38,7 @@ final class BrowsingOracle implements CallOracle, MemberListener {
   private final StoreRun run;
   private final History history;
 
-  /** The stamps that members have reported, by revision. */
+  /** The time and the user that members have reported for each revision. */
   private final NavigableMap<Long, Stamp> stamps = new TreeMap<>();
 
   private LogPoint lastCommand = new LogPoint(0, 0);
@@ -104,7 +104,7 @@ final class BrowsingOracle implements CallOracle, MemberListener {
                     stamp));
   }
 
-  /** All keys and members report the same stamp for a revision. Returns the change without it. */
+  /** Checks that all keys and members report the same time and user for a revision. Returns the change without these two fields. */
   private KeyChange checkStamp(KeyChange change) {
     Stamp stamp = new Stamp(change.getUnixMs(), change.getUser());
     Stamp first = stamps.computeIfAbsent(change.getRevision(), revision -> stamp);
@@ -112,7 +112,10 @@ final class BrowsingOracle implements CallOracle, MemberListener {
     return change.toBuilder().clearUnixMs().clearUser().build();
   }
 
-  /** Each key of the page has exactly one entry, itself or its folder, and each entry has a key. */
+  /**
+   * Checks a page of a key listing: each key in its range has exactly one entry (itself or its folder), and each entry covers a
+   * key.
+   */
   private void checkPage(SimCall call, ListKeysRequest request, ListKeysResponse page) {
     Set<KeyEntry> used = new LinkedHashSet<>();
     for (KeyValue kv :
@@ -142,7 +145,10 @@ final class BrowsingOracle implements CallOracle, MemberListener {
         : kv.getKey().equals(entry.getKey()) && kv.getModRevision() == entry.getModRevision();
   }
 
-  /** The changes are the latest ones, and only compacted changes are missing at their end. */
+  /**
+   * Checks a key's reported history: it starts with the latest change, and omits older ones only if they are compacted or on a
+   * later page.
+   */
   private void checkChanges(SimCall call, KeyHistoryRequest request, KeyHistoryResponse response) {
     long current = response.getHeader().getRevision();
     List<KeyChange> all =

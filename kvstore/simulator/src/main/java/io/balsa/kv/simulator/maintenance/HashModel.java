@@ -12,7 +12,10 @@ import java.util.zip.CRC32C;
 final class HashModel {
   private HashModel() {}
 
-  /** Covers the events after the compacted revision, and the older versions that still exist at the hashed one. */
+  /**
+   * Returns the checksum of the events after the compacted revision, and of the older versions that still exist at revision
+   * {@code hashed}.
+   */
   static int of(History history, long compacted, long hashed) {
     CRC32C crc = new CRC32C();
     crc.update("key".getBytes(StandardCharsets.US_ASCII));

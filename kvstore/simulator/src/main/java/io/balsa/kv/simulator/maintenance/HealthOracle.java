@@ -25,7 +25,7 @@ import java.util.function.Predicate;
 
 /** Compares the health reports with the processes that really run. */
 final class HealthOracle implements CallOracle, MemberListener {
-  /** A call may share a collection that began this long before it. */
+  /** How much older than its call a health report may be, because calls share a collection of the members' status. */
   private static final long VIEW_AGE_NANOS_MAX = Duration.ofSeconds(5).toNanos();
 
   /** How much older a report may be, in election timeouts, because the asked member was paused while collecting it. */

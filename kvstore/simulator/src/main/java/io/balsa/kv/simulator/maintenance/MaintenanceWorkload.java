@@ -74,7 +74,7 @@ public final class MaintenanceWorkload implements Workload {
     run.every(random.nextLong(100, 400) * MILLI, this::callAny);
   }
 
-  /** However a member's compactions were interrupted or combined, they leave the same rows. */
+  /** Checks that members at the same log index have the same rows, however their compactions were interrupted or combined. */
   @Override
   public void check() {
     SimCluster cluster = run.cluster();
@@ -170,7 +170,7 @@ public final class MaintenanceWorkload implements Workload {
     };
   }
 
-  /** The oracles check the response. */
+  /** Sends a request to the next member and ignores the response, which the oracles check. */
   private void call(Rpc rpc, Message request) {
     client.moveOn();
     client.call(

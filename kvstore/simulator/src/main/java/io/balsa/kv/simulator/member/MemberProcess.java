@@ -123,7 +123,7 @@ public final class MemberProcess {
     tell(listener -> listener.onReady(this));
   }
 
-  /** As in the program, a signal during the start kills the process. */
+  /** Stops the member as SIGTERM does. As in the real program, a signal during the start kills the process. */
   void stop() {
     stopAfter(null);
   }

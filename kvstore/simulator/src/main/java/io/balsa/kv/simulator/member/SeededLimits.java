@@ -55,7 +55,7 @@ final class SeededLimits {
     this.isEnabled = world.isEnabled("small-limits", 0.95);
   }
 
-  /** Returns one of the values, and the same one for each call with this name. */
+  /** Returns the usual value of a limit or one of the small ones, as the seed decides. The same name always gets the same choice. */
   long choose(String name, long usual, long... small) {
     int choice = new SplittableRandom(seed + name.hashCode()).nextInt(small.length + 1);
     boolean mayBeSmall = isEnabled && !(hasUsualPace && PACING.contains(name));

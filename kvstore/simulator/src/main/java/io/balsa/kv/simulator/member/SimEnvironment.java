@@ -167,7 +167,7 @@ final class SimEnvironment implements MemberEnvironment, HeapStore.Faults {
     };
   }
 
-  /** Only the member's own reads find the block, not those of oracles. */
+  /** Decides whether a read hits the damaged block. Only the member's own reads can, not those of oracles. */
   @Override
   public boolean readsDamage() {
     return hasBadBlock

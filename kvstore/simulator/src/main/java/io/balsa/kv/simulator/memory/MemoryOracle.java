@@ -28,7 +28,7 @@ import java.util.Set;
 
 /** Each member's caches and budgets stay within its memory plan, and no reservation outlasts its call. */
 public final class MemoryOracle implements Workload, CallOracle {
-  /** Smaller responses count as part of their call. */
+  /** The size above which a response is checked against the memory budget. Smaller ones count as part of their call's memory. */
   private static final int COUNTED_RESPONSE_BYTES = 8 << 10;
 
   private static final Set<Rpc> KEY_CALLS = Set.of(Rpc.RANGE, Rpc.PUT, Rpc.DELETE_RANGE, Rpc.TXN);

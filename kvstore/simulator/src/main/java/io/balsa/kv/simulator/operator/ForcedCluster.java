@@ -21,7 +21,10 @@ public final class ForcedCluster implements Workload {
     this.random = run.world().random("forced cluster");
   }
 
-  /** The survivor is the leader, because the other oracles assume that no committed entry is lost. */
+  /**
+   * Forces a new cluster from the leader. No other survivor would do, because the other oracles assume that no committed entry is
+   * lost.
+   */
   @Override
   public void check() {
     MemberLedger ledger = cluster.ledger();
@@ -55,7 +58,8 @@ public final class ForcedCluster implements Workload {
     awaitReady(survivor);
     survivor.disk().heal();
 
-    // The flag stays in the unit file, and must not remove the next member too.
+    // Add a member, and restart with --force-new-cluster still set, as in a forgotten unit file.
+    // That must not remove the new member.
     SimMember added = cluster.newMachine();
     if (new MemberCalls(run, "operator").add(added, false)) {
       awaitReady(added);

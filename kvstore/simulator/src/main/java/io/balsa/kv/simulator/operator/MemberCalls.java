@@ -84,7 +84,7 @@ final class MemberCalls {
     return call(client, rpc, request);
   }
 
-  /** Gives up early, so that a change is often still in flight when the next one begins. */
+  /** Makes a call with a short timeout, so that a membership change is often still in flight when the next one begins. */
   private Reply<?> call(SimClient caller, Rpc rpc, Message.Builder request) {
     Reply<?> reply =
         run.await(caller.call(rpc, request.build(), Duration.ofNanos(3 * run.electionNanos())));

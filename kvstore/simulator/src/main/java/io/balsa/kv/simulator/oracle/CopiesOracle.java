@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Acknowledged writes are on a majority of the listed voters, as decision 8 defines it, and no intact member is lost. */
+/** Checks that acknowledged writes are on a majority of the listed voters, as decision 8 defines it, and no intact member is lost. */
 public final class CopiesOracle implements Workload, MemberListener {
   private static final String PROPERTY = "WritesOnMajority";
 

@@ -15,7 +15,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** No member stops, refuses to start, or calls itself removed without a cause. */
+/** Checks that no member stops, refuses to start, or reports its removal without a cause. */
 public final class ExitOracle implements Workload, MemberListener {
   private final StoreRun run;
   private final Map<SimMember, Long> diskErrorsAtLastExit = new HashMap<>();

@@ -24,15 +24,15 @@ import java.util.Map;
 import java.util.SplittableRandom;
 
 /**
- * After the other checks, gives a healthy cluster one kind of trouble, with a stream open at each member. A member that is
- * stuck while others serve must let its client go, and serve again afterwards. No other member may end its stream. The
- * oracle knows only the trouble that it has caused, and what the clients see.
+ * After the other checks, gives a healthy cluster one kind of trouble, with a stream open at each member. A member that is stuck
+ * while others serve must end its client's stream, and serve again afterwards. No other member may end its stream. The oracle
+ * knows only the trouble that it has caused, and what the clients see.
  */
 public final class FitnessOracle implements Workload {
   private static final long TROUBLE_NANOS = 14 * SECOND;
   private static final KeySpan MISSING_KEY = KeySpan.of("probe");
 
-  /** What happens to one follower, unless the name says otherwise. */
+  /** The faults that the oracle injects. Each affects one follower, unless its name says otherwise. */
   public enum Trouble {
     FULL_DISK(1),
     HUNG_DISK(11),
@@ -45,7 +45,7 @@ public final class FitnessOracle implements Workload {
     LEADER_ISOLATED(0),
     ALL_ISOLATED(0);
 
-    /** The time within which the follower must let its client go; 0 if it must keep it. */
+    /** The time within which the follower must end its client's stream; 0 if it must keep the stream open. */
     private final int seconds;
 
     Trouble(int seconds) {

@@ -22,7 +22,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** Clients see only committed member lists, which are up to date unless they ask for less. A started voter has data. */
+/**
+ * Checks that clients see only committed member lists, which are up to date unless the request allows stale ones, and that a
+ * voter that is listed as started has data.
+ */
 public final class MemberListOracle implements Workload, CallOracle {
   private static final String PROPERTY = "TrueMemberList";
 
@@ -88,7 +91,10 @@ public final class MemberListOracle implements Workload, CallOracle {
     }
   }
 
-  /** Ids are never reused, so a list is right if it omits no change before the call and shows none of the future. */
+  /**
+   * Checks that a returned member list omits no change from before the call, and shows none that hasn't happened. This suffices,
+   * because ids are never reused.
+   */
   private void checkShown(SimCall call, List<Member> members) {
     MemberList now = run.cluster().ledger().list();
     MemberList before =

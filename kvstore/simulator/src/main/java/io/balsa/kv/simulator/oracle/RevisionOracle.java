@@ -15,7 +15,7 @@ import io.balsa.kv.simulator.run.Workload;
 import java.util.HashMap;
 import java.util.Map;
 
-/** No read shows a lower revision than its machine has shown before, even after a restart or a repair. */
+/** Checks that no read shows a lower revision than its machine has shown before, even after a restart or a repair. */
 public final class RevisionOracle implements Workload, CallOracle {
   private final StoreRun run;
   private final Map<SimMember, Long> shown = new HashMap<>();

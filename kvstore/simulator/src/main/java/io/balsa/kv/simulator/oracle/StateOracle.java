@@ -16,7 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** All members have the same state at the same log index, also after a replay or a snapshot. */
+/** Checks that all members have the same state at the same log index, also after a replay or a snapshot. */
 public final class StateOracle implements Workload, MemberListener {
   private static final String PROPERTY = "EqualStates";
 

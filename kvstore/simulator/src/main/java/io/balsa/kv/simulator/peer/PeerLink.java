@@ -114,7 +114,10 @@ final class PeerLink {
     }
   }
 
-  /** Retries at once. Failed attempts alternate between the known endpoint and the one that the peer claims. */
+  /**
+   * Retries the outbound connection at once, because the peer has connected to this member. Failed attempts alternate between the
+   * known endpoint and the one that the peer has announced.
+   */
   void onPeerConnected(@Nullable String claimed) {
     claimedEndpoint = claimed;
     retryNow();
@@ -180,7 +183,7 @@ final class PeerLink {
     to.connection().toServer(() -> handle(request, to));
   }
 
-  /** Runs at the peer. */
+  /** Handles a request in the peer's process, and sends the response back. */
   private void handle(Request request, Socket to) {
     CompletableFuture<Bytes> result = to.server().onRequest(owner.self, request.body());
     RaftRuntime.Timer deadline =

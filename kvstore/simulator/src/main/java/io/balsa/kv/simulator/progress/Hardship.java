@@ -51,7 +51,7 @@ interface Hardship {
     }
   }
 
-  /** Commands are expensive on all members, and a crowd keeps 0.5 to 1.5 election timeouts of them waiting. */
+  /** Makes commands expensive on all members, while many clients keep a backlog of 0.5 to 1.5 election timeouts of work. */
   static void overload(StoreRun run, SplittableRandom random, long nanos) {
     int crowd = 16;
     long commandNanos =

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Clients that know all members, and write, read, watch and renew at a steady pace. Judges only by their responses. */
 final class SteadyClients {
-  /** The default of etcdctl. */
+  /** The deadline of each call, which is etcdctl's default. */
   static final Duration DEADLINE = Duration.ofSeconds(5);
 
   private static final int FAILED_PERCENT_MAX = 10;
@@ -167,7 +167,8 @@ final class SteadyClients {
         "RenewalsAreAnswered",
         "with %s, no renewal has succeeded for a TTL",
         hardship);
-    // The leader's clock may run a fifth slower, and it looks for expired leases only now and then.
+    // Allow more than the TTL: the leader's clock may run a fifth slower, and it looks for expired
+    // leases only periodically.
     long expiryNanosMax = TTL_SECONDS * SECOND * 5 / 4 + SECOND + gapNanosMax;
     run.check(
         hasAbandonedLeaseEnded || run.now() - startNanos < expiryNanosMax,

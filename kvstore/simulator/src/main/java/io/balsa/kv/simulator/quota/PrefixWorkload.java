@@ -173,7 +173,8 @@ public final class PrefixWorkload implements Workload {
     run.served(client, Rpc.DELETE_RANGE, KeySpan.ofPrefix(PREFIX).delete().build());
     PutRequest large = put(0, QUOTA_BYTES - 100);
     if (!run.served(client, Rpc.PUT, large, KvError.PREFIX_QUOTA_EXCEEDED).isOk()) {
-      // After a deletion that exceeds a batch, members measure their prefixes in the background.
+      // Wait and retry. After a deletion that exceeds a batch, members measure the sizes of their
+      // prefixes in the background.
       run.awaitNone(this::unsettled);
       run.served(client, Rpc.PUT, large);
     }

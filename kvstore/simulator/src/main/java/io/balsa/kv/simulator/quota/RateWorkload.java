@@ -130,7 +130,7 @@ public final class RateWorkload implements Workload, CallOracle {
     return limit < 0 || (limit > 0 && bucket.take(SECOND / limit, process.runtime().nanoTime()));
   }
 
-  /** A blocked client appears in the load, and is never locked out of the administration. */
+  /** Checks that a client with a rate limit of 0 appears in the load report, and can still remove that limit. */
   @Override
   public void check() {
     SimClient client = run.cluster().clients().create("limiter").certificate(USER);

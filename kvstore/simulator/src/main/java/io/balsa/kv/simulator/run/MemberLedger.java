@@ -51,7 +51,7 @@ public final class MemberLedger {
     listeners.add(listener);
   }
 
-  /** Has no members before the first commit. */
+  /** Returns the newest committed membership, which has no members before the first commit. */
   public Membership committed() {
     return committed;
   }
@@ -146,7 +146,10 @@ public final class MemberLedger {
         > voters.size();
   }
 
-  /** Returns whether a node's vote can be relied on. That needs a durable entry, or the node may be blank after its next crash. */
+  /**
+   * Returns whether a node's vote can be relied on. That needs a durable entry, or the node may look like a new, empty one after
+   * its next crash.
+   */
   private boolean canVote(NodeId node) {
     return !isImpaired(node)
         && status(node)

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Takes a cluster and its workloads through the {@linkplain Phase phases}. All times are virtual nanoseconds. */
 public final class StoreRun {
-  /** The bound of liveness. It covers a self-repair that has to time out and start again. */
+  /** How long a run waits for the cluster to recover before it fails. It covers a self-repair that has to time out and start again. */
   private static final long RECOVERY_NANOS_MAX = 60 * SECOND;
 
   private static final int[] INITIAL_MEMBERS = {1, 1, 3, 3, 3, 3, 3, 5};
@@ -216,7 +216,10 @@ public final class StoreRun {
     return hasRecovered && cluster.healthy().contains(member);
   }
 
-  /** Runs a blocking script that slows the healed cluster down, and brings its own bounds. No member is stable meanwhile. */
+  /**
+   * Runs a blocking script that slows the healed cluster down, and checks its own time limits. Meanwhile, {@link #isStable} is
+   * false for all members.
+   */
   public void whileUnstable(Runnable script) {
     hasRecovered = false;
     script.run();

@@ -88,7 +88,10 @@ final class Feeder {
     }
   }
 
-  /** Cuts revisions into fragments, and these into commands, at other places in each call. */
+  /**
+   * Returns the commands that copy these revisions to the standby. Splits the revisions at random places, which differ in each
+   * call.
+   */
   private Deque<FollowedChanges.Builder> inPieces(long first, long last) {
     Deque<FollowedChanges.Builder> commands = new ArrayDeque<>();
     FollowedBatch batch = new FollowedBatch(1 << random.nextInt(8, 14), commands::add);

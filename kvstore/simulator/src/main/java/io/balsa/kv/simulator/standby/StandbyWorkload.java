@@ -71,7 +71,7 @@ public final class StandbyWorkload implements Workload {
     run.every(300 * MILLI, () -> useEarly(client));
   }
 
-  /** Acts as a client of the source that has moved too early. */
+  /** Sends a random request to the standby, like a client that has switched over before the promotion. */
   private void useEarly(SimClient client) {
     if (unrecovered().isEmpty()) {
       return;

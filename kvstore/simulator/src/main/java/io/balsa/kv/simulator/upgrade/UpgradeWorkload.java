@@ -46,7 +46,7 @@ public final class UpgradeWorkload implements Workload {
     run.machines().setRelease(mayBeFinalized ? NextBuild.VERSION : StoreVersion.FIRST);
   }
 
-  /** Returns whether the classes of this run have the edits. */
+  /** Returns whether this run's classes are patched into the {@link NextBuild}, the stand-in for the next release. */
   public static boolean isPossible() {
     return StoreVersion.supported() == NextBuild.VERSION;
   }

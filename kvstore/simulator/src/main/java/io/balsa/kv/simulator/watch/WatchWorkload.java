@@ -54,7 +54,10 @@ public final class WatchWorkload implements Workload, MemberListener, CallOracle
     run.cluster().clients().observe(this);
   }
 
-  /** Opens a watch that stays with its member through partitions and snapshots, and never wakes the hub with a request. */
+  /**
+   * Often opens a watch that stays with its member through partitions and snapshots. It sends no further request, which would
+   * wake the member's watch thread.
+   */
   @Override
   public void onReady(MemberProcess process) {
     if (random.nextInt(3) > 0 && !run.isStopping()) {

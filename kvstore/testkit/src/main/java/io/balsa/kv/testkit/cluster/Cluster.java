@@ -83,7 +83,7 @@ public final class Cluster implements AutoCloseable {
     return allMembers.get(number);
   }
 
-  /** Creates the next member, without links. Neither starts it nor tells the running members about it. */
+  /** Creates the next member, without fault-injecting proxies. Neither starts it nor tells the running members about it. */
   public synchronized ClusterMember newMember() {
     int number = allMembers.size();
     int port =

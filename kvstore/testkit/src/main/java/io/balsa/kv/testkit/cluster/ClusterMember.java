@@ -111,7 +111,7 @@ public final class ClusterMember {
     return isTls ? "https://" : "http://";
   }
 
-  /** Assigns a free peer port without a link, which the member uses from its next start. */
+  /** Assigns a free peer port without a proxy, which the member uses from its next start. */
   public void changePeerPort() {
     peerPort = FreePorts.take();
     route = Routing.Route.toPort(peerPort);

@@ -14,7 +14,7 @@ import java.util.concurrent.ThreadLocalRandom;
  * by other means. This needs Linux, and members in separate processes.
  */
 public enum Routing {
-  /** Without links. */
+  /** Members connect directly, without fault-injecting proxies. */
   DIRECT,
 
   /**

@@ -14,7 +14,7 @@ final class DirectedLink {
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
 
-  /** Guarded by the lock. */
+  /** The current delays and faults of this link. Guarded by the lock. */
   private LinkConditions weather = LinkConditions.NORMAL;
 
   /** What happened to a chunk of bytes on the link. */

@@ -15,9 +15,10 @@ public final class FreePorts {
   /** The address on which all servers listen. */
   public static final String HOST = "127.0.0.1";
 
-  // The ports lie below the ephemeral range, so that an outgoing connection can't occupy the port
-  // of a member that is down. Test processes that run at the same time have separate ranges: unit
-  // tests are numbered from 1 upwards, and integration tests from -1 downwards.
+  // The number of ports in one process's range. The ports lie below the ephemeral range, so that an
+  // outgoing connection can't occupy the port of a member that is down. Test processes that run at
+  // the same time have separate ranges: unit tests are numbered from 1 upwards, and integration
+  // tests from -1 downwards.
   private static final int SIZE = 1_450;
   private static final int RANGES = 14;
   private static final int LOWEST_PORT = 12_000;
