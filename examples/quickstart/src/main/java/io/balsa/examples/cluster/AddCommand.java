@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code cluster add [NAME] [--learner]}. */
+/** {@code cluster add [NAME] [--learner]}: adds a member to the running cluster, and starts it. */
 @Command(
     name = "add",
     description = {

@@ -9,7 +9,7 @@ import io.grpc.StatusRuntimeException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 
-/** {@code cluster demo}. */
+/** {@code cluster demo}: starts three members, kills the leader, and checks that no write is lost. */
 @Command(
     name = "demo",
     description = {

@@ -11,7 +11,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code cluster down}. */
+/** {@code cluster down}: stops all members. Keeps their data unless {@code --purge} is given. */
 @Command(
     name = "down",
     description = "Stops all members and keeps their data, unless --purge is given.",

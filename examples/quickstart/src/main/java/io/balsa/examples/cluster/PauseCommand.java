@@ -3,7 +3,7 @@ package io.balsa.examples.cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
 import picocli.CommandLine.Command;
 
-/** {@code cluster pause NAME}. */
+/** {@code cluster pause NAME}: suspends a member's process with SIGSTOP. */
 @Command(
     name = "pause",
     description = "Pauses a member (SIGSTOP).",

@@ -5,7 +5,7 @@ import io.balsa.kv.proto.MemberPromoteRequest;
 import io.balsa.kv.testkit.cluster.ClusterMember;
 import picocli.CommandLine.Command;
 
-/** {@code cluster promote NAME}. */
+/** {@code cluster promote NAME}: makes a learner a voter. */
 @Command(
     name = "promote",
     description = "Makes a learner a voter. Fails if the learner hasn't caught up.",

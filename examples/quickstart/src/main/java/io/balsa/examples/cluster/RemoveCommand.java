@@ -6,7 +6,7 @@ import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.kv.testkit.process.Trees;
 import picocli.CommandLine.Command;
 
-/** {@code cluster remove NAME}. */
+/** {@code cluster remove NAME}: permanently removes a member from the cluster, and deletes its data. */
 @Command(
     name = "remove",
     description = {

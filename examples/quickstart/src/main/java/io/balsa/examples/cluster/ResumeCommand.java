@@ -3,7 +3,7 @@ package io.balsa.examples.cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
 import picocli.CommandLine.Command;
 
-/** {@code cluster resume NAME}. */
+/** {@code cluster resume NAME}: continues a paused member's process with SIGCONT. */
 @Command(
     name = "resume",
     description = "Resumes a paused member (SIGCONT).",

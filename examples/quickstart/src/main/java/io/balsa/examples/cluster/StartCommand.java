@@ -5,7 +5,7 @@ import io.balsa.kv.testkit.process.HarnessException;
 import java.util.List;
 import picocli.CommandLine.Command;
 
-/** {@code cluster start NAME}. */
+/** {@code cluster start NAME}: starts a stopped member with its existing data, and waits until it is healthy. */
 @Command(
     name = "start",
     description = "Starts a stopped member with its existing data and waits until it is healthy.",

@@ -22,7 +22,10 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A cluster that outlives the command, and the file that records it. A lock file prevents concurrent changes. */
+/**
+ * The file {@code cluster.json}, which records a background cluster's members and processes for later commands. A lock file
+ * prevents concurrent changes.
+ */
 final class StateFile implements AutoCloseable {
   private static final String FILE = "cluster.json";
   private static final String LOCK = "cluster.lock";

@@ -14,7 +14,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code cluster status}. */
+/** {@code cluster status}: shows each member's process, role, term, index and health. */
 @Command(
     name = "status",
     description = "Shows each member's process, role, term, index and health.",

@@ -3,7 +3,7 @@ package io.balsa.examples.cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
 import picocli.CommandLine.Command;
 
-/** {@code cluster stop NAME}. */
+/** {@code cluster stop NAME}: stops a member gracefully with SIGTERM, and waits until it has exited. */
 @Command(
     name = "stop",
     description = "Stops a member gracefully (SIGTERM) and waits until it has exited.",

@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code cluster up [N] [-- server flags]}. */
+/** {@code cluster up [N] [-- server flags]}: starts N members in the background, or restarts a stopped cluster. */
 @Command(
     name = "up",
     description = {

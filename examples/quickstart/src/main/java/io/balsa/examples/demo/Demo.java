@@ -125,7 +125,7 @@ public final class Demo {
     expect("whether session/alice is deleted", true, get(client(2), "session/alice").isEmpty());
   }
 
-  /** Uses the stubs, because {@link StoreClient#grantLease} would renew the lease. */
+  /** Puts a key with a lease that will expire. Uses the gRPC stubs, because {@link StoreClient#grantLease} would renew the lease. */
   private static PutResponse putWithoutRenewal(StoreClient client, String key, String value) {
     LeaseGrantRequest grant = LeaseGrantRequest.newBuilder().setTTL(LEASE_TTL.toSeconds()).build();
     var put = PutRequest.newBuilder().setLease(client.leases().leaseGrant(grant).getID());

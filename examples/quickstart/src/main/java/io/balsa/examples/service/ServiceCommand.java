@@ -19,7 +19,7 @@ import picocli.CommandLine.ScopeType;
 public abstract class ServiceCommand {
   private final Consumer<RaftServer.Builder> declareGroups;
 
-  // Optional for the parser, so that COMMAND --help works without it.
+  // The seeds are declared as optional, so that COMMAND --help works without them.
   @Parameters(
       paramLabel = "SEEDS",
       arity = "0..1",

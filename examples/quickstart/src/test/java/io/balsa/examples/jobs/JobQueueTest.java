@@ -19,7 +19,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** docs/library/testing.md contains the code between the markers. */
+/** Tests the job queue example. docs/library/testing.md quotes the code between the markers. */
 @Tag("slow")
 class JobQueueTest {
   // example:job-simulation

@@ -33,7 +33,7 @@ class WorkerTest {
 
   private final Set<Long> endedSessions = new HashSet<>();
 
-  /** The calls of {@code take} on all three replicas. */
+  /** The number of calls of {@code take}, summed over all three replicas. */
   private int takes;
 
   private Runnable onTake = () -> takes++;

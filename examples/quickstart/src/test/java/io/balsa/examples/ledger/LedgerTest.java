@@ -10,7 +10,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** docs/library/state-on-disk.md contains the code between the markers. */
+/** Tests the ledger example. docs/library/state-on-disk.md quotes the code between the markers. */
 @Tag("slow")
 class LedgerTest {
   // example:ledger-simulation

@@ -83,7 +83,7 @@ class ReadmeTest {
     assertThat(quoted).isEqualTo(compiled.stripTrailing().stripIndent() + "\n");
   }
 
-  /** The tutorial shows whole files, but puts them into the unnamed package. */
+  /** Checks that the tutorial quotes these source files completely, except for their package, which it omits. */
   @ParameterizedTest
   @CsvSource({"Tickets.java", "TicketCounter.java", "TicketServer.java", "TicketClient.java"})
   void tutorialQuotesCompiledFiles(String file) throws IOException {
@@ -145,7 +145,10 @@ class ReadmeTest {
     return Pattern.compile("\\b" + Pattern.quote(name) + "\\b").matcher(code).find();
   }
 
-  /** The comments of an example are line comments in Javadoc, because a comment can't contain another one. */
+  /**
+   * Checks that the Javadoc of a package quotes a compiled example. There, the example's comments are line comments, because a
+   * block comment can't contain another one.
+   */
   @ParameterizedTest
   @CsvSource({
     "raft-core/core/src/main/java/io/balsa/raft, embedding,"

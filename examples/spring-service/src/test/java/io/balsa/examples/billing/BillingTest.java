@@ -70,7 +70,10 @@ final class BillingTest {
         });
   }
 
-  /** Changes the number of hosts as Kubernetes would: from the last pod to the first, and only after the previous one is ready. */
+  /**
+   * Changes the number of hosts by a rolling restart, as Kubernetes would: from the last pod to the first, each after the
+   * previous one is ready.
+   */
   private void rollOut(int hosts) {
     for (int number : List.of(4, 3, 2, 1, 0)) {
       volume(number).losePower();
@@ -83,7 +86,7 @@ final class BillingTest {
     awaitCharges();
   }
 
-  /** Starts a server as the starter would. */
+  /** Starts the server of a pod with the settings that the Spring Boot starter would use. */
   private void start(int number, int hosts) {
     SimProcess process = world.newProcess(name(number));
     Disk files = volume(number).mount(process);

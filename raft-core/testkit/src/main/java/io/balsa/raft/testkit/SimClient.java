@@ -24,7 +24,7 @@ public final class SimClient {
   private final RaftClient client;
   private final ApplicationRun run;
 
-  /** Has an element for each program or step that any process is running. */
+  /** The clients that are running a program or a step, with one element for each such execution. Shared by all clients. */
   private final List<SimClient> busy;
 
   /** The code of a process. The process lives on when it returns, with its subscribers and workers. */

@@ -68,7 +68,10 @@ public final class SimCluster {
     }
   }
 
-  /** Returns the script as a workload for the simulator's command line, whose large batches must reach the situations. */
+  /**
+   * Returns the script as a workload for the simulator's command line. A large batch of seeds fails unless it has {@linkplain
+   * #reached reached} each of the situations.
+   */
   @Internal
   public static SeedRunner runner(Consumer<SimCluster> script, String... situations) {
     return new WorldRunner() {

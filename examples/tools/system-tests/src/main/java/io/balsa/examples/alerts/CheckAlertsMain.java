@@ -27,7 +27,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 
-/** The command {@code examples/tools/run check-alerts}. */
+/**
+ * {@code examples/tools/run check-alerts}: checks the alert rules and the dashboard with a real Prometheus and a cluster with
+ * faults.
+ */
 @Command(
     name = "check-alerts",
     description =
@@ -90,7 +93,7 @@ public final class CheckAlertsMain implements Runnable {
     return Trees.unchecked(() -> Files.readString(file));
   }
 
-  /** Replaces the minutes of each {@code for} and range by a few scrapes. */
+  /** Shortens the {@code for} durations and two-minute ranges of the alert rules to a few seconds, so that alerts fire quickly. */
   private static String shorten(String rules) {
     return rules.replaceAll("for: \\d+[sm]", "for: 3s").replace("[2m]", "[2s]");
   }

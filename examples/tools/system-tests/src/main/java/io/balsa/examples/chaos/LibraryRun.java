@@ -83,7 +83,7 @@ final class LibraryRun {
     }
   }
 
-  /** A client that shares the links of one member, and therefore its network faults. */
+  /** A client that competes for the locks. It uses the network links of one member, and therefore has the same network faults. */
   private final class Contender {
     final Map<String, String> proxies = new HashMap<>();
     final Dialer dialer = new NettyNetwork().dialer();
@@ -121,7 +121,10 @@ final class LibraryRun {
           .thenCompose(response -> awake.thenApply(now -> response));
     }
 
-    /** Holds back all traffic. Afterwards it arrives late, as after a pause, or never, as after a crash. */
+    /**
+     * Simulates a pause or a crash of this client by holding back its traffic for a while. After a pause, the traffic arrives
+     * late; after a crash, never.
+     */
     private void fallSilent(int number, SplittableRandom random) {
       boolean crashes = random.nextBoolean();
       progress.log("client " + number + (crashes ? " crashes" : " pauses") + " with a lock");

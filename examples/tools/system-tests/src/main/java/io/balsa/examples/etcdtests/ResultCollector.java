@@ -31,7 +31,7 @@ final class ResultCollector {
       case "fail" -> test.end(Outcome.FAILED, event.seconds());
       case "skip" -> test.end(Outcome.NOT_APPLICABLE, event.seconds());
       default -> {
-        // Tests that run in parallel are paused and continued.
+        // Ignore other actions, such as the pauses of tests that run in parallel.
       }
     }
   }

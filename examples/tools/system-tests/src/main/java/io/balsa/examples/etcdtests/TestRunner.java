@@ -139,7 +139,7 @@ final class TestRunner implements AutoCloseable {
   private void run(Suite suite, List<String> command, Consumer<String> line) {
     Path workingDir = module.sources(suite);
     if (!suite.isIntegration()) {
-      // Servers without --data-dir leave their data in the working directory.
+      // Use an empty working directory, because servers without --data-dir leave their data there.
       workingDir = dir.resolve(suite.toString());
       Trees.delete(workingDir);
       Trees.create(workingDir);

@@ -24,7 +24,7 @@ final class BackgroundProgram {
   private final List<String> command;
   private final Path log;
 
-  // Guarded by this.
+  // The following fields are guarded by the monitor of this object.
   private Process process;
   private boolean stopping;
   private int restarts;

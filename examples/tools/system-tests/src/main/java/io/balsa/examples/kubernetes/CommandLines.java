@@ -25,11 +25,13 @@ final class CommandLines {
     command.add("--etcd-cafile=" + keys.storeAuthority().certificate());
     command.add("--etcd-certfile=" + keys.storeClient().certificate());
     command.add("--etcd-keyfile=" + keys.storeClient().key());
-    // Only the store's user root may compact the history, so the members do it themselves.
+    // Disable the API server's compaction. Only the store's user root may compact the history, so
+    // the members do it themselves.
     command.add("--etcd-compaction-interval=0");
     command.add("--bind-address=" + FreePorts.HOST);
     command.add("--advertise-address=" + FreePorts.HOST);
-    // The endpoints of the service "kubernetes" can't be on the loopback interface.
+    // Don't publish endpoints for the service "kubernetes", because they can't be on the loopback
+    // interface.
     command.add("--endpoint-reconciler-type=none");
     command.addAll(serving(spec.port()));
     command.add("--client-ca-file=" + keys.authority().certificate());

@@ -21,7 +21,7 @@ final class ConversionKiller {
 
   private int kills;
 
-  /** The number of kills after a conversion's first log line and before its last. */
+  /** Returns the number of kills that have interrupted a conversion, judged by its first and last log line. */
   int kills() {
     return kills;
   }

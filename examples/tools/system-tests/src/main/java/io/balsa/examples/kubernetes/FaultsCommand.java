@@ -17,7 +17,7 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 
-/** {@code kubernetes faults}. */
+/** {@code kubernetes faults}: measures how long a control plane is interrupted while members of its store fail. */
 @Command(
     name = "faults",
     description = {

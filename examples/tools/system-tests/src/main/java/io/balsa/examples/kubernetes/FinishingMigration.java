@@ -23,7 +23,8 @@ final class FinishingMigration implements AutoCloseable {
   }
 
   /**
-   * Returns when both clusters have the same data.
+   * Starts the promotion of the standby cluster. Returns when both clusters have the same data, and the command asks for
+   * confirmation.
    *
    * @param options the options for both clusters
    * @param listener receives each line of the output
@@ -65,7 +66,7 @@ final class FinishingMigration implements AutoCloseable {
     throw new HarnessException("balsactl ended without the message '" + text + "'");
   }
 
-  /** Waits for the final comparison. */
+  /** Waits until balsactl has finished its final comparison of the two clusters and exited. Fails if it reports an error. */
   void awaitEnd() {
     output.lines().forEach(listener);
     if (process.onExit().join().exitValue() != 0) {

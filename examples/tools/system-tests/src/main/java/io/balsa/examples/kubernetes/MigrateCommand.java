@@ -16,7 +16,7 @@ import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 
-/** {@code kubernetes migrate}. */
+/** {@code kubernetes migrate}: moves a running control plane from etcd to Balsa, and checks its objects and logs. */
 @Command(
     name = "migrate",
     description =
@@ -31,7 +31,7 @@ final class MigrateCommand implements Callable<Integer> {
   private static final List<String> CONTROLLERS =
       List.of(KubernetesPrograms.CONTROLLER_MANAGER, KubernetesPrograms.SCHEDULER);
 
-  /** The time for errors to appear after the controllers have reacted. */
+  /** How long to wait for further errors in the logs once the controllers work again. */
   private static final Duration CALM = Duration.ofSeconds(10);
 
   /**

@@ -16,7 +16,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code kubernetes swap}. */
+/** {@code kubernetes swap}: stops etcd under a running API server, and starts Balsa with the same flags and directories. */
 @Command(
     name = "swap",
     description =

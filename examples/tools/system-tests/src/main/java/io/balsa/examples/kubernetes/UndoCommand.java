@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
 
-/** {@code kubernetes undo}. */
+/** {@code kubernetes undo}: deletes a namespace, brings it back with {@code balsactl undo}, and checks that Kubernetes continues. */
 @Command(
     name = "undo",
     description =
@@ -190,7 +190,7 @@ final class UndoCommand implements Callable<Integer> {
         .sum();
   }
 
-  /** Proves that the controllers work in the namespace. */
+  /** Scales the deployment up by one pod and waits for it, which shows that the controllers work in the namespace. */
   private void addPod(ControlPlane plane) {
     replicas++;
     kubectl(plane, "scale deployment/web --replicas=" + replicas);

@@ -25,7 +25,7 @@ import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 
-/** {@code kubernetes upgrade}. */
+/** {@code kubernetes upgrade}: tests a rolling upgrade and downgrade of the store under a running API server. */
 @Command(
     name = "upgrade",
     description =
@@ -101,7 +101,7 @@ final class UpgradeCommand implements Callable<Integer> {
     return 0;
   }
 
-  /** Restarts one member after the other, and kills the leader while the builds are mixed. */
+  /** Restarts one member after the other with the given program, and kills the leader while the members run different versions. */
   private void roll(Cluster store, ServerProgram program, String direction) {
     store.replaceProgram(program);
     for (ClusterMember member : store.members()) {

@@ -93,7 +93,10 @@ final class MigrationRun {
     narrator.step("standby", "restored three members of Balsa from a snapshot and started them");
   }
 
-  /** Follows etcd for some time, then moves the clients. Returns how long writes paused. */
+  /**
+   * Lets the standby cluster copy etcd's changes for some time, then promotes it and moves the clients. Returns how long writes
+   * paused.
+   */
   private Duration migrate(Cluster etcd, Cluster balsa, Clients clients, WriteLoad load) {
     MigrateProcess process =
         new MigrateProcess(

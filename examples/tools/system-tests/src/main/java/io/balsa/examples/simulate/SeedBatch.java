@@ -123,7 +123,7 @@ final class SeedBatch {
         found.report().lines().findFirst().orElse(""));
   }
 
-  /** Returns whether every reachable situation occurred. Prints those that are missing. */
+  /** Returns whether the batch has reached every situation that the workload lists as a coverage goal. Prints the missing ones. */
   private synchronized boolean hasFullCoverage() {
     SortedSet<String> missing = new TreeSet<>(runner.reachable());
     missing.removeAll(reached.keySet());

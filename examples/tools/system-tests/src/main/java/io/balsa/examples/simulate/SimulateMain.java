@@ -205,7 +205,7 @@ public final class SimulateMain implements Callable<Integer> {
     }
   }
 
-  /** Returns the limits of the runs, which each of the workloads must support. */
+  /** Returns the limits on duration, faults and clients that the options set. Fails if one of the workloads doesn't support them. */
   private RunScope scope(List<Workload> workloads, long firstSeed) {
     rejectIf(
         majorityStart

@@ -10,7 +10,7 @@ import java.io.PrintWriter;
 
 /** Runs a single seed. */
 record SingleSeed(SeedRunner runner, RunScope scope, Replay replay, PrintWriter out) {
-  /** Returns the exit code. */
+  /** Runs the seed, prints its result, and returns the exit code: 0 if it passed, otherwise 1. */
   int run(long seed, boolean shrink, Tracing tracing) {
     Result result = runner.run(seed, scope, tracing);
     if (result.failure().isPresent()) {

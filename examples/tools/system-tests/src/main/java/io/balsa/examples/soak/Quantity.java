@@ -12,9 +12,12 @@ enum Quantity {
   THREADS("threads", 1, 3),
   STATE("state on disk (MiB)", 1, 12),
   LOG("log on disk (MiB)", 1, 32),
-  /** The margin is the log between two archived snapshots, because the retention deletes that much at once. */
+  /**
+   * The size of the backup archive. It may grow by the log between two archived snapshots, because the retention deletes that
+   * much at once.
+   */
   ARCHIVE("archive (MiB)", 1, 256),
-  /** Also depends on other work of the machine, so its margin is wide. */
+  /** The latency of puts. Its permitted growth is large, because it also depends on other work of the machine. */
   LATENCY("latency of puts (ms)", 2, 2);
 
   final String label;

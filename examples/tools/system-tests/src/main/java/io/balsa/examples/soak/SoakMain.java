@@ -21,7 +21,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The command {@code examples/tools/run soak}. */
+/** {@code examples/tools/run soak}: checks that the members' use of resources doesn't grow under constant change. */
 @Command(
     name = "soak",
     description =
@@ -40,7 +40,7 @@ public final class SoakMain implements Callable<Integer> {
   private static final int SAMPLES_PER_MINUTE_MAX = 8;
   private static final double MIB = 1 << 20;
 
-  /** With this heap, the cache of versions is full after 32,768 keys, which must happen during the warm-up. */
+  /** The members' heap size. With it, their cache of key versions is full after 32,768 keys, which must happen during the warm-up. */
   private static final String HEAP = "128m";
 
   private static final List<String> FLAGS = List.of("--auth-token-ttl=20", "--bcrypt-cost=4");
@@ -128,7 +128,7 @@ public final class SoakMain implements Callable<Integer> {
     return latencies[(int) (latencies.length * quantile)];
   }
 
-  /** Takes all samples, and rewrites the files after each. Fails if a lasting member exits. */
+  /** Samples all measurements until the run ends, and rewrites the CSV and SVG files each time. Fails if a permanent member exits. */
   private void observe(
       Cluster cluster, List<ClusterMember> lasting, Clients clients, List<Churn> churns) {
     int samples = Math.min(SAMPLES_MAX, minutes * SAMPLES_PER_MINUTE_MAX);
@@ -164,7 +164,7 @@ public final class SoakMain implements Callable<Integer> {
     Trees.replace(out.resolve("heap-" + member.name() + "-" + moment + ".txt"), histogram);
   }
 
-  /** Prints the totals and the levels, and returns whether the run has passed. */
+  /** Prints the number of changes of each kind, and whether each measurement has grown. Returns whether the run has passed. */
   private boolean report(List<Churn> churns) {
     churns.forEach(churn -> narrator.say((churn.hasHappened() ? "done    " : "MISSING ") + churn));
     series.forEach(each -> narrator.say((each.isLevel() ? "level   " : "RISES   ") + each));

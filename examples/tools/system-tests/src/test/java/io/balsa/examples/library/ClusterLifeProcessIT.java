@@ -84,7 +84,7 @@ final class ClusterLifeProcessIT {
     Stream.of("n4", "n5").forEach(host -> admin("add-host", host, endpoint(host)));
     settle("n1", "n2", "n3", "n4", "n5");
 
-    // The clients know only n1 from their configuration.
+    // Remove n1 too, although it is the only host in the clients' configuration.
     Stream.of("n1", "n2").forEach(host -> admin("remove-host", host));
     settle("n3", "n4", "n5");
     Stream.of("n1", "n2").forEach(this::kill);

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class ReleaseCheckTest {
   private static final String SCRIPT = "examples/tools/scripts/release-check";
 
-  /** Reports a skipped test, which passes in a second execution if the last argument is "twice". */
+  /** A fake {@code mvnw} that reports a skipped test. If its last argument is "twice", it also reports a passing second execution. */
   private static final String MAVEN =
       """
       #!/bin/bash

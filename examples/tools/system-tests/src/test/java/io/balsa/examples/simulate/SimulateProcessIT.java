@@ -30,7 +30,7 @@ class SimulateProcessIT {
     assertThat(run.out()).endsWith("\n5 passed, 0 failed\n");
   }
 
-  /** Needs the source code and a compiler. */
+  /** Checks that the script can plant a bug, for which it needs the source code and a compiler. */
   @Test
   void detectsBugInProtocolCore() throws IOException, InterruptedException {
     Finished run = simulate(QUICK, "--bug", "CORE_COMMIT_ONE_SHORT_OF_MAJORITY");

@@ -33,8 +33,8 @@ public final class Application {
   private static final int HEALTHY_ELECTIONS = 25;
 
   /**
-   * How long the groups have to settle. It is long, because an abandoned transfer of a snapshot delays the receiver's own
-   * snapshots for a minute.
+   * How long all replicas may take to become equal and idle. It is long, because an abandoned transfer of a snapshot delays the
+   * receiver's own snapshots for a minute.
    */
   private static final long SETTLE_NANOS = 150 * World.SECOND;
 
@@ -76,7 +76,7 @@ public final class Application {
     groups.add(new Group(stage, new GroupId(groups.size() + 1L), members, newReplica));
   }
 
-  /** Returns whether the application has groups of its own. They don't tolerate lost disks. */
+  /** Returns whether the application runs groups besides the simulator's default group. These groups don't tolerate lost disks. */
   public boolean hasGroups() {
     return !groups.isEmpty();
   }

@@ -86,7 +86,7 @@ final class Calls {
     }
   }
 
-  /** Describes a call that hasn't completed. */
+  /** Describes a call that is still pending, or returns empty if all have completed. */
   Optional<String> unsettled() {
     return open.stream()
         .findFirst()

@@ -15,7 +15,10 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** A further group on some of the hosts, and the operator who restarts, removes, deletes and adds its replicas. */
+/**
+ * A Raft group that runs beside the default group on some of the hosts, and the operator who restarts, removes, deletes and adds
+ * its replicas.
+ */
 final class Group {
   /** After this number of election timeouts, a leader must know that a follower doesn't apply its entries. */
   private static final int LAG_ELECTIONS = 4;
@@ -84,7 +87,7 @@ final class Group {
     }
   }
 
-  /** Returns whether no replica leaves the group, and so none can miss an upgrade. */
+  /** Returns whether this run never removes or deletes a replica of the group, so that no replica can miss an upgrade. */
   boolean keepsMembers() {
     return !changesMembers && !deletes;
   }

@@ -36,7 +36,7 @@ public final class HostApplication {
     this.lane = process.lane("application");
   }
 
-  /** Makes random calls of this node from now on. */
+  /** Adds a {@link NodeProbe}, which calls the node's API at random from now on. */
   public void probe(RaftNode<?> node, ReplicaState state) {
     add(new NodeProbe(stage, process, node, state));
   }

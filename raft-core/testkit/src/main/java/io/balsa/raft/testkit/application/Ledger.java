@@ -164,7 +164,7 @@ class Ledger implements StateMachine<Long> {
     }
   }
 
-  /** Misbehaves in one of {@code rarity} calls. */
+  /** In one of {@code rarity} calls, injects a fault: throws an exception, reports a full disk, or blocks. */
   final void misbehave(int rarity) {
     checkOpen();
     if (!isFaulty(rarity)) {

@@ -96,7 +96,7 @@ final class LedgerReplica extends Replica<Long> implements ReplicaState {
     probe().readLocally();
   }
 
-  /** Called after a whole batch or a snapshot. */
+  /** Checks the replica's state against the group's history. Called after a whole batch is applied or a snapshot is restored. */
   void onApplied(Ledger.State state) {
     history.checkState(this, state.applied().index(), state.hash());
     appliedIndexMax = Math.max(appliedIndexMax, state.applied().index());

@@ -145,7 +145,7 @@ final class NodeProbe {
         open.isEmpty(), "CallsComplete", "%s, although the node was closed", open.orElse(""));
   }
 
-  /** Describes what the node still owes to the application. */
+  /** Describes a pending call, or a change that the node hasn't reported to its listener. Returns empty if there is none. */
   Optional<String> unsettled() {
     if (!isStopped() && !listener.knows(node.status())) {
       return Optional.of("the listener of " + name + " has missed a change");

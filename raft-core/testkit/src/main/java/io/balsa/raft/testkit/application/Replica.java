@@ -13,7 +13,7 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The replica of a further group on one host, which the application opens and closes at any time. */
+/** One host's replica of a {@link Group}. The application opens and closes it at any time. */
 abstract class Replica<R> {
   final Stage stage;
   final NodeId id;
@@ -38,7 +38,7 @@ abstract class Replica<R> {
     this.id = id;
   }
 
-  /** Returns the state machine for the next node. */
+  /** Returns the state machine with which the replica is opened next. */
   abstract StateMachine<R> recover();
 
   /** Starts the recovered node and its clients. */
@@ -133,7 +133,7 @@ abstract class Replica<R> {
         });
   }
 
-  /** Expects that the node has stored its current commit index, or will do so before it stops. */
+  /** Records the current commit index, which the node must store before it stops, and must know when it is opened again. */
   final void expectCommitHint() {
     hintedIndex = node().status().commitIndex();
   }

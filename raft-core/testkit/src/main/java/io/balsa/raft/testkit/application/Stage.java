@@ -16,7 +16,7 @@ final class Stage {
     FAULTS,
     /** The application starts nothing new. */
     IDLE,
-    /** Only the application causes faults, so calls and leaders must be on time. */
+    /** Only the application causes faults, so calls and elections must complete within their time limits. */
     HEALTHY_HOSTS,
     /** The application has closed its groups for good. */
     ENDED

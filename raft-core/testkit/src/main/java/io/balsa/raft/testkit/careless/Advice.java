@@ -14,8 +14,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Acts as an operator who follows the advice in error messages and statuses. Gives up data only if the {@link Excuses} explain
- * the need.
+ * Acts as an operator who follows the advice in error messages and statuses. Gives up data only if the operator's earlier
+ * mistakes (see {@link Excuses}) explain the need.
  */
 final class Advice {
   private static final Pattern HOST = Pattern.compile("n\\d");
@@ -35,7 +35,7 @@ final class Advice {
     }
   }
 
-  /** The least harmful remedies come first. */
+  /** The kinds of advice that the operator follows, the least harmful first. */
   private static final List<Rule> RULES =
       List.of(
           new Rule("FOREIGN", "(n\\d)x? belongs to cluster", onMachine(Advice::replaceDirectory)),
@@ -144,7 +144,10 @@ final class Advice {
     return false;
   }
 
-  /** The first step of the documented recovery. Returns whether it is complete. */
+  /**
+   * Restarts each host that has the wrong disk with its own, as the first step of the documented recovery. Returns whether all
+   * servers run.
+   */
   private boolean startAllWithTheirData() {
     site.running().stream()
         .filter(machine -> machine.mounted != machine.own)

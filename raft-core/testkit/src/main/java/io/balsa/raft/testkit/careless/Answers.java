@@ -4,15 +4,18 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/** Checks that the linearizable answers of all hosts come from one history, unless the {@link Excuses} explain a change. */
+/**
+ * Checks that the linearizable responses of all hosts come from one sequence of commands. The sequence may be replaced only if a
+ * mistake of the operator explains that; see {@link Excuses}.
+ */
 final class Answers {
   private final Lab lab;
   private final Excuses excuses;
 
-  /** The longest answer from the present history of each group. */
+  /** For each group, the longest sequence of commands that a client has received from its current history. */
   private final Map<String, String> latest = new TreeMap<>();
 
-  /** How often each group has changed its history. */
+  /** How often each group has switched to a history that lacks acknowledged commands. */
   private final Map<String, Integer> changes = new TreeMap<>();
 
   Answers(Lab lab, Excuses excuses) {
@@ -20,7 +23,10 @@ final class Answers {
     this.excuses = excuses;
   }
 
-  /** Returns what was acknowledged in this machine's histories. During a split, that may not be the history of the latest answer. */
+  /**
+   * Returns the acknowledged commands of each group, as seen from this machine. If a split brain has put its replica on another
+   * history than the latest response, returns the replica's own commands.
+   */
   Map<String, String> acknowledged(Machine machine) {
     Map<String, String> acknowledged = new TreeMap<>(latest);
     acknowledged.replaceAll(
@@ -52,7 +58,8 @@ final class Answers {
           !command.isEmpty() || !machine.mustWait,
           "EmptyDirectoryWaits",
           () -> machine + " was refilled without the setting");
-      // A call that overlaps a change of the history may answer from either.
+      // Skip the check if the group has switched to another history during the call, because the
+      // response may come from either.
       if (changes.getOrDefault(group, 0) == changesBefore) {
         onAnswer(machine, group, before, history);
       }

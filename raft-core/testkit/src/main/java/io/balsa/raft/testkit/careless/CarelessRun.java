@@ -5,7 +5,7 @@ import io.balsa.raft.testkit.world.World;
 import java.util.List;
 
 /**
- * One run. Commands, reads and new images accompany all steps.
+ * One simulation with a careless operator. During all steps, clients write and read, and disks are copied for later rollbacks.
  *
  * <pre>
  * install ─► change the hosts ─► mistakes and faults ─► heal ─► follow the advice until all hosts serve ─┐
@@ -85,8 +85,8 @@ final class CarelessRun {
   }
 
   /**
-   * Pauses the clients, and then makes one mistake. All hosts then have all commands, so the mistake excuses as little loss as
-   * possible.
+   * Pauses the clients, and then makes one mistake. All hosts then have all commands, so the checks need to tolerate as little
+   * data loss as possible.
    */
   private void makeOneMistake() {
     isQuiet = true;

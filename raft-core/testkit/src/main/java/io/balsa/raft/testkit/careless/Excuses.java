@@ -39,7 +39,7 @@ final class Excuses {
     }
   }
 
-  /** Called when all hosts serve again. The earlier mistakes then excuse no further loss. */
+  /** Called when all hosts serve again. From then on, the operator's earlier mistakes no longer justify any loss of data. */
   void onServing(List<List<String>> presentPlaces) {
     mayHaveBranched |= isRecovering || !images.isEmpty();
     places = presentPlaces;

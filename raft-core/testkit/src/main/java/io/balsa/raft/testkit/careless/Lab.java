@@ -15,7 +15,7 @@ import java.util.SplittableRandom;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** What all parts of a run share. */
+/** The simulated world, network and settings that all parts of a run with a careless operator share. */
 final class Lab {
   static final long ELECTION = 500 * World.MILLI;
   static final Duration TIMEOUT = Duration.ofNanos(4 * ELECTION);
@@ -26,10 +26,10 @@ final class Lab {
   final RaftConfig config;
   final List<String> groups;
 
-  /** The number of commands so far, at all sites. */
+  /** The number of commands so far, in the original cluster and its copies together. */
   int commands;
 
-  /** When the latest partition has ended; the largest value while it lasts. */
+  /** The time at which the latest network partition ended, or a time in the far future while it lasts. */
   long partitionedUntil;
 
   Lab(World world) {
@@ -75,7 +75,7 @@ final class Lab {
     return choices.get(random.nextInt(choices.size()));
   }
 
-  /** Returns at least one element. All sizes are equally likely. */
+  /** Returns a random, non-empty subset of the choices. All sizes are equally likely. */
   <T> List<T> subset(List<T> choices) {
     List<T> rest = new ArrayList<>(choices);
     for (int drops = random.nextInt(choices.size()); drops > 0; drops--) {
@@ -84,7 +84,7 @@ final class Lab {
     return rest;
   }
 
-  /** Returns a duration of up to half an election timeout, or two, or eight. */
+  /** Returns a random duration. Its upper bound is, with equal chances, half an election timeout, two, or eight. */
   long someNanos() {
     return random.nextLong((ELECTION / 2) << (2 * random.nextInt(3)));
   }

@@ -32,12 +32,13 @@ final class Machine {
   boolean refills;
   Consumer<RaftServer.Builder> declaration = builder -> {};
 
-  /** The disk with this host's data, and the one that it uses. They differ while the wrong volume is mounted. */
+  /** The disk with this host's data. */
   SimDisk own;
 
+  /** The disk that the server uses. It differs from {@link #own} while the wrong volume is mounted. */
   SimDisk mounted;
 
-  /** Whether its directory is empty, and nothing allows a refill. */
+  /** Whether the server must serve no reads, because its directory was emptied and no setting lets it copy the data from its peers. */
   boolean mustWait;
 
   /** Why the last start has failed; empty if it hasn't. */

@@ -62,7 +62,7 @@ final class Mistakes {
     return kinds.contains(Kind.FOREIGN);
   }
 
-  /** Keeps the directories of a cluster that the operator is about to replace. */
+  /** Copies the disks of a cluster that is about to be replaced, so that a later mistake can give hosts another cluster's data. */
   void keepForeignDirectories() {
     site.running().forEach(machine -> foreign.put(machine.name, machine.own.copy()));
   }

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 
 /** The machines of one cluster: the original, or copies of it. All their endpoints begin with the name of the site. */
 final class Site {
-  /** The time within which two quorums of different memberships must have noticed each other. */
+  /** How long the hosts must be connected before they must have noticed a split brain: two quorums with different memberships. */
   static final long CONTACT = 15 * Lab.ELECTION;
 
   final Lab lab;
@@ -26,7 +26,7 @@ final class Site {
   /** The id of the cluster that the operator has installed here; 0 until it is known. */
   long cluster;
 
-  /** The number of the last command that a copy can have from its original; 0 at the original. */
+  /** In a copied cluster, the number of the last command before the directories were copied; 0 in the original cluster. */
   int inherited;
 
   Excuses excuses = new Excuses();
@@ -43,7 +43,7 @@ final class Site {
     }
   }
 
-  /** Begins the checks anew, for another cluster. */
+  /** Resets the cluster id and the checks, so that a new cluster can be installed on these machines. */
   void forgetCluster() {
     cluster = 0;
     excuses = new Excuses();

@@ -120,7 +120,7 @@ final class Administrator {
                 client.attempt("replicas of x " + count, admin -> admin.setReplicas("x", count))));
   }
 
-  /** Changes the configuration, and restarts only some hosts. */
+  /** Sets the list of hosts in the servers' configuration. Restarts only some hosts, so the others keep the old list. */
   private void rollOut(List<Host> wanted) {
     center.note(client.process, "configures the hosts " + wanted);
     site.damage.hasRemovedHosts = true;
@@ -128,7 +128,10 @@ final class Administrator {
     center.some(site.hosts).forEach(Administrator::restart);
   }
 
-  /** Moves any subset of the hosts. The others keep running with the former seeds, and some that move get incomplete ones. */
+  /**
+   * Moves a random subset of the hosts to new endpoints. The other hosts keep running with the former seed addresses, and some of
+   * the moved hosts get an incomplete list of seeds.
+   */
   private void moveHosts() {
     for (Host host : center.oneIn(3) ? site.hosts : center.some(site.hosts)) {
       if (mistakes.isInPlace(host)) {
@@ -151,7 +154,10 @@ final class Administrator {
     }
   }
 
-  /** Lets a follower of a group learn of each change long after the group has carried it out. */
+  /**
+   * Delays the link from the metadata group's leader to a follower of another group. That follower then sees each change of the
+   * metadata long after its own group has carried it out.
+   */
   private void delayMetadata(ClusterStatus status) {
     Optional<String> leader =
         status.groups().stream()
@@ -210,7 +216,10 @@ final class Administrator {
     }
   }
 
-  /** Upgrades some hosts, or the present ones. The others can be added with the old version. */
+  /**
+   * Upgrades either a random subset of the hosts, or all that are in the cluster now. The others can join later with the old
+   * version.
+   */
   private void upgrade() {
     upgrade(center.oneIn(2) ? center.some(site.hosts) : presentHosts());
   }
@@ -257,7 +266,8 @@ final class Administrator {
   private void bootstrapAgain() {
     if (center.oneIn(2) && site.wanted.isEmpty()) {
       site.hasRepeatedBootstrap = true;
-      // The call also reaches a host of the other site that has one of this site's addresses.
+      // Record the repeated bootstrap for the other cluster too, if one of its hosts runs at an
+      // address of this cluster and so receives the call.
       center.hosts().stream()
           .filter(host -> site.hosts.stream().anyMatch(own -> own.endpoint.equals(host.address)))
           .forEach(host -> host.site.hasRepeatedBootstrap = true);
@@ -272,7 +282,7 @@ final class Administrator {
     }
   }
 
-  /** Leaves two survivors, one of which has missed commands. */
+  /** Destroys three of five hosts and starts a recovery. One of the two survivors was stopped before, so it has missed commands. */
   private void loseThreeOfFive() {
     if (site.hosts.size() == 5 && site.damage.recoveries == 0) {
       site.hosts.forEach(this::addHost);
@@ -293,7 +303,10 @@ final class Administrator {
     }
   }
 
-  /** Names hosts as lost that only this administrator, or also the other hosts, can't reach. */
+  /**
+   * Starts a recovery that wrongly declares running hosts as lost. They are only cut off from this administrator, and sometimes
+   * from the other hosts too.
+   */
   private void claimLoss() {
     List<Host> named = center.some(site.hosts);
     List<String> others = new ArrayList<>(List.of(client.process.host()));

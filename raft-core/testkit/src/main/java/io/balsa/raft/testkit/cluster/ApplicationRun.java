@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-/** Three servers and any clients with a user's code, in one world. {@code SimCluster} documents the behavior. */
+/** One simulation of a user's application, with three servers and any number of clients. {@code SimCluster} documents the behavior. */
 public final class ApplicationRun implements AutoCloseable {
   static final String SEEDS = "n1=n1,n2=n2,n3=n3";
   private static final Duration PATIENCE = Duration.ofMinutes(2);

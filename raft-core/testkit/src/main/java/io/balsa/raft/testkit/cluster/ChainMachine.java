@@ -32,7 +32,7 @@ class ChainMachine implements StateMachine<Bytes>, SessionListener, AutoCloseabl
 
   Chain chain = Chain.EMPTY;
 
-  /** The state at the start of the last recovery of the site. */
+  /** This replica's state when the operator last started a recovery of its cluster. */
   Chain beforeRecovery = Chain.EMPTY;
 
   /** The last time at which the node was known to hear a leader. */
@@ -44,7 +44,7 @@ class ChainMachine implements StateMachine<Bytes>, SessionListener, AutoCloseabl
    */
   boolean wasNeeded;
 
-  /** Whether the state has come from a snapshot or a file, and so without its events. */
+  /** Whether the state was loaded from a snapshot or a file. The replica then hasn't published the events of the commands in it. */
   boolean wasLoaded;
 
   private final SimProcess process;
@@ -141,7 +141,10 @@ class ChainMachine implements StateMachine<Bytes>, SessionListener, AutoCloseabl
     histories.owners.onEnded(this, ended);
   }
 
-  /** Returns the hash, the number of the era in which this replica runs, and the finalized version. */
+  /**
+   * Returns the state's hash, the number of this replica's {@link Era} (its history since the last restore or recovery), and the
+   * finalized version.
+   */
   @Override
   public Bytes query(Bytes query) {
     process.checkAlive();

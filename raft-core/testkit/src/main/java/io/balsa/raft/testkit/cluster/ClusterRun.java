@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One run.
+ * One simulation of two clusters, with these phases:
  *
  * <pre>
  * install both clusters ─► faults, mistakes and administration ─► heal ─► follow the status's advice ─► check groups and disks
@@ -141,7 +141,10 @@ final class ClusterRun {
         .orElseThrow();
   }
 
-  /** Returns the groups of the ready cluster. */
+  /**
+   * Repairs a cluster after the faults, and checks its groups and disks. Returns the names of its groups, or none if its metadata
+   * is lost.
+   */
   private List<String> settle(Site site) {
     Client operator = operatorOf(site);
     ClusterStatus status = new Repair(center, operator).run().orElse(null);

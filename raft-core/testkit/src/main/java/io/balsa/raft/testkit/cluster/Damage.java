@@ -69,7 +69,10 @@ final class Damage {
     mayHaveLostMajority |= isFragile || refilling.size() > 1;
   }
 
-  /** Runs a call that can leave a group with fewer copies. If its outcome is unknown, it may take effect at any later time. */
+  /**
+   * Runs an administrative call that can reduce a group's number of replicas, and records that the group may then not survive a
+   * lost disk. If the call's outcome is unknown, it may take effect at any later time.
+   */
   void risk(BooleanSupplier hasKnownOutcome) {
     isFragile = true;
     mayHaveLostMajority |= !refilling.isEmpty();
@@ -81,8 +84,8 @@ final class Damage {
   }
 
   /**
-   * Counts all replicas as refilled once the status says "ready". If it says so too early, the next loss of a directory has no
-   * excuse, and fails the run.
+   * Counts all replicas as having their data again once the status says "ready". If it says so too early, the next lost directory
+   * can cost a majority unexpectedly, which fails the run.
    */
   void onStatus(ClusterStatus status, long askedAt) {
     if (status.isReady() && askedAt > changedAt && riskyCalls == 0) {

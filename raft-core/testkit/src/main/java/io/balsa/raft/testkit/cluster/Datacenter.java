@@ -18,7 +18,7 @@ import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** What all parts of a run share. */
+/** The simulated world, network and settings that the two clusters of a run share. */
 final class Datacenter {
   static final long ELECTION_NANOS = 750 * World.MILLI;
 
@@ -31,7 +31,10 @@ final class Datacenter {
   final Duration sessionTtl;
   final List<Site> sites = new ArrayList<>();
 
-  /** The ids of all clusters so far. Each is checked at the site that has bootstrapped it, before its directories can move. */
+  /**
+   * The ids of all clusters so far. Each new id is checked by the {@link Site} that has bootstrapped it, before its directories
+   * can move to the other site.
+   */
   final Set<Long> clusters = new HashSet<>();
 
   final Histories histories = new Histories(this);
@@ -94,7 +97,7 @@ final class Datacenter {
     return sites.stream().filter(site -> site.cluster == cluster).findAny();
   }
 
-  /** Returns the first site most of the time. */
+  /** Returns one of the two clusters at random: the first in five of six calls. */
   Site anySite() {
     return sites.get(oneIn(6) ? 1 : 0);
   }
@@ -107,12 +110,12 @@ final class Datacenter {
     return choices.get(random.nextInt(choices.size()));
   }
 
-  /** Returns each element with a chance of one half. */
+  /** Returns a random subset, which contains each element with a chance of one half. */
   <T> List<T> some(List<T> choices) {
     return choices.stream().filter(choice -> oneIn(2)).toList();
   }
 
-  /** Returns a duration of up to 1, 4 or 16 seconds. */
+  /** Returns a random duration. Its upper bound is, with equal chances, 1, 4 or 16 seconds. */
   long someNanos() {
     return random.nextLong(World.SECOND << (2 * random.nextInt(3)));
   }

@@ -16,14 +16,15 @@ final class Directory {
   /** The last replica of each group that has run here. */
   final Map<Long, ChainMachine> replicas = new HashMap<>();
 
-  /** The name of the first host that has started with it. */
+  /** The name of the first host that has started with this directory, or "". */
   String owner = "";
 
   long cluster;
 
-  /** Whether a bit was ever flipped, and whether the last start has failed because it couldn't repair that. */
+  /** Whether a bit in this directory was ever flipped. */
   boolean wasDamaged;
 
+  /** Whether the last start of the server has failed because it could not repair a flipped bit. */
   boolean isBeyondRepair;
 
   Directory(World world, String label) {
@@ -37,7 +38,7 @@ final class Directory {
             || isOutdated(failure.getCause()));
   }
 
-  /** Returns whether the server has set files aside under this name. */
+  /** Returns whether there are files under this name, such as the damaged files that a repair has set aside. */
   boolean has(String name) {
     return disk.files().files().stream().anyMatch(file -> file.startsWith(ROOT.resolve(name)));
   }

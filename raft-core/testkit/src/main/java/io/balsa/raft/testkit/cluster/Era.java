@@ -1,16 +1,19 @@
 package io.balsa.raft.testkit.cluster;
 
-/** The life of a group from its creation, restore or recovery. An era has one history. */
+/**
+ * The period from a group's creation, restore or recovery until the next one. Within it, all replicas must apply the same
+ * sequence of commands.
+ */
 final class Era {
   final int number;
   final long group;
   final long epoch;
   final long beganAt;
 
-  /** The longest state of any replica. All other states must be prefixes of it. */
+  /** The longest sequence of commands that any replica has applied. The sequences of all other replicas must be prefixes of it. */
   Chain history = Chain.EMPTY;
 
-  /** The longest state that a client has seen. */
+  /** The longest sequence of commands that a client has seen. */
   Chain acknowledged = Chain.EMPTY;
 
   Era(int number, long group, long epoch, long beganAt) {

@@ -11,9 +11,12 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 
-/** The calls that create and delete the groups of a site, and what must follow from them. */
+/** Creates and deletes the groups of one cluster, and checks that exactly the expected groups exist. */
 final class GroupCalls {
-  /** The group that the configuration declares, and the one that administrators create. They sort after the locks, so their leaders differ from the metadata's. */
+  /**
+   * The names of two groups: the configuration declares the first, and administrators create the second. They sort after the
+   * built-in group of locks, which gives them other leaders than the metadata group.
+   */
   static final List<String> NAMES = List.of("x", "y");
 
   private final Datacenter center;
@@ -88,7 +91,10 @@ final class GroupCalls {
     return restored.contains(name);
   }
 
-  /** Returns whether the operator has vouched for directories that may still run a former group with this name. */
+  /**
+   * Returns whether a former group with this name may legitimately still run, because the operator has released the name or
+   * declared hosts as lost.
+   */
   boolean mayHaveRival(String name) {
     return released.contains(name) || !site.damage.named.isEmpty();
   }

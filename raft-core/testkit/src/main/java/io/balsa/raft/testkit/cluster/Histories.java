@@ -30,7 +30,10 @@ final class Histories {
 
   private record Logged(EntryId id, Command command) {}
 
-  /** The group that has last applied a new command under a name, and how often that has changed. */
+  /**
+   * The id of the group that currently uses a name, judged by the last new command, and how often the name has passed to another
+   * group.
+   */
   private record Bearer(long group, int changes) {}
 
   /** The states that replicas have captured or flushed. */
@@ -81,7 +84,7 @@ final class Histories {
     return Objects.requireNonNull(chains.get(hash), "no replica has had this state");
   }
 
-  /** Returns the era in which a replica first reached this state. */
+  /** Returns the {@link Era} (the period between restores or recoveries) in which a replica first reached this state. */
   Era origin(Chain chain) {
     return Objects.requireNonNull(origins.get(chain.hash));
   }
@@ -126,7 +129,8 @@ final class Histories {
             && before.wasNeeded
             && before.status().persistedIndex() > 0
             && replica.status().lastIndex() == 0;
-    // A starting host opens a replica whose purge a crash has interrupted.
+    // Tolerate an empty replica on a starting host if the group was deleted: a crash may have
+    // interrupted the removal of its files.
     boolean mayBePurged =
         replica.host.server().isEmpty() && site.groups.deletions(replica.name) > 0;
     center.check(
@@ -172,7 +176,10 @@ final class Histories {
     }
   }
 
-  /** Returns whether a name has had several histories, or a replica that has skipped commands. */
+  /**
+   * Returns whether subscribers of this group may legitimately miss events: the name has had several histories, or a replica has
+   * loaded its state instead of applying each command.
+   */
   boolean mayLackEvents(Site site, String name) {
     List<ChainMachine> named =
         replicas.stream()

@@ -44,7 +44,7 @@ final class Host extends Machine {
   boolean refills;
   List<Host> seeds = List.of();
 
-  /** The wanted hosts in the configuration of the running server. */
+  /** The list of the cluster's hosts with which the running server was configured; empty if it has none. */
   List<Host> wanted = List.of();
 
   /** The endpoints of the site when the server was configured. */
@@ -212,7 +212,7 @@ final class Host extends Machine {
     return endpoint.equals(toString()) ? this + "x" : toString();
   }
 
-  /** Restarts the server at another endpoint, which new configurations name. */
+  /** Restarts the server at another endpoint. Configurations that are created from now on contain the new endpoint. */
   void moveTo(String other) {
     center.note(this, "moves to " + other);
     stop(0);
@@ -225,7 +225,7 @@ final class Host extends Machine {
     return !endpoints.equals(Site.seeds(site.hosts));
   }
 
-  /** Stops the server, and returns its former directory. */
+  /** Stops the server for {@code downNanos}, and gives it another data directory. Returns the former one. */
   Directory mount(Directory other, long downNanos) {
     stop(downNanos);
     hasLeftHome = true;

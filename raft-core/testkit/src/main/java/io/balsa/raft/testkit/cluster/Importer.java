@@ -6,7 +6,7 @@ import io.balsa.raft.testkit.world.SimProcess;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Imports the group y, at each call with other data, and often with a crash. */
+/** Creates the group "y" by importing existing data. Each call imports other data, and often a crash interrupts it. */
 final class Importer {
   private static final String GROUP = "y";
 
@@ -57,8 +57,8 @@ final class Importer {
   }
 
   /**
-   * Checks that all replicas begin with the same one of the allowed imports. {@link Histories} checks that all later states
-   * continue it.
+   * Checks that the states of all replicas begin with the same imported data, which must be one of {@code allowed}. {@link
+   * Histories} checks that all later states continue it.
    */
   private void check(List<Chain> allowed) {
     if (site.groups.deletions(GROUP) == 0 && site.damage.recoveries == 0) {

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Checks that the hosts of a ready cluster store only the replicas at their places, and those of recently deleted groups. */
+/** Checks that each host of a ready cluster stores only the replicas that are assigned to it, and those of recently deleted groups. */
 final class Leftovers {
   private Leftovers() {}
 
@@ -59,7 +59,7 @@ final class Leftovers {
         .orElse("");
   }
 
-  /** Returns the names of groups by their ids. */
+  /** Reads the host's marker files in this directory, one for each group. Returns the groups' names by their ids. */
   private static Map<String, String> marks(Host host, String directory) {
     Map<String, String> names = new TreeMap<>();
     try {

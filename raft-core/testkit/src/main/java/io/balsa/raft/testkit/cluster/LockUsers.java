@@ -25,12 +25,12 @@ final class LockUsers {
   private final List<Client> clients;
   private final int permits;
 
-  /** Whether holds last for longer than a recovery takes. */
+  /** Whether clients hold the lock for longer than a recovery of the cluster takes. */
   private final boolean holdsLong;
 
   private Duration ttl;
 
-  /** Tells for each token so far whether its holder still relies on it. */
+  /** For each fencing token so far, tells whether its client still believes that it holds the lock. */
   private final SortedMap<Long, BooleanSupplier> holds = new TreeMap<>();
 
   private final List<SimProcess> waiters = new ArrayList<>();
@@ -61,7 +61,7 @@ final class LockUsers {
     }
   }
 
-  /** The future tells whether the lock was granted. */
+  /** Tries to acquire the lock, and holds it for {@code holdNanos}. The future tells whether the lock was granted. */
   @SuppressWarnings("FutureReturnValueIgnored") // thenCompose awaits the inner future
   private CompletableFuture<Boolean> acquire(
       RaftService service, SimProcess process, Duration timeout, long holdNanos) {
@@ -116,8 +116,9 @@ final class LockUsers {
   }
 
   /**
-   * A client must get the lock of a ready cluster, at the latest when the wait after a recovery has ended. It is then cut off, and a
-   * rival must get the lock, but not too early. Random faults rarely hit a holder while another process waits. Blocks.
+   * Checks the lock in a ready cluster. A client must get it, at the latest when the waiting period after a recovery has ended.
+   * That client is then cut off, and a second one must get the lock, but not too early. Random faults rarely hit a holder while
+   * another process waits. Blocks.
    */
   void useOnceMore() {
     Client holder = clients.get(0);
@@ -140,7 +141,7 @@ final class LockUsers {
 
   /**
    * Recovers the locks from a replica that has missed a grant, and lets a rival ask for the lock while its holder still relies on
-   * it. Random disasters rarely do. Destroys all other hosts, so it must come last. Blocks.
+   * it. Random faults rarely cause this case. Destroys all other hosts, so it must come last. Blocks.
    */
   void loseGrant() {
     Client holder = clients.get(0);

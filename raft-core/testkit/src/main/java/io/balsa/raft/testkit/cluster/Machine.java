@@ -47,7 +47,7 @@ abstract class Machine {
     downUntil = center.world.now() + nanos;
   }
 
-  /** Ends a downtime. */
+  /** Lets the supervisor restart the server without waiting for the rest of the time given to {@link #stop}. */
   final void release() {
     downUntil = 0;
   }

@@ -15,7 +15,7 @@ final class Mistakes {
   private final Datacenter center;
   private final List<Runnable> kinds = new ArrayList<>();
 
-  /** How to put each host back in its place. */
+  /** For each host whose directory or address is currently swapped, the action that swaps it back. */
   private final Map<Host, Runnable> undo = new LinkedHashMap<>();
 
   /** The directory that each host had before it got an empty one. */

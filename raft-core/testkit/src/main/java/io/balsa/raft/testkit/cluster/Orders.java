@@ -72,7 +72,7 @@ final class Orders {
     return site.damage.recoveries == 0 && site.groups.deletions(group) == 0;
   }
 
-  /** Checks a ready cluster. Blocks. */
+  /** Waits until the group's replicas and leader are where the requests and zones demand. Fails after 30 seconds. */
   void check(List<Host> present, String group) {
     center.await(
         () -> violation(present, group).isEmpty(),

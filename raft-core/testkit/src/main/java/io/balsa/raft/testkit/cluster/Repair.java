@@ -232,7 +232,7 @@ final class Repair {
     }
   }
 
-  /** Returns the groups of all matches. */
+  /** Returns the distinct texts that the pattern's capturing groups match in the text. */
   private static Stream<String> matches(Pattern pattern, String text) {
     return pattern
         .matcher(text)

@@ -10,7 +10,10 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 
-/** Follows the commands that take something for their session, and checks that the group releases it. */
+/**
+ * Tracks commands that acquire a resource for their client's session, and checks that the group ends the session when the client
+ * can't release the resource.
+ */
 final class SessionOwners {
   private record Owner(long group, long session) {}
 
@@ -45,7 +48,10 @@ final class SessionOwners {
     endedAt.putIfAbsent(new Owner(replica.group, session), center.world.now());
   }
 
-  /** Tries one group of a ready cluster, unless sessions last too long for a run. Blocks. */
+  /**
+   * Checks that the group ends an abandoned session on time, and also a session whose client can't decode a result. Needs a ready
+   * cluster. Runs only once, and only with a short session TTL. Blocks.
+   */
   void checkOnce(Client client, String name) {
     long ttl = center.sessionTtl.toNanos();
     if (isChecked || ttl > Client.TIMEOUT.toNanos()) {
@@ -58,7 +64,7 @@ final class SessionOwners {
     long sentAt = center.world.now();
     center.world.join(crashing.propose(abandoned.encode()));
     crashing.abandon();
-    // A move of the leader prolongs the session by half a TTL.
+    // Allow two TTLs, because each change of the leader prolongs the session by half a TTL.
     center.await(
         () -> isReleased(abandoned),
         2 * ttl,

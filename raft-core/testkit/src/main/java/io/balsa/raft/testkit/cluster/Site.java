@@ -14,7 +14,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** An installation of one cluster: its machines and configuration, and what its operator has done. Both sites use the same names. */
+/**
+ * An installation of one cluster: its machines and configuration, and what its operator has done. A run has two such sites, which
+ * use the same names.
+ */
 final class Site {
   final String name;
   final List<Host> hosts = new ArrayList<>();
@@ -88,8 +91,9 @@ final class Site {
   }
 
   /**
-   * Returns a group's archive for a host of the cluster {@code user}. A foreign cluster gets it only once this site's cluster has
-   * written to it. As the only writer, it would look like a predecessor whose data the operator wants back.
+   * Returns a group's archive for a host whose cluster id is {@code user}. A host of another cluster gets a separate, empty
+   * archive until this site's cluster has written to the real one. Otherwise, the other cluster would be the only writer, and
+   * would look like a predecessor whose data the operator wants back.
    */
   Archive archive(String group, long user) {
     Archive empty = new Archive(new MemoryObjects(), Optional.empty());
@@ -102,7 +106,7 @@ final class Site {
     }
   }
 
-  /** Checks a cluster that a host of this site has joined, and that no host had before. */
+  /** Called when a host reports a cluster id that no host had before. Checks that no second cluster was bootstrapped by accident. */
   void onNewCluster(Host host, long id) {
     if (cluster == NO_CLUSTER) {
       cluster = id;

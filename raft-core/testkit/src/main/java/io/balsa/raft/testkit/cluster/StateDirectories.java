@@ -17,7 +17,7 @@ import java.util.function.Function;
  * simulated disk. After a crash, a state machine finds a copy of its files from that moment, and none of its memory.
  */
 final class StateDirectories {
-  /** A file on the simulated disk, which shows that the server hasn't deleted the state. */
+  /** The name of a file on the simulated disk that stands for the real files. If it is missing, the server has deleted the state. */
   private static final String MARKER = "real-files";
 
   private final Path root;

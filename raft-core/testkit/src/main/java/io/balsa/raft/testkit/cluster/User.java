@@ -26,7 +26,10 @@ final class User {
   private final Client client;
   private final boolean losesResponses;
 
-  /** The longest state of each era that the client has seen. */
+  /**
+   * The longest sequence of commands that the client has seen in each {@link Era} (a group's history between restores or
+   * recoveries).
+   */
   private final Map<Era, Chain> seen = new HashMap<>();
 
   private final List<Watcher> watchers = new ArrayList<>();
@@ -79,7 +82,7 @@ final class User {
     }
   }
 
-  /** Adds a subscriber, which replaces another one if there are enough. */
+  /** Subscribes to the group's events. First closes a random subscription if the maximum number is reached. */
   private void watch(String group) {
     if (watchers.size() == WATCHERS_MAX) {
       watchers.remove(center.random.nextInt(WATCHERS_MAX)).close();
@@ -184,13 +187,16 @@ final class User {
     return Optional.of(era);
   }
 
-  /** Checks that each group of a ready cluster serves, in its latest {@link Era}. Blocks. */
+  /**
+   * Checks that each group of a ready cluster commits a command, in the history of its latest restore or recovery ({@link Era}).
+   * Blocks.
+   */
   void useOnceMore(List<String> live) {
     for (String group : GroupCalls.NAMES) {
       if (live.contains(group)) {
         Optional<Era> last = Optional.empty();
         List<String> failures = new ArrayList<>();
-        // The first command may find that its session has ended.
+        // Try up to three times, because the first command may fail if its session has ended.
         for (int attempt = 0; attempt < 3 && last.isEmpty(); attempt++) {
           Command command = histories.newCommand(client.raft, site(), group, 1);
           var proposal =

@@ -25,15 +25,16 @@ final class Watcher {
   private final Client client;
   private final String group;
 
-  /** A prefix if it ends with a slash; otherwise a key. */
+  /** Selects the keys of the subscribed events: a prefix if it ends with a slash, otherwise a single key. */
   private final String filter;
 
   private final List<Seen> received = new ArrayList<>();
   private @Nullable Subscription subscription;
 
-  /** The last state that was delivered, and its era, which is null before the first one. */
+  /** The last complete state that the subscriber has received. */
   private Chain base = Chain.EMPTY;
 
+  /** The history to which {@link #base} belongs; null until the first state arrives. */
   private @Nullable Era era;
 
   private long version;

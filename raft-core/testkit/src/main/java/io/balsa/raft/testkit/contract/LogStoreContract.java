@@ -164,7 +164,7 @@ public abstract class LogStoreContract {
     assertThat(reopened().hardState()).isEqualTo(new HardState(5, Optional.empty()));
   }
 
-  /** Trap L4: truncating a membership entry also removes the membership from the restored state. */
+  /** Truncating a membership entry also removes the membership from the restored state (L4 in docs/internals/traps.md). */
   @Test
   void replacedSuffixLosesItsTermsAndMemberships() throws Exception {
     store.open(GROUP);
@@ -187,7 +187,7 @@ public abstract class LogStoreContract {
     assertThat(reopened().memberships()).containsExactly(new MembershipEntry(id(2, 1), TWO));
   }
 
-  /** Trap D11: truncated entries don't reappear when the log grows past their index again. */
+  /** Truncated entries don't reappear when the log grows past their index again (D11 in docs/internals/traps.md). */
   @Test
   void truncatedEntriesNeverReappear() throws Exception {
     store.open(GROUP);
@@ -233,8 +233,8 @@ public abstract class LogStoreContract {
   }
 
   /**
-   * Trap S12: after compaction has removed all entries, the log's base still contains the term of the last removed
-   * entry.
+   * After compaction has removed all entries, the log still knows the term of the last removed entry (S12 in
+   * docs/internals/traps.md).
    */
   @Test
   void completelyCompactedLogKeepsItsBase() throws Exception {
@@ -280,7 +280,8 @@ public abstract class LogStoreContract {
   }
 
   /**
-   * Trap D12: a read returns at least one entry, even if that entry exceeds the byte limit, and never skips an entry.
+   * A read returns at least one entry, even if that entry exceeds the byte limit, and never skips an entry (D12 in
+   * docs/internals/traps.md).
    */
   @Test
   void readRespectsLimitButReturnsAtLeastOneEntry() {

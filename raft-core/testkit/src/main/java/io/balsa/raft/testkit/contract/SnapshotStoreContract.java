@@ -67,7 +67,7 @@ public abstract class SnapshotStoreContract {
     assertThat(load(meta)).isEqualTo(content);
   }
 
-  /** Trap S5: a crash during the creation of a snapshot doesn't affect the previous snapshot. */
+  /** A crash during the creation of a snapshot doesn't affect the previous snapshot (S5 in docs/internals/traps.md). */
   @Test
   void unfinishedSnapshotIsIgnored() throws Exception {
     save(meta(1, 10), content(1, 100));
@@ -136,7 +136,7 @@ public abstract class SnapshotStoreContract {
     }
   }
 
-  /** Trap S9: a snapshot without any data can be stored and read. */
+  /** A snapshot without any data can be stored and read (S9 in docs/internals/traps.md). */
   @Test
   void emptySnapshotIsValid() throws Exception {
     save(meta(1, 10), new byte[0]);

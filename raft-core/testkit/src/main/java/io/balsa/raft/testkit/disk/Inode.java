@@ -66,7 +66,7 @@ final class Inode {
     pending.add(new Write(offset, bytes, size));
   }
 
-  /** Flips a bit before the trailing zeros, and returns whether there is one. */
+  /** Flips a random bit of the file, outside its trailing zeros. Returns false if there is no such bit within the flushed size. */
   synchronized boolean flipBit(SplittableRandom random) {
     int used = Math.min(size, durable.length);
     while (used > 0 && cache[used - 1] == 0) {

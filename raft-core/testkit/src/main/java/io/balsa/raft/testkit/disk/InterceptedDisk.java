@@ -63,7 +63,7 @@ public abstract class InterceptedDisk implements Disk {
     return disk.exists(file);
   }
 
-  /** Isn't intercepted, because the kernel answers from memory for files that are in use. */
+  /** Never injects a fault, because a real kernel answers this call from memory for files that are in use. */
   @Override
   public Optional<Stat> stat(Path file) throws IOException {
     return disk.stat(file);

@@ -31,7 +31,7 @@ public final class MemoryFileSet implements Snapshot {
                 new ByteArrayInputStream(state, part.equals(first) ? 0 : split, (int) part.size()));
   }
 
-  /** Returns the bytes of such a snapshot. */
+  /** Returns the original bytes from the stream of a snapshot that this class has written. */
   public static byte[] read(InputStream snapshot) throws IOException {
     ByteArrayOutputStream state = new ByteArrayOutputStream();
     var unused = FileUnpacker.unpackAll(snapshot, part -> state);

@@ -76,7 +76,10 @@ public final class MembershipSteps implements Property {
         : next.voters().equals(before.voters());
   }
 
-  /** Members that remain keep their endpoints, although these may change, and remain witnesses or data members. */
+  /**
+   * Checks that a membership change neither drops the endpoint of a remaining member, nor turns a witness into a data member or
+   * the reverse. An endpoint may change.
+   */
   private void checkKept(NodeView node, Membership before, Membership next, EntryId id) {
     if (before.endpoints().isEmpty() && before.witnesses().isEmpty()) {
       return;

@@ -4,7 +4,10 @@ import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.SnapshotMeta;
 
-/** The time of entries decreases along a log only to correct a wrong clock, and the base of a log keeps the time of its entry. */
+/**
+ * The timestamps of entries decrease along a log only to correct a wrong clock. A compacted log keeps the timestamp of its last
+ * compacted entry.
+ */
 public final class TimeGrows implements Property {
   private final CommittedLog committed;
 

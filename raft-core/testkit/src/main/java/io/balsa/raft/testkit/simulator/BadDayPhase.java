@@ -69,7 +69,7 @@ final class BadDayPhase<S extends StateMachine<?>> {
     simulation.nodes().forEach(SimNode::heal);
   }
 
-  /** The leader must stay while all disks are slow, and must be replaced if it then crashes. */
+  /** Slows down all disks. The leader must keep leading, and must be replaced if it then crashes. */
   private void slowDisks(SimNode<S> leader) {
     begin(Coverage.ALL_DISKS_SLOW);
     simulation.nodes().forEach(node -> node.disk().slowDown(election / 2, election * 3 / 2));
@@ -89,14 +89,18 @@ final class BadDayPhase<S extends StateMachine<?>> {
     }
   }
 
-  /** The only slow node must hand over, even if it has the highest priority, and must not lead again. */
+  /**
+   * Slows down only the leader's disk. That node must transfer its leadership, even if it has the highest priority, and must not
+   * lead again.
+   */
   private void slowLeader(SimNode<S> leader) {
     if (!isReplaceable() || simulation.swarm().writeNanos > election / 100) {
       return;
     }
     begin(Coverage.ONLY_LEADER_SLOW);
     leader.disk().slowDown(election * 3 / 10, election * 3 / 10);
-    // The first successor may hand over to a voter with a higher priority.
+    // Allow two new terms with priorities, because the first successor may hand over to a voter
+    // with a higher priority.
     demandProgress(() -> write(1), 2 * FAST_GAP_ELECTIONS, simulation.swarm().priorities ? 2 : 1);
     if (leader.isLeader()) {
       throw new PropertyViolation(
@@ -104,7 +108,10 @@ final class BadDayPhase<S extends StateMachine<?>> {
     }
   }
 
-  /** A leader that is far from all others must hand over once, unless the application has chosen it. */
+  /**
+   * Delays all links of the leader. It must transfer its leadership once, unless the application has pinned it or it alone has
+   * the highest priority.
+   */
   private void farLeader(SimNode<S> leader) {
     if (!isReplaceable()) {
       return;
@@ -134,7 +141,10 @@ final class BadDayPhase<S extends StateMachine<?>> {
     }
   }
 
-  /** All followers apply late, and a minority also receives late. */
+  /**
+   * Stalls the followers' state machines, and delays the messages to a minority. The group must keep committing without an
+   * election.
+   */
   private void lateFollowers(SimNode<S> leader) {
     begin(Coverage.FOLLOWERS_LATE);
     List<SimNode<S>> followers =
@@ -159,7 +169,7 @@ final class BadDayPhase<S extends StateMachine<?>> {
     demandProgress(load, FAST_GAP_ELECTIONS, 0);
   }
 
-  /** Bursts exceed the small limits that most runs draw. The group may refuse proposals, but must commit others. */
+  /** Sends bursts of writes that exceed the small limits of most runs. The group may refuse some proposals, but must commit others. */
   private void overload(SimNode<S> leader) {
     begin(Coverage.OVERLOADED);
     demandProgress(() -> write(random.nextInt(10) == 0 ? 50 : 1), FAST_GAP_ELECTIONS, 0);

@@ -24,7 +24,7 @@ final class CoreEvents {
   private final LongPredicate isUndecided;
   private final Set<NodeId> snapshotReceivers = new HashSet<>();
 
-  // These describe the current iteration of the event loop.
+  // The following fields describe the current iteration of the event loop.
   private Optional<NodeId> transferTarget = Optional.empty();
   private Optional<Coverage> wakeUp = Optional.empty();
   private long leaseRead;

@@ -108,7 +108,7 @@ public enum Coverage {
   SNAPSHOT_INSTALLED,
   /** Entries were read from the disk, because they were no longer cached. */
   LOG_READ,
-  /** The entries had been compacted or truncated by then. */
+  /** A read of the log from the disk returned nothing, because the entries had been compacted or truncated meanwhile. */
   LOG_READ_TOO_LATE,
   LEADER,
   WRITE_COMMITTED,

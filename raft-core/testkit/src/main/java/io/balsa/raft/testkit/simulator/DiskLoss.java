@@ -49,7 +49,8 @@ final class DiskLoss<S extends StateMachine<?>> {
     Set<NodeId> lost = new TreeSet<>(blank(simulation));
     lost.add(node);
     List<Membership> memberships = simulation.memberships().all();
-    // Promotable learners can become voters at any time, so they must keep their disks.
+    // The disk may be lost only if other nodes still know that the cluster exists. A promotable
+    // learner must keep its disk, because it can become a voter at any time.
     boolean isKnownToExist =
         simulation.swarm().majorityStarts
             ? isKnownToMost(node)

@@ -56,7 +56,7 @@ final class DiskLossBeforeLastStart<S extends StateMachine<?>> {
     this.diskLoss = new DiskLoss<>(simulation);
   }
 
-  /** Begins once the group has a leader, unless all voters have started by then. */
+  /** Starts the scenario once the group has a leader. Does nothing if all voters have started by then. */
   void begin() {
     begin(CHECKS_MAX);
   }

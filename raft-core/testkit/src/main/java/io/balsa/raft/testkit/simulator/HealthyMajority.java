@@ -105,7 +105,10 @@ final class HealthyMajority<S extends StateMachine<?>> {
                 .withEndpoints(Map.of(moved, "moved")));
   }
 
-  /** Lets starts and stops finish, because the choice depends on the logs, and only a recovery shows what a crash has left. */
+  /**
+   * Waits until no node is starting or stopping. The choice of the majority depends on the nodes' logs, and only a restart shows
+   * what a crash has left of a log.
+   */
   private void settle() {
     BooleanSupplier isSettled =
         () -> {
@@ -161,8 +164,8 @@ final class HealthyMajority<S extends StateMachine<?>> {
     Set<NodeId> first = new TreeSet<>();
     Set<NodeId> blank = DiskLoss.blank(simulation);
     int size = 0;
-    // Before the first election, all nodes may be needed, because most of them may still be
-    // blank.
+    // Add nodes until they form a quorum. Before the first election, this may take all nodes,
+    // because most may still have empty disks and don't count.
     while (size < shuffled.size()
         && !memberships.stream().allMatch(membership -> isQuorum(membership, first, blank))) {
       NodeId next = shuffled.get(size++).id();

@@ -11,8 +11,9 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Checks that a leader doesn't answer the progress of a restored follower by compacting entries that this follower lacks (trap S7).
- * Clients notice such a mistake only if it repeats for the rest of a run.
+ * Checks that a leader doesn't compact entries that a follower still needs while it catches up after a snapshot (S7 in
+ * docs/internals/traps.md). Covers only compactions that the follower's own progress triggers. Clients notice such a mistake only
+ * if it repeats for the rest of a run.
  */
 final class LogRetention {
   /** The followers that needed a snapshot, and haven't acknowledged all compactable entries since. */

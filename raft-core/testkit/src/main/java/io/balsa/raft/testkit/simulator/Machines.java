@@ -105,8 +105,8 @@ final class Machines<S extends StateMachine<?>> implements AutoCloseable {
   }
 
   /**
-   * Returns what the nodes store and send for a snapshot. If the bytes don't follow from the state, that is only a number, so
-   * that their size can't change the course of a seed.
+   * Returns the bytes that the nodes store and send for a snapshot. If equal states can have different snapshots, returns only an
+   * index into a list of snapshots, so that varying sizes can't make a seed unrepeatable.
    */
   byte[] pack(byte[] snapshot) {
     if (comparesBytes()) {

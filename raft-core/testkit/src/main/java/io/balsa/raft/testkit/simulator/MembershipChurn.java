@@ -218,8 +218,8 @@ final class MembershipChurn<S extends StateMachine<?>> {
     if (ready) {
       return new MembershipChange(Optional.empty(), all, new TreeSet<>(), false);
     }
-    // In runs with witnesses, the learners are promotable. Otherwise, the share of witnesses could
-    // be too high.
+    // In runs with witnesses, let the learners become voters automatically. Otherwise, the share of
+    // witnesses among the voters could be too high.
     SortedSet<NodeId> promotable =
         simulation.swarm().witnesses > 0 ? learners : Collections.emptySortedSet();
     return new MembershipChange(Optional.empty(), voters, learners, promotable, false);

@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 
-/** Reports the default group's calls of a log store to the {@link ExpectedLog}, and passes their crash points. */
+/**
+ * Reports the default group's calls of a log store to the {@link ExpectedLog}, and lets the node crash at their {@link
+ * CrashPoint}s.
+ */
 final class ObservedLogStore implements LogStore {
   private final Incarnation life;
   private final LogStore store;

@@ -20,7 +20,10 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 
-/** Checks that the driver passes exactly the committed commands to a state machine, and passes the applier's crash points. */
+/**
+ * Checks that the driver passes exactly the committed commands to a state machine, and lets the node crash at the applier's
+ * {@link CrashPoint}s.
+ */
 class ObservedMachine<S extends StateMachine<?>> implements StateMachine<Object>, RaftNode.Aware {
   private final Incarnation life;
   private final Simulation<S> simulation;
@@ -130,7 +133,7 @@ class ObservedMachine<S extends StateMachine<?>> implements StateMachine<Object>
     applied = through;
   }
 
-  /** Searches the command of a batch that has caused the failure. */
+  /** Finds the command in a batch that has caused the failure, by replaying the log one entry at a time. */
   private ApplicationFailure locate(List<Entry> commands, EntryId through, Throwable failure) {
     if (commands.size() <= 1) {
       Entry entry = commands.isEmpty() ? committed(through.index()) : commands.get(0);
@@ -175,7 +178,8 @@ class ObservedMachine<S extends StateMachine<?>> implements StateMachine<Object>
 
   @Override
   public Snapshot capture() {
-    // The snapshot is written while further entries are applied.
+    // Delay the thread that writes the snapshot, so that further entries are applied before it is
+    // written.
     life.process()
         .stall(
             this instanceof DurableStateMachine ? "balsa-transfer" : "balsa-snapshot",

@@ -11,7 +11,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.Optional;
 
-/** Tells a node which snapshot of the default group is durable, and passes the crash points of snapshots. */
+/** Tells a node which snapshot of the default group is durable, and lets the node crash at the {@link CrashPoint}s of snapshots. */
 final class ObservedSnapshotStore implements SnapshotStore {
   private final Incarnation life;
   private final SnapshotStore store;

@@ -172,7 +172,7 @@ final class ProcessFaults<S extends StateMachine<?>> {
         });
   }
 
-  /** Blocks one of the node's lanes or pools while the others continue. */
+  /** Blocks one of the node's executors while the others continue. */
   void stallLane() {
     SimNode<S> node = phase.interestingNode();
     if (node.isRunning()) {

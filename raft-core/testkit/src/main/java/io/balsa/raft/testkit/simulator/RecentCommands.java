@@ -25,7 +25,7 @@ final class RecentCommands {
   /** Present if clients use sessions. */
   private final Optional<SessionHistory> sessions;
 
-  /** The descriptions. Most of them are never needed. */
+  /** The lines for the failure report. They are computed lazily, because most are never needed. */
   private final Deque<Supplier<String>> lines = new ArrayDeque<>();
 
   RecentCommands(Machines<?> machines) {

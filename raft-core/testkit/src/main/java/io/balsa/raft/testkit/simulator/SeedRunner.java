@@ -94,12 +94,12 @@ public interface SeedRunner {
     }
   }
 
-  /** Returns how many runs reveal all names of faults. */
+  /** Returns how many seeds {@link #checkNames} must run at most to encounter the names of all kinds of faults. */
   default int seedsForAllNames() {
     return 30;
   }
 
-  /** Returns the situations that a thousand seeds without limits must reach. */
+  /** Returns the coverage goals: the situations that a batch of a thousand seeds must reach if no faults or clients are excluded. */
   default Set<String> reachable() {
     return Set.of();
   }

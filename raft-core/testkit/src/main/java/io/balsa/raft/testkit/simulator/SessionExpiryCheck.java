@@ -9,9 +9,12 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Map;
 
-/** Checks, by the time of the world, that silent sessions end neither early nor late. */
+/** Checks, in virtual time, that the sessions of clients that have stopped sending expire neither early nor late. */
 final class SessionExpiryCheck {
-  /** The magic number, version and kind of a report of silent sessions. In a client's entries, the session follows these fields. */
+  /**
+   * The first bytes (magic number, version and kind) of the command that reports sessions without renewals. In a client's
+   * commands, the session's id follows these fields.
+   */
   private static final Bytes REPORT = Bytes.wrap(HexFormat.of().parseHex("ba15a5e50307"));
 
   private static final Bytes CLOSE = Bytes.wrap(HexFormat.of().parseHex("ba15a5e50304"));

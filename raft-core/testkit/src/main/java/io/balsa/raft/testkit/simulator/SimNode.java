@@ -294,7 +294,10 @@ final class SimNode<S extends StateMachine<?>> implements NodeView {
     }
   }
 
-  /** Ends the process like an application. Only an injected error may stop a node; a full disk may prevent its start. */
+  /**
+   * Ends the process after its node has failed, as an application would. Also fails the run, unless the cause is an injected
+   * error, or a full disk during the start.
+   */
   private void onFailure(Incarnation life, RaftException failure, boolean isOpening) {
     life.process().checkAlive();
     Throwable cause = failure;

@@ -101,7 +101,7 @@ final class Simulation<S extends StateMachine<?>> implements ClusterView {
             : Optional.empty();
   }
 
-  /** Like {@link World#isEnabled}, for features that test only the library, and are off with the workloads of users. */
+  /** Like {@link World#isEnabled}, for features that test only Balsa itself. They are off when users test their own state machines. */
   boolean enablesBuiltIn(String name, double share) {
     boolean isBuiltIn =
         options.subject() instanceof RegisterMap.Subject

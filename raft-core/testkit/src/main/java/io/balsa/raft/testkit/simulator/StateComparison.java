@@ -21,8 +21,8 @@ final class StateComparison<S extends StateMachine<?>> {
   /** The name of the property that the first difference violates. */
   static final String PROPERTY = "EqualStates";
 
-  // Typical mistakes. Replicated objects have the methods save and load, other state machines
-  // capture and restore.
+  // The likely causes that a failure report suggests. They name both save and load (replicated
+  // objects) and capture and restore (other state machines).
 
   private static final String COMMAND_MISTAKE =
       "the command depends on more than the replicated state, such as the clock, random numbers or"
@@ -52,9 +52,10 @@ final class StateComparison<S extends StateMachine<?>> {
   private final Machines<S> machines;
   private final CommittedLog log;
 
-  /** The other replica, and the digests of its states from index 0 on. */
+  /** The reference replica, which applies the committed log without any fault. */
   private final S other;
 
+  /** The digest of the reference replica's state at each index, from 0 on. */
   private final List<Object> digests = new ArrayList<>();
 
   /** The last snapshot that each running node has restored. */

@@ -42,7 +42,10 @@ final class StateExcerpt {
 
   private final List<Element> elements = new ArrayList<>();
 
-  /** How often each element follows the same element. Also distinguishes lists in a different order. */
+  /**
+   * How often each pair of consecutive elements occurs. Unlike counts of single elements, these also differ if a list is
+   * reordered.
+   */
   private final Map<String, Integer> pairs = new HashMap<>();
 
   private StateExcerpt(String text) {

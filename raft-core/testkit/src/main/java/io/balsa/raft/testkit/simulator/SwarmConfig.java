@@ -119,8 +119,9 @@ final class SwarmConfig {
     segmentBytes = pick(random, 4, 4, 8, 16) << 10;
     clients = Math.min(random.nextInt(1, 9), scope.clientsMax());
     readShare = random.nextDouble() * 0.8;
-    // Steady load takes most of a run's time. The registers need little besides the bursts around
-    // faults, but other state machines must reach deep states within a few seeds.
+    // Keep the load light in most runs, because steady load takes most of a run's time. The default
+    // state machine needs little besides the bursts around faults, but others must reach deep
+    // states within a few seeds.
     boolean isBusy = random.nextInt(16) == 0 || !hasRegisters;
     thinkNanos = MILLI * (isBusy ? random.nextLong(1, 200) : clients * random.nextLong(100, 600));
     churn = switches.isEnabled("churn", random.nextBoolean());
@@ -153,7 +154,7 @@ final class SwarmConfig {
     raft = drawLimits(world.random("limits"), hasRegisters);
   }
 
-  /** Most limits are tiny in some runs, so that the code which enforces them runs often. */
+  /** Returns a configuration with random limits. Most are tiny in some runs, so that the code which enforces them runs often. */
   private RaftConfig drawLimits(SplittableRandom random, boolean hasRegisters) {
     int chunkBytes = pick(random, 7, 16, 25, 64) * (hasRegisters ? 1 : 256);
     long slowRate = 20L * chunkBytes * World.SECOND / electionNanos;

@@ -14,7 +14,7 @@ import org.slf4j.Marker;
 import org.slf4j.helpers.MessageFormatter;
 
 /**
- * Keeps what the events of a world log out of Logback's output, where thousands of injected faults would look like real
+ * Keeps the log lines of simulated processes out of Logback's output, where thousands of injected faults would look like real
  * ones. Adds the lines to the trace instead, if that is being printed.
  */
 final class ProcessLogs extends TurboFilter {

@@ -26,9 +26,10 @@ final class Scheduler {
   private static final Executor CARRIERS = Executors.newCachedThreadPool(Carrier::new);
   private static final int EVENTS_PER_SECOND_MAX = 1_000_000;
 
-  /** The real time after which an event counts as hung: this limit if its thread is waiting, and the next one if it is computing. */
+  /** The real time after which an event counts as hung if its thread is waiting. */
   private static final int WAITING_SECONDS_MAX = 10;
 
+  /** The real time after which an event counts as hung if its thread is computing. */
   private static final int RUNNING_SECONDS_MAX = 60;
 
   /** The pool whose task is running. */
@@ -107,7 +108,7 @@ final class Scheduler {
     try {
       action.run();
     } catch (ProcessKilled e) {
-      // The crash has ended the action.
+      // Not a failure: the action's simulated process has crashed.
     } catch (Throwable t) {
       fail(t);
     }

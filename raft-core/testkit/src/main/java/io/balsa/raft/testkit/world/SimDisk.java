@@ -132,7 +132,10 @@ public final class SimDisk {
     return errors;
   }
 
-  /** Stalls each lane that flushes within this time until its end, or until {@link SimProcess#resume}. */
+  /**
+   * Makes the disk hang for this long. An executor that flushes meanwhile stalls until that time is over, or until {@link
+   * SimProcess#resume}.
+   */
   public void stall(long nanos) {
     stalledUntil = world.now() + nanos;
   }

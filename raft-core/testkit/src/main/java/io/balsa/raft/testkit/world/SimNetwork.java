@@ -31,7 +31,7 @@ public final class SimNetwork {
       double longDelay,
       long longDelayNanos) {
 
-    /** Lets the seed choose the faults, each with its own switch. */
+    /** Returns random rates of network faults. Each kind has its own switch, so that the shrinker can disable it. */
     public static Quality random(World world, long delayNanos) {
       SplittableRandom random = world.random("network quality");
       double drop = random.nextDouble() * (random.nextInt(4) == 0 ? 0.5 : 0.2);
@@ -71,7 +71,7 @@ public final class SimNetwork {
   private double loss;
   private long emptyAt;
 
-  /** Creates a calm network. */
+  /** Creates a network without random losses, duplicates or long delays. {@link #setCalm} enables them. */
   public SimNetwork(World world, Quality quality) {
     this.world = world;
     this.quality = quality;
@@ -91,7 +91,7 @@ public final class SimNetwork {
 
   // Faults. Each lasts for the given time, which may be World.FOREVER.
 
-  /** A calm network has none of the random losses, duplicates and long delays of its {@link Quality}. */
+  /** Turns the random losses, duplicates and long delays of the network's {@link Quality} off (true) or on (false). */
   public void setCalm(boolean calm) {
     isCalm = calm;
   }
@@ -152,7 +152,7 @@ public final class SimNetwork {
                 }));
   }
 
-  /** Ends all faults, but doesn't make the network calm. */
+  /** Ends all injected faults. The random faults of the {@link Quality} continue; see {@link #setCalm}. */
   public void healAll() {
     heal(link -> true);
     lossUntil = 0;

@@ -7,7 +7,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** A lane or pool of a simulated process. */
+/** An executor of a simulated process: a thread pool, or a lane, which runs one task at a time. */
 final class SimPool implements RaftRuntime.Lane {
   final SimProcess process;
   final String name;
@@ -45,7 +45,10 @@ final class SimPool implements RaftRuntime.Lane {
     return !isShutDown;
   }
 
-  /** Like {@link #execute}, but saves an event if the pool is idle. Only for events outside any task. */
+  /**
+   * Like {@link #execute}, but runs the task at once if the pool is idle, which saves a simulation event. Must not be called from
+   * within a task.
+   */
   void executeNow(Runnable task) {
     if (workers > 0 || isShutDown || !process.isAlive()) {
       execute(task);
@@ -56,7 +59,10 @@ final class SimPool implements RaftRuntime.Lane {
     }
   }
 
-  /** Keeps the worker busy after the running task, and delays the next task that finds the pool idle. */
+  /**
+   * Simulates slow work: keeps the thread busy for {@code afterNanos} after the running task, and delays the next task that finds
+   * the pool idle by {@code beforeNextNanos}.
+   */
   void charge(long afterNanos, long beforeNextNanos) {
     busyNanos += afterNanos;
     nextWakeUpNanos = beforeNextNanos;
@@ -142,7 +148,7 @@ final class SimPool implements RaftRuntime.Lane {
     }
   }
 
-  /** Stays in the event queue when it is cancelled or moved, and then ignores the obsolete event. */
+  /** A timer in virtual time. If it is cancelled or rescheduled, its old event stays in the queue and is ignored. */
   private final class SimTimer implements RaftRuntime.Timer, Runnable {
     private static final long UNSCHEDULED = -1;
 

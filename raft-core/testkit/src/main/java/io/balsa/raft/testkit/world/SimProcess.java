@@ -76,7 +76,7 @@ public final class SimProcess implements RaftRuntime {
     return host;
   }
 
-  /** Returns the lane "io", on which the network delivers. */
+  /** Returns the single-threaded executor "io", on which the network delivers messages. */
   public Lane io() {
     return io;
   }
@@ -129,18 +129,18 @@ public final class SimProcess implements RaftRuntime {
     return world.now() < pausedUntil;
   }
 
-  /** Like {@link #pause}, but only for the lanes and pools with this name. */
+  /** Like {@link #pause}, but only for the executors with this name. */
   public void stall(String lane, long nanos) {
     stalledUntil.merge(lane, world.now() + nanos, Math::max);
     world.after(nanos, this::retryDeferred);
   }
 
-  /** Returns the sorted names of all lanes and pools so far. */
+  /** Returns the sorted names of all executors that this process has created. */
   public List<String> laneNames() {
     return List.copyOf(laneNames);
   }
 
-  /** Returns the name of the lane or pool whose task is running, if it belongs to this process. */
+  /** Returns the name of the executor whose task is running, if it belongs to this process. */
   public Optional<String> currentLane() {
     return Optional.ofNullable(world.scheduler.current)
         .filter(pool -> pool.process == this)
@@ -154,7 +154,7 @@ public final class SimProcess implements RaftRuntime {
     retryDeferred();
   }
 
-  /** Returns whether the lane is paused or stalled. If so, runs the event again later. */
+  /** Returns whether the executor with this name is paused or stalled. If so, runs the event again later. */
   boolean defers(String lane, Runnable event) {
     return (isPaused() || stalledUntil.containsKey(lane)) && isAlive() && deferred.add(event);
   }
@@ -165,7 +165,7 @@ public final class SimProcess implements RaftRuntime {
     deferred.clear();
   }
 
-  /** Lets the running task take this long without blocking: it has its effects now, but its lane stays busy. */
+  /** Lets the running task take this long without blocking: it has its effects now, but its executor stays busy. */
   public void charge(long nanos) {
     SimPool pool = world.scheduler.current;
     if (pool != null) {

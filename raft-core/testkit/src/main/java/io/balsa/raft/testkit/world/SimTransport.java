@@ -76,12 +76,12 @@ public class SimTransport implements Transport {
   /** Called for each message that isn't reported as discarded, and may therefore arrive at any time. */
   protected void onTransmitted(NodeId to, GroupMessage message) {}
 
-  /** Passes a message to Raft. Called on the lane "io". */
+  /** Passes a message to Raft. Called on the process's I/O executor. */
   protected void receive(Inbound receiver, NodeId from, GroupMessage message) {
     receiver.onMessages(from, List.of(message));
   }
 
-  /** Calls Raft on the lane "io" if the transport is open by then, for example to replay a message. */
+  /** Calls Raft on the process's I/O executor if the transport is open by then, for example to replay a message. */
   public final void inject(Consumer<Inbound> call) {
     process.io.execute(() -> ifOpen(call));
   }

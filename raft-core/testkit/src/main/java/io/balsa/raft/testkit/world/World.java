@@ -171,7 +171,7 @@ public final class World implements AutoCloseable {
     runningChecks--;
   }
 
-  /** Returns whether the caller is within a {@link #check}, which faults should spare. */
+  /** Returns whether the caller is within a {@link #check}. No faults should be injected into such a caller. */
   public boolean isChecking() {
     return runningChecks > 0;
   }

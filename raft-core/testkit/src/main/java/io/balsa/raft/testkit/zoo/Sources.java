@@ -8,7 +8,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Reads the repository that contains the system property {@code balsa.home}, or else the working directory. */
+/**
+ * Reads files of Balsa's repository, which it finds from the system property {@code balsa.home}, or else from the working
+ * directory.
+ */
 final class Sources {
   private static final List<String> ROOTS =
       List.of(

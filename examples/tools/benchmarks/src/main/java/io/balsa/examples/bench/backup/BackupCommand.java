@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code bench backup}: what the continuous archive loses in a disaster, and what it costs. */
+/** {@code bench backup}: measures the cost of the continuous backup, and how many writes it misses if a whole cluster is lost. */
 @Command(
     name = "backup",
     description = {

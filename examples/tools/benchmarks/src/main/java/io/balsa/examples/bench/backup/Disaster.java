@@ -24,7 +24,7 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 
-/** The loss of a whole cluster under load, and its restore from the archive. Used once. */
+/** Destroys a whole cluster under load, and restores it from the archive. An instance can be used only once. */
 final class Disaster {
   private final Storage storage;
   private final Cluster.Builder clusters;
@@ -74,7 +74,8 @@ final class Disaster {
   }
 
   /**
-   * Runs the prelude under load, and then the disaster. Fails if the restored cluster has another history.
+   * Runs {@code prelude} under load, kills all members, and restores a new cluster from the archive. Fails if its HashKV differs
+   * from the old cluster's.
    *
    * @param warmUp the duration of the load before the rate is measured. New members can't take the full load while they compile
    */
@@ -127,7 +128,7 @@ final class Disaster {
         .getAsLong();
   }
 
-  /** Returns the seconds until the new cluster serves clients. */
+  /** Restores a new cluster from the archive, and checks its HashKV. Returns the seconds until it served clients. */
   private double restore(long revision, int hash) {
     long start = System.nanoTime();
     try (Cluster restored = clusters.build()) {

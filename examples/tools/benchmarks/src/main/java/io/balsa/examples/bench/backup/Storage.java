@@ -28,7 +28,7 @@ final class Storage implements AutoCloseable {
   private static final Map<String, String> CREDENTIALS =
       Map.of("AWS_ACCESS_KEY_ID", "bench", "AWS_SECRET_ACCESS_KEY", "bench-secret");
 
-  /** The server checks the signatures of Balsa. The requests of this class are anonymous. */
+  /** The users of the SeaweedFS server. Balsa must sign its requests as "bench"; the requests of this class are anonymous. */
   private static final String IDENTITIES =
       """
     {"identities": [{"name": "anonymous", "actions": ["Admin"]},
@@ -60,7 +60,7 @@ final class Storage implements AutoCloseable {
     }
   }
 
-  /** Returns the server, with the credentials for the archive. */
+  /** Returns Balsa's server program, with the archive's credentials in its environment. */
   ServerProgram server() {
     return ServerProgram.balsa().withEnvironment(environment());
   }

@@ -1,4 +1,4 @@
-/** The losses and costs of the continuous archive: {@code bench backup}. */
+/** {@code bench backup}: measures the cost of the continuous backup, and the writes that a restore loses. */
 @NullMarked
 package io.balsa.examples.bench.backup;
 

@@ -51,7 +51,7 @@ public final class FailoverCommand extends BenchCommand {
   private static final Duration RECOVERY_DEADLINE = Duration.ofSeconds(60);
   private static final Duration PERIOD = Duration.ofMillis(4);
 
-  /** Enough to keep the pace while each put hangs until etcd's request timeout of 7 s. */
+  /** The number of writers. It suffices to keep the rate of puts while each put hangs until etcd's request timeout of 7 s. */
   private static final int WRITERS = 600 * Subject.MEMBERS;
 
   private static final String VALUE = "\0".repeat(256);

@@ -101,7 +101,10 @@ final class ApiServer implements AutoCloseable {
     }
   }
 
-  /** Returns the status line. The JDK's HTTP clients would take CPU time from the servers while they are compiled. */
+  /**
+   * Reads an HTTP response, and returns only its status line. The JDK's HTTP clients aren't used, because their JIT compilation
+   * would take CPU time from the servers.
+   */
   private static String skipResponse(InputStream in) throws IOException {
     String status = line(in);
     int length = -1;

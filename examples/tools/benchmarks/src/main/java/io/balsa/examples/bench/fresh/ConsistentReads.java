@@ -49,7 +49,7 @@ final class ConsistentReads {
 
   private ConsistentReads() {}
 
-  /** Makes the JVM compile its HTTP client. */
+  /** Makes unmeasured calls to an API server, so that the JIT compiles the benchmark's HTTP client. */
   static void warmUp(String system) {
     var unused =
         measure(

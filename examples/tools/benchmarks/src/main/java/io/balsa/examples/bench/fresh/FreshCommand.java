@@ -43,7 +43,7 @@ import picocli.CommandLine.Option;
       "  paced      the same at 1,000 calls a second"
     })
 public final class FreshCommand extends BenchCommand {
-  /** The case that sums up the phases of the workload lifecycle. */
+  /** The name of the result row with the geometric means over all phases of the workload {@code lifecycle}. */
   public static final String MEAN = "mean of the phases";
 
   private static final List<Column> COLUMNS =
@@ -218,7 +218,10 @@ public final class FreshCommand extends BenchCommand {
     }
   }
 
-  /** Uses single members, which leave the most CPU time to the compiler of this JVM. */
+  /**
+   * Warms up the load generator with one unmeasured round for each system. Uses clusters of one member, which leave the most CPU
+   * time to the JIT compiler.
+   */
   private void warmUpWith(Function<Subject, List<Row>> round) {
     for (String system : systems) {
       var unused = onCluster(1, round).apply(system);
@@ -254,7 +257,10 @@ public final class FreshCommand extends BenchCommand {
     return cases;
   }
 
-  /** Returns each system's geometric means. Their ratios are the geometric means of the phases' ratios. */
+  /**
+   * Returns a row for each system, with the geometric mean of each figure over all phases. The ratio of two such means is the
+   * geometric mean of the phases' ratios.
+   */
   static List<Row> means(List<List<Row>> phases) {
     List<Row> means = new ArrayList<>();
     for (Row last : phases.get(phases.size() - 1)) {

@@ -28,7 +28,7 @@ import java.util.stream.IntStream;
  * 1.38: events have previous values, and a GET reads the object. The phases run on the connections' thread.
  */
 public final class Lifecycle {
-  /** The number of calls in flight, and therefore the minimum number of nodes. */
+  /** The number of calls in flight, and therefore the minimum number of Kubernetes nodes. */
   public static final int CLIENTS = 32;
 
   private static final int PODS_PER_NODE = 10;

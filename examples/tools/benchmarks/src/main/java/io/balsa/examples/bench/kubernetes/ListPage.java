@@ -21,7 +21,10 @@ import java.io.InputStream;
  * @param revision the store's revision, or 0 in all but the last response of a stream
  */
 record ListPage(long revision, int keys, ByteString lastKey, boolean more) {
-  /** Small, because the decoder copies a full buffer at the start of each key, but skips the rest of its value. */
+  /**
+   * The size of the decoder's buffer. It is small, because the decoder copies a full buffer at the start of each key, but skips
+   * the rest of its value.
+   */
   static final int BUFFER_BYTES = 128;
 
   static final MethodDescriptor<RangeRequest, ListPage> RANGE =

@@ -38,7 +38,7 @@ public final class ServiceLoad {
   private final int rate;
   private final long start = System.nanoTime();
 
-  /** The results of the current window. */
+  /** The results of the calls in the current measurement period. */
   private Tally tally = new Tally(1);
 
   private ServiceLoad(Subject subject, Connections connection, int rate) {

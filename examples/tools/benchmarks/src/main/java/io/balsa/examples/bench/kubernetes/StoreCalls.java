@@ -35,7 +35,7 @@ final class StoreCalls {
     this.readsOnConflict = readsOnConflict;
   }
 
-  /** The end of a call. */
+  /** Receives the result of a call. */
   @FunctionalInterface
   interface Reply {
     /**

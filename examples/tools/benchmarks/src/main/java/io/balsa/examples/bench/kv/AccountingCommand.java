@@ -23,7 +23,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** Measures the accounting of the load by itself, because its cost is far below the noise of a whole member. */
+/**
+ * {@code bench accounting}: measures the CPU time that a member spends on attributing each call to its client and key prefix.
+ * Runs that code alone, because its cost is far below the noise of a whole member.
+ */
 @Command(
     name = "accounting",
     mixinStandardHelpOptions = true,
@@ -60,8 +63,8 @@ public final class AccountingCommand implements Runnable {
   }
 
   /**
-   * Returns the CPU time for accounting one call, including a report in each interval, as for an open console. It depends on the
-   * call rate, because the sample of each interval has a fixed size.
+   * Returns the CPU time for recording one call in the {@link LoadMeter}. Includes one report in each interval, as if the web
+   * console were open. The time depends on the call rate, because the sample of each interval has a fixed size.
    */
   private static long nanosPerCall(Rpc rpc, int callsPerSecond) {
     List<Message> requests = IntStream.range(0, SOURCES).mapToObj(i -> request(rpc, i)).toList();

@@ -52,7 +52,7 @@ final class Catalogue {
     return new Catalogue().workloads;
   }
 
-  /** Returns nine linearizable ranges per put. */
+  /** Returns a request of the mixed workload: each tenth is a put, and the others are linearizable reads. */
   private Request<?> mixed(long number) {
     return number % 10 == 0 ? Request.put(read.any(), value) : Request.range(read.any(), false);
   }

@@ -16,7 +16,10 @@ public final class ClosedLoop {
     this.tally = tally;
   }
 
-  /** Starts the clients, which stop with the tally or the source. A single client uses all connections in turn. */
+  /**
+   * Starts the clients. They stop when the tally ends the round or the source has no more requests. A single client uses all
+   * connections in turn.
+   */
   public static void start(
       Connections connections, int clients, RequestSource source, Tally tally) {
     ClosedLoop loop = new ClosedLoop(source, tally);
@@ -36,7 +39,7 @@ public final class ClosedLoop {
     }
   }
 
-  /** Makes one call, records it in the tally, and continues. */
+  /** Makes one call, records its result in the tally, and runs {@code then}. */
   static void call(ManagedChannel channel, Request<?> request, Tally tally, Runnable then) {
     long start = System.nanoTime();
     call(

@@ -34,7 +34,7 @@ final class GrowingMember {
   private final Duration putTime;
   private Keys keys = new Keys(PREFIX, 0);
 
-  /** In the order in which they run. */
+  /** The measured operations, in the order in which they run. */
   enum Step {
     load,
     memory,
@@ -47,7 +47,7 @@ final class GrowingMember {
     join,
     deletion;
 
-    /** Returns whether the member can't grow as before after this step. */
+    /** Returns whether this step runs only at the last data size, because the member couldn't grow as before after it. */
     boolean isFinal() {
       return this == join || this == deletion;
     }
@@ -60,7 +60,7 @@ final class GrowingMember {
     this.putTime = putTime;
   }
 
-  /** Returns the figure that {@link SizeCommand} describes. */
+  /** Runs a step at this data size, and returns its measurement. The help of {@link SizeCommand} describes each. */
   double measure(Step step, int size) {
     try (Connections connections = subject.connect(6)) {
       ManagedChannel channel = connections.of(0);
@@ -127,13 +127,13 @@ final class GrowingMember {
     expect("bytes", Math.min(bytes, bytesMin), bytesMin);
   }
 
-  /** Returns the seconds until a learner has the data. Removes it, so that it doesn't share the processors with later steps. */
+  /** Adds a learner, and returns the seconds until it has the data. Then removes it, so that it takes no CPU time from later steps. */
   private double join() {
     ClusterMember learner = cluster.newMember();
     var add = MemberAddRequest.newBuilder().addPeerURLs(learner.peerUrl()).setIsLearner(true);
     var members = cluster.member(0).client().cluster();
     var remove = MemberRemoveRequest.newBuilder();
-    // Both stores refuse a change of the members for some seconds after a start.
+    // Retry, because both etcd and Balsa refuse membership changes for some seconds after a start.
     cluster.await(
         () -> isAvailable(() -> remove.setID(members.memberAdd(add.build()).getMember().getID())));
     double seconds = seconds(() -> start(learner, ClusterMember.JOIN));
@@ -142,7 +142,10 @@ final class GrowingMember {
     return seconds;
   }
 
-  /** etcd reports a timeout after 7 s and continues the deletion, so a linearizable read waits for its end. */
+  /**
+   * Deletes all keys. etcd reports a timeout after 7 s but continues the deletion, so this method waits for its end with a
+   * linearizable read.
+   */
   private void deleteAll(KVGrpc.KVBlockingStub kv) {
     KeySpan span = keys.span(0, keys.space());
     var all = span.delete().build();
@@ -165,7 +168,7 @@ final class GrowingMember {
     }
   }
 
-  /** Returns when the member has read the last key from its own data. */
+  /** Starts the member, and waits until it can serve the last key from its own data. */
   private void start(ClusterMember member, String... flags) {
     member.launch(flags);
     var last = RangeRequest.newBuilder().setKey(keys.at(keys.space() - 1)).setSerializable(true);

@@ -11,7 +11,10 @@ public final class Keys {
   private static final int PREFIX_SHIFT = 48;
   private static final int NOISE_BYTES = 1 << 20;
 
-  /** A prime number, so that all offsets are used. */
+  /**
+   * The distance between the offsets at which consecutive values are cut from the random bytes. A prime, so that all offsets are
+   * used.
+   */
   private static final long NOISE_STEP = 15_485_863;
 
   private final SplittableRandom random = new SplittableRandom(7);

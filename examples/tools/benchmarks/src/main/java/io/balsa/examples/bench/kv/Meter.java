@@ -7,9 +7,9 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** Measures the cost of operations.  */
+/** Measures the CPU time and memory that a workload's operations cost. */
 public final class Meter {
-  /** The help for the figures that this class adds to all workloads. */
+  /** The help text for the columns that this class adds to the results of all workloads. */
   public static final String COSTS =
       """
         CPU/OP     CPU microseconds of all members per operation; depends least on other processes

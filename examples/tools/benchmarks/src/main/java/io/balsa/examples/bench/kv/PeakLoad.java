@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Four workloads of {@code bench kv}, after a warm-up. */
+/** Measures four workloads of {@code bench kv} after a warm-up: reads, concurrent puts, sequential puts, and watches. */
 public final class PeakLoad {
   private static final int CLIENTS = 256;
   private static final int WATCHERS = 100;

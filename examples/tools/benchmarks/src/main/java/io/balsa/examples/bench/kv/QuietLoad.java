@@ -31,7 +31,7 @@ public final class QuietLoad {
   private final int calls;
   private final Tally tally;
 
-  /** Each key has exactly one watch, so each put causes one event. */
+  /** The number of watch events that are still expected. Each key has exactly one watch, so each put causes one event. */
   private final AtomicInteger missingEvents;
 
   private int started;
@@ -44,7 +44,7 @@ public final class QuietLoad {
     this.missingEvents = new AtomicInteger((calls + CALLS_PER_PUT - 1) / CALLS_PER_PUT);
   }
 
-  /** Measures new members. Their CPU time includes their start. */
+  /** Runs the load on members that have just started. The reported CPU time includes their start. */
   public static Row measure(Subject subject, Duration duration) {
     try (Connections connections = subject.connect(subject.size())) {
       QuietLoad load = new QuietLoad(connections, duration);

@@ -21,7 +21,7 @@ public record Subject(String name, Cluster cluster) implements AutoCloseable {
   public static final String BALSA = "balsa";
   public static final String ETCD = "etcd";
 
-  /** A member with much data takes long to start. */
+  /** The timeout for waiting on the members. It is long, because a member with much data starts slowly. */
   public static final Duration PATIENCE = Duration.ofMinutes(10);
 
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);

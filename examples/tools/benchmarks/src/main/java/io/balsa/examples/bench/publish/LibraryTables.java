@@ -31,7 +31,10 @@ record LibraryTables(List<Row> rows) {
       |---|--:|--:|--:|--:|--:|
       """;
 
-  /** Returns the ratios to the peers, and the cost of the digests. */
+  /**
+   * Returns the table of Balsa's figures relative to the other libraries, and a sentence on the cost of the replicas' state
+   * digests.
+   */
   String summary() {
     StringBuilder text = new StringBuilder(SUMMARY_HEADER);
     String digests = "";

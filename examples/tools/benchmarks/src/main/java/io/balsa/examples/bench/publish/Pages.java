@@ -148,7 +148,7 @@ final class Pages {
     return String.format(Locale.ROOT, value < 100 ? " | %.1f" : " | %,.0f", value);
   }
 
-  /** Returns the section for {@code bench sites}, whose cases end with their units; empty without results. */
+  /** Returns the table of {@code bench sites}, or "" without results. The name of each case ends with its unit. */
   static String sitesTable(List<Pair> cases) {
     StringBuilder text = new StringBuilder(SITES_HEADER);
     for (Pair pair : cases) {

@@ -26,7 +26,7 @@ record Pair(Row balsa, Row etcd) {
     }
   }
 
-  /** Names the case, and any failed calls. */
+  /** Returns the display name of the benchmark case, which also mentions any failed calls. */
   String label() {
     String workload = balsa.text("workload") + balsa.text("fault");
     String label =
@@ -96,7 +96,7 @@ record Pair(Row balsa, Row etcd) {
     return isLoss(ratio(figure), figure == Figure.RATE);
   }
 
-  /** A ratio that is printed as 1.00 is no loss. */
+  /** Returns whether the ratio shows that Balsa is worse than the other system. A ratio that rounds to 1.00 counts as equal. */
   static boolean isLoss(double ratio, boolean isRate) {
     return isRate ? ratio < 0.995 : ratio >= 1.005;
   }

@@ -17,7 +17,7 @@ enum Part {
   GROWTH("size --bytes 4000 --keys 250000,1250000,4500000 --only memory,put,restart", 3),
   LIBRARY("raft --warm-up 40 --seconds 1", 9);
 
-  /** With fewer rounds, one outlier could decide the median. */
+  /** The minimum number of rounds for published results. With fewer, one outlier could decide the median. */
   static final int ROUNDS_MIN = 3;
 
   private final String command;

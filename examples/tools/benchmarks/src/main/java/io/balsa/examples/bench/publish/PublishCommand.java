@@ -23,7 +23,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code bench publish}: measures the figures of the documents, and rewrites them. */
+/** {@code bench publish}: runs the benchmarks, and updates the tables and charts in the documentation. */
 @Command(
     name = "publish",
     mixinStandardHelpOptions = true,
@@ -138,7 +138,8 @@ public final class PublishCommand implements Callable<Integer> {
   }
 
   private static Row describeRun(Path root, Path server, Part part) {
-    // Earlier parts have changed the documents.
+    // Check for uncommitted changes. Ignore the documentation, which earlier benchmarks of this run
+    // have updated.
     boolean isClean = git(root, "status --porcelain -uno -- :!docs :!*.md").isEmpty();
     Row run =
         new Row()

@@ -124,7 +124,8 @@ public final class RaftCommand extends BenchCommand {
       throw new HarnessException(
           "--bytes, --in-flight and --clients must be positive, and --subscribers at least 0");
     }
-    // The enum starts with Balsa, because the other results are compared with its results.
+    // Sort the systems so that Balsa comes first, because the other results are compared with its
+    // results.
     List<Contender> contenders =
         systems.isEmpty()
             ? List.of(Contender.values())
@@ -179,7 +180,7 @@ public final class RaftCommand extends BenchCommand {
     return loads.stream().distinct().toList();
   }
 
-  /** Divides each system's time among the loads. */
+  /** Warms up each system for the given time, which is divided equally among the loads. */
   private void warmUp(Report report, List<Contender> contenders, List<Load> loads, Duration time) {
     Duration share = time.dividedBy((long) WARM_UP_PASSES * loads.size());
     var unused =

@@ -6,7 +6,10 @@ import java.util.stream.IntStream;
 
 /** Compares two systems round by round, so that a drift of the machine's speed cancels out. Stateless. */
 final class Ratios {
-  /** With fewer rounds, even the extremes enclose the median with less than 95 % confidence. */
+  /**
+   * The minimum number of rounds for a confidence interval. With fewer, even the lowest and highest ratio enclose the median with
+   * less than 95 % confidence.
+   */
   private static final int INTERVAL_ROUNDS_MIN = 6;
 
   private Ratios() {}

@@ -21,7 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** The JVM of one library, which is idle between its steps. Not thread-safe. */
+/** The child JVM in which one library is measured. It is idle between two {@link Step}s. Not thread-safe. */
 final class Trial implements AutoCloseable {
 
   /** Three servers, with up to three ports each. */
@@ -48,7 +48,7 @@ final class Trial implements AutoCloseable {
   private final Process process;
   private final ExitHook lastResort;
 
-  /** Starts a JVM with a cluster of each system. Its first row tells that they have started. */
+  /** Starts a child JVM with a cluster of each system. The JVM prints its first row when the clusters have started. */
   Trial(List<Contender> systems, Path dist, Path root) {
     name = systems.get(0).option();
     errors = Trees.create(root).resolve(name + ".stderr");
@@ -62,7 +62,7 @@ final class Trial implements AutoCloseable {
     lastResort.register();
   }
 
-  /** Begins a step. If the JVM has failed, {@link #receive} reports that. */
+  /** Asks the child JVM to run a step of the benchmark. If the JVM has failed, {@link #receive} reports that. */
   void send(Step step) {
     new PrintWriter(process.outputWriter(StandardCharsets.UTF_8), true)
         .println(new Gson().toJson(step));

@@ -15,7 +15,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The command {@code bench rebalance}. */
+/** {@code bench rebalance}: adds a fourth host to three, and measures how soon it gets its share of the groups. */
 @Command(
     name = "rebalance",
     description =

@@ -26,7 +26,10 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** One measurement. Uses only the JDK and the library's API, so that {@code java -cp JARS RebalanceTrial.java} can measure another build. */
+/**
+ * One measurement of how soon a new host gets its share of the groups. Uses only the JDK and the library's API, so that {@code
+ * java -cp JARS RebalanceTrial.java} can measure another build.
+ */
 public final class RebalanceTrial {
   private static final Duration PATIENCE = Duration.ofHours(1);
 

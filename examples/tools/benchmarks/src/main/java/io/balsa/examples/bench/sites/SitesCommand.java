@@ -19,7 +19,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code bench sites}: clusters across zones and regions, on the links of {@code examples/tools/run worlds}. */
+/** {@code bench sites}: measures clusters across zones and regions, on the network that {@code examples/tools/run worlds} emulates. */
 @Command(
     name = "sites",
     description =

@@ -4,7 +4,10 @@ import io.balsa.raft.server.LockHold;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Checks one name of the library's locks: no more valid holds than permits, and increasing tokens. Thread-safe. */
+/**
+ * Checks one lock or semaphore of the library: it never has more holders than permits, and a lock's fencing tokens increase.
+ * Thread-safe.
+ */
 public final class HoldChecker {
   private final int permits;
   private final Findings findings;
@@ -17,8 +20,8 @@ public final class HoldChecker {
   }
 
   /**
-   * Checks a new hold against the other valid holds and the last fencing token. An invalid hold never becomes valid again, so the
-   * holds that are still valid were all valid when the new one was added.
+   * Checks a new {@link LockHold} against the lock's other valid holds and the last fencing token. An invalid hold never becomes
+   * valid again, so the holds that are still valid were all valid when the new one was added.
    */
   public synchronized void onAcquired(String name, LockHold hold) {
     findings.checked();

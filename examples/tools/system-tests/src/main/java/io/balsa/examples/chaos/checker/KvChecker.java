@@ -200,7 +200,10 @@ public final class KvChecker {
     }
   }
 
-  /** Returns, for each revision, the highest {@code order} of all requests whose puts the revision includes. */
+  /**
+   * Returns, for each revision, the position ({@link Operation#order}) of the last-sent request whose put is in this or an
+   * earlier revision.
+   */
   private Map<Long, Long> latestRequestThrough() {
     Map<String, Operation> owners = owners();
     Map<Long, Long> latest = new HashMap<>();

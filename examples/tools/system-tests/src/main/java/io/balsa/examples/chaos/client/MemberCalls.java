@@ -56,7 +56,7 @@ public final class MemberCalls implements AutoCloseable {
     return channel;
   }
 
-  /** Returns the same connection without the interceptors. */
+  /** Returns the connection without the interceptors, so that its calls carry no authentication token. */
   public Channel anonymousChannel() {
     return connection;
   }

@@ -49,7 +49,7 @@ public final class Supervisor implements AutoCloseable {
   /** The flag {@code --initial-cluster} with which the initial members start, even after the membership has changed. */
   private final String initialCluster;
 
-  // All guarded by this.
+  // The following fields are guarded by the monitor of this object.
   private final Set<ClusterMember> joined = new HashSet<>();
   private final Set<ClusterMember> modified = new HashSet<>();
   private final Set<ClusterMember> mayExit = new HashSet<>();
@@ -106,12 +106,15 @@ public final class Supervisor implements AutoCloseable {
     return cluster.allMembers().stream().filter(each -> !cluster.members().contains(each)).toList();
   }
 
-  /** Returns whether an upgrade can be tested. The members must run the regular store, because the next build is derived from it. */
+  /**
+   * Returns whether an upgrade can be tested. The members must run the unmodified store, because the simulated next release is
+   * built from its sources.
+   */
   public boolean canUpgrade() {
     return server.equals(ServerProgram.balsa());
   }
 
-  /** Chooses the program of all later starts. */
+  /** Chooses whether members start with a simulated next release from now on, or with the current one. */
   public synchronized void useNextBuild(boolean isNext) {
     if (nextBuild == null) {
       nextBuild = PatchedServer.build(NextBuild.REAL.edits(), cluster.dir().resolve("next-build"));

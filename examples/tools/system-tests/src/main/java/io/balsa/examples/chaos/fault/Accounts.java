@@ -52,7 +52,7 @@ public final class Accounts {
     return List.of(anonymous, deleted);
   }
 
-  /** Enables authentication in a new cluster, and deletes the first user. */
+  /** Enables authentication in a new cluster. Then adds and deletes a user, so that a client is locked out from the beginning. */
   public void setUp(FaultContext world) {
     addAdministrator(world, ROOT);
     enable(world);

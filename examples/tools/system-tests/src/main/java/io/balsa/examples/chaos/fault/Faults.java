@@ -27,7 +27,10 @@ public final class Faults {
     return ALL;
   }
 
-  /** Returns the default faults: all except the upgrade, after which the rest of the run would test only the next build. */
+  /**
+   * Returns the default faults: all except the upgrade, after which the rest of the run would test only the simulated next
+   * release.
+   */
   public static List<Fault> usual() {
     return ALL.stream().filter(fault -> !fault.equals(UpgradeFaults.UPGRADE)).toList();
   }

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** The context for members that are lock servers instead of stores. */
+/** The {@link FaultContext} for runs whose members are the library's lock servers instead of stores. */
 public final class LibraryContext extends FaultContext {
   /** The faults that need neither the store's API nor its files. */
   public static final List<Fault> FAULTS =

@@ -98,7 +98,7 @@ final class MemberFaults {
     return new Injection("the members are now " + world.names());
   }
 
-  /** Adds a member behind slow links and removes an old one, up to twice, without waiting for the transfers. */
+  /** Adds a member behind slow links and removes an old one, up to twice, without waiting for the new member to catch up. */
   private static Injection slowMove(FaultContext world, SplittableRandom random) {
     List<ClusterMember> old = new ArrayList<>(FaultContext.shuffled(random, world.members()));
     ClusterMember first = world.replaceable(random);
@@ -122,7 +122,7 @@ final class MemberFaults {
     return new Injection("the members are now " + world.names());
   }
 
-  /** Fails if a write is acknowledged while a majority of the members, the newest ones, is paused. */
+  /** Pauses a majority of the members, the newest ones, and fails if the remaining members still acknowledge a write. */
   private static void requireMajorityForWrites(FaultContext world) {
     List<ClusterMember> members = world.members();
     List<ClusterMember> minority = members.subList(0, (members.size() - 1) / 2);

@@ -56,14 +56,17 @@ public final class Mounts implements AutoCloseable {
     run("mount", "-o", "loop,nobarrier,noinit_itable", image, dir.toString());
   }
 
-  /** Blocks all writes to one of these file systems. Returns the action that ends this. */
+  /** Blocks all writes to the file system that this object has mounted at the directory. Returns the action that unblocks them. */
   public synchronized Runnable freeze(Path dir) {
     requireOwn(dir);
     run("fsfreeze", "--freeze", dir.toString());
     return () -> thaw(dir);
   }
 
-  /** Fills one of these file systems, except for some bytes. Returns the action that ends this. */
+  /**
+   * Fills the file system that this object has mounted at the directory, except for {@code freeBytes}. Returns the action that
+   * frees the space.
+   */
   public synchronized Runnable fill(Path dir, long freeBytes) {
     requireOwn(dir);
     Path ballast = dir.resolve("ballast");

@@ -84,7 +84,10 @@ final class ProcessFaults {
     };
   }
 
-  /** Writes more than a member's heap can hold, while the leader can't replicate it to one member. */
+  /**
+   * Kills a member, and writes more data than a member's heap can hold. The leader can't replicate these entries to the killed
+   * member.
+   */
   private static Injection backlog(FaultContext world, SplittableRandom random) {
     ClusterMember victim = world.victim(random);
     String description = world.text(victim);

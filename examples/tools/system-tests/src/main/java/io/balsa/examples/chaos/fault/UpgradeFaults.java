@@ -7,7 +7,10 @@ import io.balsa.kv.testkit.cluster.ClusterMember;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Moves members between this release and the next build. Later restarts use the build that was chosen last. Stateless. */
+/**
+ * Upgrades members to a simulated next release, and downgrades them again. Later restarts use the release that was chosen last.
+ * Stateless.
+ */
 final class UpgradeFaults {
   static final Fault UPGRADE =
       Fault.fault(

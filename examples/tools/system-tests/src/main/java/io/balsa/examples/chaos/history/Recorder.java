@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 public final class Recorder {
   private final long startNanos = System.nanoTime();
 
-  // All guarded by this.
+  // The following fields are guarded by the monitor of this object.
   private final List<Operation> operations = new ArrayList<>();
   private final Map<String, Tally> tallies = new LinkedHashMap<>();
   private String phase = "";

@@ -21,12 +21,15 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 
-/** Calls whose deadline passes while they wait for long commands. Their work outlives them, and must not accumulate. */
+/**
+ * A load of calls that time out while they wait behind slow transactions. The member's work for such a call continues after the
+ * timeout, and must not accumulate.
+ */
 final class CancellationLoad {
   private static final int KEYS = 100_000;
   private static final int COMMANDS_MAX = 16;
 
-  /** The number of ranges in the long command. A transaction that writes may not have more overlapping ranges. */
+  /** The number of range reads in the slow transaction. The store permits no more overlapping ranges in a transaction that writes. */
   private static final int RANGES = 16;
 
   private static final int CONNECTIONS = 16;

@@ -68,7 +68,7 @@ final class DeletionWatcher {
     }
   }
 
-  /** Returns the summary if this is the last response. */
+  /** Checks a response of the watch. Returns a summary of the outcome if it is the last response, otherwise empty. */
   private Optional<String> check(WatchResponse response) {
     if (response.getCanceled()) {
       String reason = response.getCancelReason();

@@ -5,7 +5,10 @@ import java.util.Locale;
 import java.util.SplittableRandom;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** Draws the sizes and choices of one load or fault, and describes them. Only {@link #toString} is thread-safe. */
+/**
+ * Chooses the random sizes and options of one load or fault, and records them for the output. Only {@link #toString} is
+ * thread-safe.
+ */
 final class Draw {
   private final String kind;
   private final SplittableRandom random;
@@ -17,8 +20,8 @@ final class Draw {
   }
 
   /**
-   * Returns a number from 1 to {@code max}, log-uniformly. One draw in three starts at {@code max / 4} instead, because a run has
-   * too few draws to reach the store's limits otherwise.
+   * Returns a number from 1 to {@code max}, log-uniformly. For one draw in three, the minimum is {@code max / 4} instead, because
+   * a run has too few draws to reach the store's limits otherwise.
    */
   int size(String name, int max) {
     double min = random.nextInt(3) == 0 ? Math.max(1, max / 4) : 1;

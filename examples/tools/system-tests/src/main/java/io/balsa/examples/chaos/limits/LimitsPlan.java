@@ -69,7 +69,10 @@ public record LimitsPlan(
     return select("fault", Shortage.values(), faultNames);
   }
 
-  /** Returns an element of an endless series of shuffled copies of the kinds, so that even a short run has them all. */
+  /**
+   * Returns the kind at this position of an endless random sequence. The sequence uses each kind once before it repeats any, so
+   * that even a short run has them all.
+   */
   <T> T deal(List<T> kinds, int position, String purpose) {
     List<T> shuffled = new ArrayList<>(kinds);
     Collections.shuffle(shuffled, new Random(random(position / kinds.size(), purpose).nextLong()));

@@ -29,7 +29,10 @@ import java.util.regex.Pattern;
 
 /** A member's process and disks, as Linux and the JVM show them. */
 public record Machine(ClusterMember member) {
-  /** Passes the output through a child process, which drops the empty lines of {@link #blockOutput}. */
+  /**
+   * A shell command that pipes the server's output through grep, which {@link #blockOutput} can pause. grep also drops the empty
+   * lines with which that method fills the pipe.
+   */
   private static final String THROUGH_PIPE =
       "ulimit -c 0; exec \"$@\" > >(exec grep -a --line-buffered .) 2>&1";
 
@@ -72,7 +75,7 @@ public record Machine(ClusterMember member) {
     };
   }
 
-  /** Stops the reader of the output, and fills the pipe. Returns the action that ends this. */
+  /** Blocks the member's log output: pauses the process that reads it, and fills the pipe. Returns the action that unblocks it. */
   Runnable blockOutput() {
     ProcessHandle child =
         member.process().live().orElseThrow().children().findFirst().orElseThrow();
@@ -81,7 +84,7 @@ public record Machine(ClusterMember member) {
     hook.register();
     reader.pause();
     Await.until("the reader has stopped", Startup.PATIENCE, reader::isPaused);
-    // dd fails when the pipe is full.
+    // Fill the pipe. The "!" inverts the exit code, because dd fails once the pipe is full.
     run("sh", "-c", "! yes '' | dd bs=1 count=2M oflag=nonblock of=" + proc("fd/2"));
     return () -> {
       reader.resume();

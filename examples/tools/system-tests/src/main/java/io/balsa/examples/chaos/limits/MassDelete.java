@@ -23,7 +23,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The command {@code examples/tools/run mass-delete}. */
+/** {@code examples/tools/run mass-delete}: checks that the cluster survives the deletion of very many keys at once. */
 @Command(
     name = "mass-delete",
     description =

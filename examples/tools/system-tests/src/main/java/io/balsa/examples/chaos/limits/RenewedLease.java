@@ -50,7 +50,10 @@ final class RenewedLease {
     }
   }
 
-  /** Requires another renewal and the key. Returns the longest time between two renewals so far, in seconds. */
+  /**
+   * Waits for the next renewal, and checks that the lease's key still exists. Returns the longest time between two renewals so
+   * far, in seconds.
+   */
   double verify() {
     long before = renewedNanos;
     Await.until("the lease is renewed", testbed.patience(), () -> renewedNanos != before);

@@ -25,7 +25,7 @@ enum Shortage {
   KILL("the process is killed", Effect.MAY_EXIT),
   OUTPUT_BLOCKED("the pipe of the log output is full", Effect.NONE);
 
-  /** What a fault may do to its own member. */
+  /** The effect that a fault is allowed to have on the affected member. */
   enum Effect {
     NONE,
     MAY_HANG,

@@ -81,7 +81,8 @@ final class StreamLoads {
             context.prefix() + "name/", 2, 0, draw.size("value-bytes", Load.VALID_BYTES));
     long lease = testbed.grantLease(testbed.patience().multipliedBy(2).toSeconds());
     keys.write(testbed, 1, 0);
-    // The first key holds the lock and leads the election with this name.
+    // The name of a lock and an election that are already taken: the first key written above has
+    // this prefix.
     ByteString name = ByteString.copyFromUtf8(context.prefix() + "name");
     var renewal = LeaseKeepAliveRequest.newBuilder().setID(lease).build();
     var progress =

@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A running cluster with its clients and background checks. The first violation ends the run. Thread-safe. */
 final class Testbed implements AutoCloseable {
-  /** The longest time for any step that must succeed, without the {@linkplain #allowance allowance}. */
+  /** The timeout of any step that must succeed. The {@linkplain #allowance extra time for slow commands} is added to it. */
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
   /** The time that a command may take for each key, if the member gets only a small part of a processor. */
@@ -94,7 +94,8 @@ final class Testbed implements AutoCloseable {
               violation.complete(Optional.empty());
             });
     Optional<String> first = Await.done(violation).map(text -> text + context.get());
-    // Ctrl-C also reaches the members, which may exit before the cluster is closed.
+    // Wait briefly, so that Ctrl-C is reported as an interruption instead of a violation. The
+    // signal also reaches the members, which may exit before the cluster is closed.
     cluster.runFor(first.isPresent() ? PAUSE : Duration.ZERO);
     return first.map(text -> text + exits());
   }
@@ -175,12 +176,12 @@ final class Testbed implements AutoCloseable {
     return member.maintenance().status(StatusRequest.getDefaultInstance());
   }
 
-  /** Announces commands that visit this many keys, and therefore delay all later writes. */
+  /** Extends the timeouts for upcoming commands that visit this many keys, because such commands delay all later writes. */
   void expectCommandsOf(long keys) {
     allowance = TIME_PER_KEY.multipliedBy(keys);
   }
 
-  /** Returns the delay that the {@linkplain #expectCommandsOf announced commands} may cause. */
+  /** Returns the extra time that timeouts allow for the slow commands announced by {@link #expectCommandsOf}. */
   Duration allowance() {
     return allowance;
   }

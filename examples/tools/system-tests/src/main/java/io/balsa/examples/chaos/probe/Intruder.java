@@ -7,8 +7,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * A client that is locked out from time to time, and the check of what it receives. A lagging member may not know of a lockout yet, so
- * it may return data from before the lockout. A member that is known to be past the lockout must return nothing. Thread-safe.
+ * A client that loses its permission to read from time to time (a lockout), and the check of what it receives. A lagging member
+ * may not know of a lockout yet, so it may return data from before the lockout. A member that is known to be past the lockout
+ * must return nothing. Thread-safe.
  */
 public final class Intruder {
   private final String name;
@@ -31,7 +32,7 @@ public final class Intruder {
     return token;
   }
 
-  /** Must be called before the client gets permission to read. */
+  /** Records that the client may see all data again. Must be called before it gets permission to read. */
   public void admit() {
     lastPermitted = Long.MAX_VALUE;
   }

@@ -22,7 +22,10 @@ public final class Revisions {
     return highest.getOrDefault(member, 0L);
   }
 
-  /** Records that the member is outside the cluster. If it joins, it must first catch up with the others. */
+  /**
+   * Records that the member is outside the cluster. If it joins, its responses must have at least the highest revision that any
+   * member has returned so far.
+   */
   void requireCatchUp(ClusterMember member) {
     highest.values().forEach(revision -> highest.merge(member, revision, Math::max));
   }

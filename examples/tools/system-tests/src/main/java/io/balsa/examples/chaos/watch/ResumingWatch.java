@@ -31,7 +31,7 @@ public final class ResumingWatch implements AutoCloseable {
   private final CountDownLatch closed = new CountDownLatch(1);
   private final long startRevision;
 
-  /** Null before the first session. */
+  /** The most recent session of this watch; null before the first. */
   private volatile @Nullable WatchSession latest;
 
   /**

@@ -58,7 +58,7 @@ public final class WatchCall implements AutoCloseable {
     private final CountDownLatch ended = new CountDownLatch(1);
     private volatile long lastResponseNanos;
 
-    /** Guarded by this. */
+    /** Whether the recording has ended. Guarded by this. */
     private boolean stopped;
 
     Responses(WatchSession session, LongSupplier clock) {

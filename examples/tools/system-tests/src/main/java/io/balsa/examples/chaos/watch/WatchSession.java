@@ -10,10 +10,10 @@ public final class WatchSession {
   private final WatchRange range;
   private final long startRevision;
 
-  /** Guarded by this. */
+  /** All responses so far, in order. Guarded by this. */
   private final List<RecordedWatchResponse> responses = new ArrayList<>();
 
-  /** Guarded by this. */
+  /** The first revision that hasn't been received completely. Guarded by this. */
   private long next;
 
   public WatchSession(String member, WatchRange range, long startRevision) {

@@ -45,10 +45,10 @@ public final class KubernetesWorkload implements Workload {
   /** The revision of each object that each controller knows; 0 if the object doesn't exist. */
   private final Map<Integer, Map<String, Long>> caches = new ConcurrentHashMap<>();
 
-  /** The first revision that the cache of each reflector needs. A reflector without an entry needs a list. */
+  /** The revision at which each reflector's next watch starts. A reflector without an entry must list the objects first. */
   private final Map<Integer, Long> positions = new ConcurrentHashMap<>();
 
-  /** The highest revision of each reflector. */
+  /** The highest revision that each reflector's cache has reached. Its next list must not be older. */
   private final Map<Integer, Long> reached = new ConcurrentHashMap<>();
 
   /** Returns whether the key belongs to this workload. Every run also writes other keys. */

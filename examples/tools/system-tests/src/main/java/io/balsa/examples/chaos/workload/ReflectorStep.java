@@ -23,6 +23,6 @@ public sealed interface ReflectorStep {
     }
   }
 
-  /** The end of a watch, whatever its reason. */
+  /** The result of a watch that has ended for any reason, with all its responses. */
   record Watched(WatchSession session) {}
 }

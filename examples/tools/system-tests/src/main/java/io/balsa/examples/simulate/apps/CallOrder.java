@@ -66,7 +66,7 @@ final class CallOrder {
     return position;
   }
 
-  /** Like {@link #call}, but {@link #checkServed} makes the call. */
+  /** Like {@link #call}, but defers the call until {@link #checkServed} runs after the faults. */
   void callAtTheEnd(
       SimClient caller, String text, Function<String, CompletableFuture<Long>> command) {
     probes.add(new Probe(caller, () -> call(caller, text, command)));
@@ -84,7 +84,10 @@ final class CallOrder {
     return calls.size();
   }
 
-  /** Fails until each living caller has had a further success. Otherwise, a client whose calls all fail would pass. */
+  /**
+   * Checks that each surviving client completes one more call after the faults. Throws until then, so call it repeatedly. Without
+   * this check, a client whose calls all fail would pass.
+   */
   void checkServed() {
     probes.removeIf(probe -> !probe.caller.isAlive());
     Oracle.check(!probes.isEmpty(), "Serves", "no caller is alive");

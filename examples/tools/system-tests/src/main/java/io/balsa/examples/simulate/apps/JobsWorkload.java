@@ -30,17 +30,18 @@ public final class JobsWorkload {
   private final SimCluster cluster;
   private final CallOrder order = new CallOrder();
 
-  /** The task of each job that a worker has done, and the attempt with which a job was finished. */
+  /** The task of each job that a worker has done, by the job's id. */
   private final SortedMap<Long, String> done = new TreeMap<>();
 
+  /** The attempt with which each job was finished, by the job's id. */
   private final Map<Long, Integer> finished = new HashMap<>();
 
   private final Set<Job> begun = new LinkedHashSet<>();
 
-  /** The attempts that end only when they are interrupted or released. */
+  /** The attempts at jobs that hang on purpose, until they are interrupted or added to {@link #released}. */
   private final Set<Job> hanging = new LinkedHashSet<>();
 
-  /** The attempts that may stop hanging. */
+  /** The hanging attempts at jobs that the test now allows to finish. */
   private final Set<Job> released = new HashSet<>();
 
   private JobsWorkload(SimCluster cluster) {
@@ -152,7 +153,10 @@ public final class JobsWorkload {
     }
   }
 
-  /** Releases only the attempts that still own their jobs. The library must interrupt the others. */
+  /**
+   * Checks that all jobs are finished and no worker still hangs. Lets a hanging worker continue only if it still owns its job,
+   * because the library must interrupt the others.
+   */
   private void checkAllDone(RaftClient client) {
     JobQueue queue = JobService.queue(client).sync();
     released.addAll(queue.unfinished());

@@ -6,7 +6,7 @@ import io.balsa.raft.testkit.invariant.PropertyViolation;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Reports what the workloads of the applications find. */
+/** The assertion with which the example applications' workloads report a violated property. */
 final class Oracle {
   private Oracle() {}
 

@@ -20,7 +20,7 @@ final class Cases {
   private final ForceEvents forces;
   private final List<Trio.Client> clients = new ArrayList<>();
 
-  /** The measured times since the last summary. */
+  /** The periods of the measured rounds since the last summary. The next summary counts the flushes within them. */
   private final List<Span> rounds = new ArrayList<>();
 
   private @Nullable Subscribers subscribers;
@@ -55,7 +55,7 @@ final class Cases {
     return proposers;
   }
 
-  /** The subscriptions never end, so the events must be the last case. */
+  /** Returns the subscribers, and creates them at the first call. They never unsubscribe, so the benchmark of events must run last. */
   private Subscribers subscribers(Load load) throws Exception {
     if (subscribers == null) {
       List<Trio.Client> all = clients(load.clients());

@@ -18,7 +18,7 @@ final class ForceEvents implements AutoCloseable {
   private final Semaphore marks = new Semaphore(0);
   private final Semaphore deliveries = new Semaphore(0);
 
-  /** How far JFR's clock is ahead of the system's. That can exceed a short round. */
+  /** How far JFR's clock is ahead of the system clock. The difference can be longer than a short round of the benchmark. */
   private volatile Duration skew = Duration.ZERO;
 
   ForceEvents() {
@@ -59,7 +59,7 @@ final class ForceEvents implements AutoCloseable {
     events.close();
   }
 
-  /** Recorded after the events that {@link #take} waits for. */
+  /** A marker event that {@link #take} records and waits for, to know when JFR has delivered the earlier events. */
   @StackTrace(false)
   static final class Mark extends Event {
     long millis = System.currentTimeMillis();

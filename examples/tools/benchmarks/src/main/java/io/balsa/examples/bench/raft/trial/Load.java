@@ -14,7 +14,7 @@ public record Load(int payloadBytes, int inFlight, int clients, int subscribers)
     return new Load(payloadBytes, inFlight, Math.min(clients, inFlight), 0);
   }
 
-  /** The first client writes, and the others subscribe. */
+  /** Returns a load that measures the delivery of events. The first client writes, and the others subscribe. */
   public static Load events(int payloadBytes, int subscribers) {
     return new Load(
         payloadBytes, 1, 1 + Math.max(1, subscribers / SUBSCRIBERS_PER_CLIENT), subscribers);

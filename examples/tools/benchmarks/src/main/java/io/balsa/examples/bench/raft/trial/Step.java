@@ -1,6 +1,6 @@
 package io.balsa.examples.bench.raft.trial;
 
-/** A request to the JVM of a system, which answers with one row. */
+/** A request to the child JVM that runs a measured library. The JVM answers with one row of results. */
 public record Step(Kind kind, String system, Load load, long millis) {
   /** What the JVM does. */
   public enum Kind {

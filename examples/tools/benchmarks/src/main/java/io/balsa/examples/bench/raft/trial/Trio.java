@@ -8,7 +8,7 @@ import java.util.concurrent.CompletableFuture;
 interface Trio {
   Duration DEADLINE = Duration.ofSeconds(60);
 
-  /** The keys are the numbers below this one. */
+  /** The number of keys. They are numbered from 0. */
   int KEYS = 1_000;
 
   /** The system's own client, with its own session and connections. */
@@ -22,7 +22,7 @@ interface Trio {
     }
   }
 
-  /** Connects a client in the way that is best for commands. */
+  /** Connects a client in the way that gives this system its best performance for writes. */
   Client connect() throws Exception;
 
   /** Returns a command for a state machine of bytes: the key as a long, followed by the value. */

@@ -1,4 +1,4 @@
-/** The program that {@code bench raft} runs in a separate JVM per library. Only Balsa's trio depends on Balsa. */
+/** The program that {@code bench raft} runs in a separate JVM per library. Only {@code BalsaTrio} depends on Balsa. */
 @NullMarked
 package io.balsa.examples.bench.raft.trial;
 
