@@ -1,6 +1,5 @@
 package io.balsa.kv.etcd;
 
-import io.balsa.kv.model.StoreVersion;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
@@ -9,6 +8,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.balsa.kv.etcd.EtcdSchema.RevisionKey;
 import io.balsa.kv.etcd.bbolt.BboltCursor;
 import io.balsa.kv.etcd.bbolt.BboltFile;
+import io.balsa.kv.model.StoreVersion;
 import io.balsa.kv.proto.AlarmMember;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.Role;
@@ -213,7 +213,9 @@ public final class EtcdDatabase {
 
   /** Returns the {@link StoreVersion} of the saved state. It is the first one if etcd has run on the database since. */
   int readStoreVersion() throws IOException {
-    return isWrittenByEtcd() ? StoreVersion.FIRST : Math.max(StoreVersion.FIRST, (int) metaNumber(EtcdSchema.STORE_VERSION));
+    return isWrittenByEtcd()
+        ? StoreVersion.FIRST
+        : Math.max(StoreVersion.FIRST, (int) metaNumber(EtcdSchema.STORE_VERSION));
   }
 
   /** Returns Balsa's row of the archive's timeline. Empty if etcd has run on the database since. */

@@ -1,12 +1,12 @@
 package io.balsa.kv.etcd;
 
-import io.balsa.kv.model.StoreVersion;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.CodedOutputStream;
 import io.balsa.kv.etcd.EtcdSchema.RevisionKey;
 import io.balsa.kv.etcd.bbolt.BboltBucket;
 import io.balsa.kv.etcd.bbolt.BboltEntry;
+import io.balsa.kv.model.StoreVersion;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.etcd.Lease;
 import io.balsa.kv.state.history.EtcdKeyValue;

@@ -1,8 +1,8 @@
 package io.balsa.kv.etcd;
 
-import io.balsa.kv.model.StoreVersion;
 import io.balsa.kv.etcd.bbolt.BboltException;
 import io.balsa.kv.etcd.bbolt.BboltFile;
+import io.balsa.kv.model.StoreVersion;
 import io.balsa.kv.proto.AlarmType;
 import io.balsa.kv.snapshot.SnapshotException;
 import io.balsa.kv.snapshot.SnapshotHash;
@@ -186,7 +186,7 @@ public final class EtcdSnapshot implements StateSource, AutoCloseable {
       reading(
           () -> {
             try (StateImporter state = StateImporter.create(directory, config)) {
- state.setVersion(version);
+              state.setVersion(version);
               database.readTimeline().ifPresent(state::setTimeline);
               database.readLimits().ifPresent(state::setLimits);
               EtcdImport.run(database, state, progress);

@@ -130,12 +130,7 @@ public final class StateImporter implements AutoCloseable {
     long hash = continued.isPresent() ? 0 : rows.effects().value();
     AppliedStateRow state =
         new AppliedStateRow(
-version,
-            continued.orElse(EntryId.ZERO),
-            revision,
-            compacted,
-            hash,
-            writtenBytes);
+            version, continued.orElse(EntryId.ZERO), revision, compacted, hash, writtenBytes);
     rows.put(Tables.STATE, state.encode());
     if (removedBefore >= 0) {
       rows.put(

@@ -1,7 +1,5 @@
 package io.balsa.kv.etcd;
 
-import io.balsa.kv.state.rows.AppliedStateRow;
-import io.balsa.kv.model.StoreVersion;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -12,6 +10,7 @@ import io.balsa.kv.etcd.bbolt.BboltEncoder;
 import io.balsa.kv.etcd.bbolt.BboltException;
 import io.balsa.kv.etcd.bbolt.BboltFile;
 import io.balsa.kv.model.ResultMemory;
+import io.balsa.kv.model.StoreVersion;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.command.Caller;
@@ -21,6 +20,7 @@ import io.balsa.kv.state.KvFixture;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.ReadView;
 import io.balsa.kv.state.history.PublishedState;
+import io.balsa.kv.state.rows.AppliedStateRow;
 import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.raft.runtime.ThreadRuntime;
 import java.io.IOException;
@@ -163,18 +163,32 @@ final class EtcdSnapshotTest {
   /** The former release would drop or misread what the newer one has added. */
   @Test
   void backupOfFinalizedNewerReleaseIsRefused() throws IOException {
-    try (EtcdSnapshot snapshot = EtcdSnapshot.open(saveEmptyState(StoreVersion.supported() + 1)); ThreadRuntime threads = new ThreadRuntime()) {
-      assertThatThrownBy(() -> snapshot.createState(threads, dir.resolve("state"), KvStateConfig.DEFAULT, (bytes, total) -> {}, () -> true))
-          .isInstanceOf(SnapshotException.class).hasMessageContaining("Use the newer release");
+    try (EtcdSnapshot snapshot = EtcdSnapshot.open(saveEmptyState(StoreVersion.supported() + 1));
+        ThreadRuntime threads = new ThreadRuntime()) {
+      assertThatThrownBy(
+              () ->
+                  snapshot.createState(
+                      threads,
+                      dir.resolve("state"),
+                      KvStateConfig.DEFAULT,
+                      (bytes, total) -> {},
+                      () -> true))
+          .isInstanceOf(SnapshotException.class)
+          .hasMessageContaining("Use the newer release");
     }
   }
 
   private Path saveEmptyState(int version) throws IOException {
     try (KvFixture kv = new KvFixture()) {
       PublishedState real = kv.machine.retain();
-      var row = new AppliedStateRow(version, real.state().applied(), 1, AppliedStateRow.NEVER_COMPACTED, 0, 0);
-      var state = new PublishedState(real.snapshot(), row, real.auth(), real.versionCache(), real.rangeCache());
-      try (InputStream content = BboltEncoder.measure(EtcdExport.buckets(state, List.of()), () -> {}).open()) {
+      var row =
+          new AppliedStateRow(
+              version, real.state().applied(), 1, AppliedStateRow.NEVER_COMPACTED, 0, 0);
+      var state =
+          new PublishedState(
+              real.snapshot(), row, real.auth(), real.versionCache(), real.rangeCache());
+      try (InputStream content =
+          BboltEncoder.measure(EtcdExport.buckets(state, List.of()), () -> {}).open()) {
         return Files.write(dir.resolve("snapshot.db"), content.readAllBytes());
       } finally {
         real.snapshot().close();

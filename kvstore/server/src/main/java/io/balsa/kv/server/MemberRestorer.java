@@ -116,7 +116,8 @@ public final class MemberRestorer {
       MemberId member,
       int members,
       long savedRevision,
-long revision, boolean hasAlarm) {}
+      long revision,
+      boolean hasAlarm) {}
 
   /**
    * Creates the data directory. Leaves no files behind if it throws.
@@ -242,7 +243,9 @@ long revision, boolean hasAlarm) {}
             clusterId,
             self,
             cluster.memberIds().size(),
-            revision - revisions.bump(), revision, !saved.alarms().isEmpty());
+            revision - revisions.bump(),
+            revision,
+            !saved.alarms().isEmpty());
       } catch (IOException | RuntimeException e) {
         if (!DataDirectory.hasIdentity(disk, target)) {
           disk.deleteAll(directory.log()); // It may be in --wal-dir.

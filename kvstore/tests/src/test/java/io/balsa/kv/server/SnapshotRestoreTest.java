@@ -1,13 +1,13 @@
 package io.balsa.kv.server;
 
-import io.balsa.kv.proto.AlarmRequest;
-import io.balsa.kv.proto.AlarmType;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.ctl.Ctl;
+import io.balsa.kv.proto.AlarmRequest;
+import io.balsa.kv.proto.AlarmType;
 import io.balsa.kv.proto.AuthUserListRequest;
 import io.balsa.kv.proto.HashKVRequest;
 import io.balsa.kv.proto.LeaseTimeToLiveRequest;
@@ -92,7 +92,10 @@ final class SnapshotRestoreTest {
   void restoreWarnsThatItKeepsTheCorruptAlarm() {
     Path file = dir.resolve("backup.db");
     try (Cluster old = TestClusters.start(dir.resolve("old"), 1)) {
-      var raise = AlarmRequest.newBuilder().setAction(AlarmRequest.AlarmAction.ACTIVATE).setAlarm(AlarmType.CORRUPT);
+      var raise =
+          AlarmRequest.newBuilder()
+              .setAction(AlarmRequest.AlarmAction.ACTIVATE)
+              .setAlarm(AlarmType.CORRUPT);
       old.member(0).client().maintenance().alarm(raise.build());
       Ctl.expectSuccess("snapshot", "save", file.toString(), "--endpoints=" + old.clientUrls());
     }

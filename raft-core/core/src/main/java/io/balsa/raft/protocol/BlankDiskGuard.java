@@ -81,7 +81,7 @@ final class BlankDiskGuard {
    */
   void onIdentified() {
     boolean isOwnDirectory =
-        state.directories().getOrDefault(state.self(), 0L) == state.host.directory();
+        state.directories().getOrDefault(state.self(), NO_DIRECTORY) == state.host.directory();
     if (isPending
         && isOwnDirectory
         && !state.host.founders().isEmpty()

@@ -246,7 +246,9 @@ final class CoreState {
    * voter.
    */
   long directoryOf(NodeId node) {
-    return membership().isVoter(node) ? directories().getOrDefault(node, 0L) : 0;
+    return membership().isVoter(node)
+        ? directories().getOrDefault(node, NO_DIRECTORY)
+        : NO_DIRECTORY;
   }
 
   /** Returns false if a voter runs with another directory than its recorded one, which may lack its votes and entries. */

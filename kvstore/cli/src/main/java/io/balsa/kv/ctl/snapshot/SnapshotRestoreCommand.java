@@ -169,8 +169,12 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
 
   private void print(MemberRestorer.Result restored, String source, Map<String, Object> details) {
     if (restored.hasAlarm()) {
-      command.commandLine().getErr().println("warning: the data was saved during a CORRUPT alarm, so the new cluster refuses writes."
-          + " If this is the right data, start the members and run 'balsactl alarm disarm'");
+      command
+          .commandLine()
+          .getErr()
+          .println(
+              "warning: the data was saved during a CORRUPT alarm, so the new cluster refuses writes."
+                  + " If this is the right data, start the members and run 'balsactl alarm disarm'");
     }
     PrintWriter out =
         Program.of(command).isEtcdTool()

@@ -152,7 +152,7 @@ public final class Hosts {
    * @param wasExpected whether the request named the cluster, so that a foreign host has refused it
    */
   private Response checkCluster(String host, Response response, boolean wasExpected) {
-    cluster.compareAndSet(0, response.cluster());
+    cluster.compareAndSet(NO_CLUSTER, response.cluster());
     if (!HostIdentity.areForeign(cluster.get(), response.cluster())) {
       foreign.remove(host);
       return response;

@@ -75,7 +75,8 @@ public final class SitesCommand extends BenchCommand {
   private String runScenario(String system) {
     ProcessBuilder worlds =
         new ProcessBuilder(
-            Trees.repository().resolve("examples/tools/run").toString(), "worlds",
+            Trees.repository().resolve("examples/tools/run").toString(),
+            "worlds",
             "three-sites",
             "--json",
             "--limit=1h",
