@@ -40,7 +40,7 @@ public final class Passwords {
   /** The waiting hashes of each client; the first client is next. Guarded by this. */
   private final Map<ClientId, Deque<Task>> queues = new LinkedHashMap<>();
 
-  /** Guarded by this. The pool has one pending run for each waiting task. */
+  /** The number of queued tasks. For each, the thread pool holds a runnable that takes the next task. Guarded by this. */
   private int waiting;
 
   /** The hash for unknown users, so that the response time doesn't reveal which users exist. */

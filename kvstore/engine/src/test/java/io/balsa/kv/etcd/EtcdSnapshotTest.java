@@ -17,6 +17,7 @@ import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.rpc.ClientId;
 import io.balsa.kv.snapshot.SnapshotException;
 import io.balsa.kv.state.KvFixture;
+import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.ReadView;
 import io.balsa.kv.state.history.PublishedState;

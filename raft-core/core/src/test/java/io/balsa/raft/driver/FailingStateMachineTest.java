@@ -45,7 +45,7 @@ final class FailingStateMachineTest {
           .start()
           .bootstrap(List.of(SELF));
 
-  /** Adds numbers up to 100. Fails at negative numbers, like a bug. */
+  /** Adds numbers, and refuses a sum above 100. Throws at a negative number, like a bug. */
   private static final class Sum implements StateMachine<Long> {
     private long sum;
 

@@ -262,8 +262,8 @@ final class ObjectState {
   }
 
   /**
-   * Reloads the state at a finalization. If the application's code fails, keeps the present object, because all replicas fail
-   * alike. A lack of memory affects only this replica, so it must not lead to that outcome.
+   * Rebuilds the object from its saved form when an upgrade is finalized. If the application's code fails, keeps the present
+   * object, because all replicas fail alike. A lack of memory affects only this replica, so that error is thrown instead.
    */
   private void reloadOrKeep(int former) {
     try {

@@ -46,7 +46,7 @@ final class BootstrapRecord {
     requireSame(owner.get(), cluster);
   }
 
-  /** Returns whether the record exists, and isn't marked as lost. */
+  /** Returns whether the ConfigMap exists and holds a cluster's id, instead of saying that the cluster is lost. */
   boolean namesCluster() throws IOException {
     return api.readRecord().flatMap(Recorded::cluster).isPresent();
   }

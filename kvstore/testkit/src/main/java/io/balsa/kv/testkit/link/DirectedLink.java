@@ -15,7 +15,7 @@ final class DirectedLink {
   private final Condition changed = lock.newCondition();
 
   /** The current delays and faults of this link. Guarded by the lock. */
-  private LinkConditions weather = LinkConditions.NORMAL;
+  private LinkConditions conditions = LinkConditions.NORMAL;
 
   /** What happened to a chunk of bytes on the link. */
   enum Outcome {
@@ -27,7 +27,7 @@ final class DirectedLink {
   void set(LinkConditions next) {
     lock.lock();
     try {
-      weather = next;
+      conditions = next;
       changed.signalAll();
     } finally {
       lock.unlock();
@@ -35,7 +35,7 @@ final class DirectedLink {
   }
 
   boolean isNormal() {
-    return weather().equals(LinkConditions.NORMAL);
+    return conditions().equals(LinkConditions.NORMAL);
   }
 
   /** Delays a chunk according to the current conditions and returns its outcome. */
@@ -58,19 +58,19 @@ final class DirectedLink {
   LinkConditions awaitUncut() throws InterruptedException {
     lock.lockInterruptibly();
     try {
-      while (weather.cut()) {
+      while (conditions.cut()) {
         changed.await();
       }
-      return weather;
+      return conditions;
     } finally {
       lock.unlock();
     }
   }
 
-  private LinkConditions weather() {
+  private LinkConditions conditions() {
     lock.lock();
     try {
-      return weather;
+      return conditions;
     } finally {
       lock.unlock();
     }
@@ -83,9 +83,9 @@ final class DirectedLink {
     }
     lock.lockInterruptibly();
     try {
-      LinkConditions initial = weather;
+      LinkConditions initial = conditions;
       long remaining = nanos;
-      while (remaining > 0 && weather == initial) {
+      while (remaining > 0 && conditions == initial) {
         remaining = changed.awaitNanos(remaining);
       }
     } finally {

@@ -29,13 +29,13 @@ public final class Links implements AutoCloseable {
     }
   }
 
-  public void set(String from, String to, LinkConditions weather) {
-    wire(from, to).set(weather);
+  public void set(String from, String to, LinkConditions conditions) {
+    wire(from, to).set(conditions);
   }
 
-  public void setBoth(String one, String other, LinkConditions weather) {
-    set(one, other, weather);
-    set(other, one, weather);
+  public void setBoth(String one, String other, LinkConditions conditions) {
+    set(one, other, conditions);
+    set(other, one, conditions);
   }
 
   /** Cuts all links between the two groups. */

@@ -125,8 +125,8 @@ final class LinksTest {
     assertDelayedUntilHealed(LinkConditions.throttled(1), 4096);
   }
 
-  private void assertDelayedUntilHealed(LinkConditions weather, int bytes) throws IOException {
-    links.set("a", "b", weather);
+  private void assertDelayedUntilHealed(LinkConditions conditions, int bytes) throws IOException {
+    links.set("a", "b", conditions);
     try (Socket client = dial();
         Socket peer = server.accept()) {
       client.getOutputStream().write(new byte[bytes]);

@@ -2,7 +2,7 @@ package io.balsa.raft.server.rpc;
 
 import java.util.concurrent.CompletionException;
 
-/** Helps with the failures of futures. */
+/** Finds the real cause of a failed future. */
 public final class Failures {
   private Failures() {}
 

@@ -21,9 +21,9 @@ import java.util.function.Function;
  */
 public interface SimDurableWorkload<S extends StateMachine<?>> extends SimWorkload<S> {
   /**
-   * Returns a workload whose reads compare the whole state.
+   * Returns a workload whose reads return the whole state, so that the simulator checks all of it.
    *
-   * @param commands returns a command that contains the unique number; see {@link #command}
+   * @param commands returns a command that contains its second argument, which identifies the write; see {@link #command}
    */
   static <S extends DurableStateMachine<?>> SimDurableWorkload<S> of(
       Function<Path, S> opener, BiFunction<SplittableRandom, Long, Bytes> commands) {

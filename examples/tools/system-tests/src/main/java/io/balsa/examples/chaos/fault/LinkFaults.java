@@ -138,14 +138,14 @@ final class LinkFaults {
 
   /** Applies the conditions either to the links of one member or to all links. */
   private static Injection onLinksOf(
-      FaultContext world, SplittableRandom random, LinkConditions weather, String how) {
+      FaultContext world, SplittableRandom random, LinkConditions conditions, String how) {
     boolean everywhere = random.nextInt(3) == 0;
     ClusterMember victim = world.victim(random);
     for (String one : world.names()) {
       for (String other : world.names()) {
         boolean affected = everywhere || one.equals(victim.name()) || other.equals(victim.name());
         if (affected && !one.equals(other)) {
-          world.links().set(one, other, weather);
+          world.links().set(one, other, conditions);
         }
       }
     }
