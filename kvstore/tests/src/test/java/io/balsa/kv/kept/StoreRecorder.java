@@ -137,7 +137,7 @@ final class StoreRecorder {
   private void recordStandby() throws Exception {
     Path dir = scratch.resolve("standby");
     Ctl.expectSuccess(
-        "snapshot", "restore", "--standby", "--data-dir=" + dir, scratch + "/snapshots/balsa");
+        "snapshot", "restore", "--standby", "--data-dir=" + dir, scratch + "/snapshots/etcd");
     try (StoreMember standby = new StoreMember(dir)) {
       String changes =
           """
