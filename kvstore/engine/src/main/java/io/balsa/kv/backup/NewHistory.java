@@ -23,7 +23,7 @@ public final class NewHistory {
   private NewHistory() {}
 
   /**
-   * Returns why {@code --force-new-cluster} must not use the surviving member's data: the archive has later changes, or can't be
+   * Returns why a new cluster must not begin with the surviving member's data: the archive has later changes, or can't be
    * compared.
    *
    * @param archive empty if no URL is set
@@ -56,13 +56,14 @@ public final class NewHistory {
   public static Optional<String> loss(Archive archive, String timeline, long index)
       throws IOException {
     Ownership ownership = archive.ownership();
-    return loss(archive, ownership, Ancestry.of(ownership, timeline, index));
+    return loss(archive, ownership, ownership.timelines(), Ancestry.of(ownership, timeline, index));
   }
 
   /** Describes the changes that other clusters have written to the archive, and that the running cluster with this row lacks. */
   static Optional<String> loss(Archive archive, TimelineRow row) throws IOException {
     Ownership ownership = archive.ownership();
-    return loss(archive, ownership, Ancestry.of(ownership, row, Long.MAX_VALUE));
+    return loss(
+        archive, ownership, ownership.timelines(), Ancestry.of(ownership, row, Long.MAX_VALUE));
   }
 
   /**
@@ -79,13 +80,19 @@ public final class NewHistory {
         row.getEndIndex() == 0
             && ownership.timelines().contains(row.getId())
             && archive.read(row.getId()).head().endTerm() > last.term();
-    return loss(archive, ownership, Ancestry.of(ownership, row, isOutdated ? 0 : last.index()));
+    Ancestry kept = Ancestry.of(ownership, row, isOutdated ? 0 : last.index());
+    // A cluster that waits to take over the archive has already given up the owner's later changes,
+    // in the restore or promotion that created it. The owner has written nothing since.
+    boolean isSuccessor = ownership.successor().equals(Optional.of(row.getId()));
+    return loss(
+        archive, ownership, isSuccessor ? List.of(row.getId()) : ownership.timelines(), kept);
   }
 
-  private static Optional<String> loss(Archive archive, Ownership ownership, Ancestry kept)
+  private static Optional<String> loss(
+      Archive archive, Ownership ownership, List<String> timelines, Ancestry kept)
       throws IOException {
     List<String> later = new ArrayList<>();
-    for (String id : ownership.timelines()) {
+    for (String id : timelines) {
       Ownership.Role role = ownership.role(id);
       if ((role == Ownership.Role.OWNER || role == Ownership.Role.CANDIDATE)
           && !kept.contains(archive.read(id))) {

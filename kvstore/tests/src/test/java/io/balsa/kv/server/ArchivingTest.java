@@ -277,6 +277,12 @@ final class ArchivingTest {
       assertThat(Ctl.expectSuccess(status).err()).contains("--timeline=" + restored.id());
       put(member, 1);
       member.stop();
+      // The restored cluster's own survivor isn't behind the writes that the restore has discarded.
+      Ctl.expectSuccess(
+          "snapshot",
+          "restore",
+          member.dataDir().toString(),
+          "--data-dir=" + dir.resolve("survivor"));
 
       Trees.delete(member.dataDir());
       Files.move(dir.resolve("former"), member.dataDir());
