@@ -29,6 +29,20 @@ build_project() {
   execute getting-started maven
   mv lib maven-lib
   execute getting-started gradle
+  test_project
+}
+
+# Adds the test kit to both builds. A build that finds no test succeeds too, so the reports must show one.
+test_project() {
+  local page=$root/docs/library/testing.md test=src/test/java/TicketsTest.java
+  (cd ../balsa && execute testing install)
+  mkdir -p src/test/java
+  block "file:$test" 0 "$page" >$test
+  block maven:dependency 0 "$page" | sed -i '/^  <dependencies>/r /dev/stdin' pom.xml
+  block maven:build 0 "$page" | sed -i '/^  <.dependencies>/r /dev/stdin' pom.xml
+  block gradle:test 0 "$page" >>build.gradle.kts
+  execute testing run
+  for reports in target/surefire-reports build/test-results/test; do grep 'tests="1"' $reports/TEST-TicketsTest.xml; done
 }
 
 # The cluster's id, and which host has which role. The table of hosts is sorted by name, so any row can be the silent one.

@@ -149,10 +149,8 @@ limit_clients() {
   "${read[@]}"
   run flood block
   refused "${read[@]}"
-  run sharing limits
   run scale quota
   record balsactl quota list
-  prints /team-a/
   prints /registry/events/
   ctl 1 put /runaway/1 value
   run disk delete
@@ -169,6 +167,11 @@ add_users() {
   run users check "2d; $password"
   run users check "1d; $password; s/^/refused /"
   prints 'permission denied'
+  record refused balsactl quota list
+  prints 'log in with --user'
+  run sharing limits 's/--user root/&:secret/'
+  run sharing check 's/--user root/&:secret/'
+  prints /team-a/
   ctl 1 --user=root:secret auth disable
   ctl 1 user delete root
   run kubernetes users
@@ -309,7 +312,7 @@ note_hash() {
 import_snapshot() {
   for n in 4 5 6; do
     host=$n run move-stopped restore "s/--name=n1/--name=n$((n - 3)) $*/; \$s/10.0.0.4/10.0.0.$n/"
-    start balsa $n --name=n$((n - 3)) $existing
+    serve $n move-stopped start "s/--name=n1/--name=n$((n - 3))/; s/10.0.0.4/10.0.0.$n/g"
   done
   for n in 4 5 6; do await has $n origin etcd; done
 }
@@ -329,10 +332,17 @@ check_migration() {
   run move-in-place hash "s/=N/=$hashed/"
   jq -e "map(.HashKV.hash) == [$hash, $hash, $hash]" output
 
+  step "replace a member"
+  stop 3
+  host=5 run replace-member join
+  serve 5 replace-member start
+  await has 5 later write
+
   step "back to etcd"
   run move-back save
   note_hash
-  stop 1 2 3
+  stop 1 2 5
+  rm -r n5/balsa
   for n in 1 2 3; do
     host=$n run move-back restore "$(as_member $n)"
     start etcd $n --data-dir=n$n/etcd

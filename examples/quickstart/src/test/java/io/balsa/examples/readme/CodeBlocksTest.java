@@ -77,7 +77,7 @@ class CodeBlocksTest {
         .isEmpty();
   }
 
-  /** {@link ReadmeTest} checks the lists of imports. */
+  /** {@link ReadmeTest} checks the lists of imports, and {@code check-guides} runs the whole test files. */
   @Test
   void javaIsAnExcerptOfCompiledCode() throws IOException {
     StringBuilder sources = new StringBuilder();
@@ -94,7 +94,7 @@ class CodeBlocksTest {
     }
     assertThat(notRun("java"))
         .isNotEmpty()
-        .filteredOn(block -> !block.mark().startsWith("imports:"))
+        .filteredOn(block -> !block.mark().matches("imports:.*|file:src/test/.*"))
         .filteredOn(block -> sources.indexOf(withoutSpace(block.code())) < 0)
         .as("Java that no example contains; add it to GuideFragments")
         .isEmpty();

@@ -62,6 +62,9 @@ public final class CallFailure {
       return description;
     }
     String reason = reason(status);
+    if (reason.endsWith("user name is empty")) {
+      return reason + " (the cluster requires authentication: log in with --user)";
+    }
     // Show a member's error, such as "etcdserver: ...", unchanged. Prefix other texts with the
     // status code.
     return reason.contains(": ") ? reason : status.getCode() + ": " + reason;
