@@ -10,6 +10,8 @@ import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.spi.RaftRuntime;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -43,6 +45,7 @@ final class ReplicaFiles {
   private static final String DAMAGED = "damaged";
   private static final String DIVERGED = "diverged";
   private static final String KIND = "kind";
+  private static final Duration SHORTAGE_PAUSE = Duration.ofMillis(250);
   private static final String ID = "\\d{1,18}";
 
   private final Disk disk;
@@ -57,6 +60,11 @@ final class ReplicaFiles {
   private final SortedMap<Long, String> damaged;
   private final SortedMap<Long, String> diverged;
   final SupersededReplicas superseded;
+
+  /** The descriptions of divergence that still have to be stored, by group id. Used only on the lane. */
+  private final Map<Long, Finding> unwrittenFindings = new HashMap<>();
+
+  private record Finding(String text, CompletableFuture<Void> stopped) {}
 
   private interface Step<T> {
     T run() throws IOException;
@@ -167,12 +175,32 @@ final class ReplicaFiles {
   void markDivergedSoon(long group, String finding, CompletableFuture<Void> stopped) {
     lane.execute(
         () -> {
-          if (!stopped.isDone() && finding.isEmpty()) {
-            unmark(DIVERGED, diverged, group);
-          } else if (!stopped.isDone()) {
-            mark(DIVERGED, diverged, group, finding);
+          if (!stopped.isDone()) {
+            unwrittenFindings.put(group, new Finding(finding, stopped));
+            writeFinding(group);
           }
         });
+  }
+
+  /** Writes the group's latest finding. Retries while the disk is full, because the replica reports each finding only once. */
+  private void writeFinding(long group) {
+    Finding finding = unwrittenFindings.remove(group);
+    if (finding == null || finding.stopped.isDone()) {
+      return;
+    }
+    try {
+      if (finding.text.isEmpty()) {
+        unmark(DIVERGED, diverged, group);
+      } else {
+        mark(DIVERGED, diverged, group, finding.text);
+      }
+    } catch (StorageException e) {
+      if (!StorageException.isShortage(e)) {
+        throw e;
+      }
+      unwrittenFindings.put(group, finding);
+      lane.schedule(SHORTAGE_PAUSE, () -> writeFinding(group));
+    }
   }
 
   void requireUndamaged(long group) {

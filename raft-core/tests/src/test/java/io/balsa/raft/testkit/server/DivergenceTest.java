@@ -7,8 +7,10 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.objects.ReplicatedObject;
 import io.balsa.raft.objects.Savable;
 import io.balsa.raft.server.ClusterStatus;
+import io.balsa.raft.testkit.disk.InterceptedDisk;
 import io.balsa.raft.testkit.world.LinkSets;
 import io.balsa.raft.testkit.world.World;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -20,6 +22,7 @@ import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
@@ -93,6 +96,40 @@ final class DivergenceTest extends DivergingAccounts {
     servers.add(GROUP, 1);
     assertAllHostsServe(totalOn(leader()));
     assertRepairLeaves(totalOn(leader()));
+  }
+
+  /** The file keeps the replica in quarantine after a restart. */
+  @Test
+  void divergenceIsRecordedOnceAFullDiskHasRoomAgain() throws IOException {
+    Path records = Servers.DATA.resolve("diverged");
+    AtomicBoolean isFull = new AtomicBoolean();
+    servers.mounts =
+        disk ->
+            new InterceptedDisk(disk) {
+              @Override
+              protected boolean intercept(Call call) {
+                return false;
+              }
+
+              @Override
+              public File open(Path file, Access access) throws IOException {
+                if (isFull.get() && file.startsWith(records)) {
+                  throw new IOException("No space left on device");
+                }
+                return super.open(file, access);
+              }
+            };
+    release = Code.RANDOM;
+    install();
+    isFull.set(true);
+    withdraw();
+    String host = diverged().get(0);
+    assertThat(servers.disk(host).files().list(records)).isEmpty();
+
+    isFull.set(false);
+    idle();
+
+    assertThat(servers.disk(host).files().list(records)).hasSize(1);
   }
 
   @ParameterizedTest
