@@ -16,6 +16,7 @@ final class Churn implements AutoCloseable {
   private final AtomicLong failed = new AtomicLong();
   private final Repeater thread;
   private volatile long doneAtMark;
+  private volatile boolean isClosed;
   private volatile String lastFailure = "";
 
   /** @param change receives the number of earlier attempts */
@@ -40,7 +41,7 @@ final class Churn implements AutoCloseable {
       done.incrementAndGet();
     } catch (RuntimeException e) {
       lastFailure = "; last failure: " + e;
-      if (failed.incrementAndGet() == 1) {
+      if (failed.incrementAndGet() == 1 && !isClosed) {
         System.out.println("first failure of the " + name + ": " + e);
       }
     }
@@ -60,6 +61,7 @@ final class Churn implements AutoCloseable {
   /** Starts no further change. */
   @Override
   public void close() {
+    isClosed = true;
     thread.close();
   }
 
