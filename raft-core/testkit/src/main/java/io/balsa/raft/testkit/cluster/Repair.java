@@ -35,6 +35,8 @@ final class Repair {
   private static final Pattern WORN_OUT =
       Pattern.compile("on (n\\d) has stopped: .*Replace the disk");
   private static final Pattern STOPPED = Pattern.compile("on (n\\d) has stopped");
+  private static final Pattern REVERTED =
+      Pattern.compile("the move of (\\S+) to (n\\d) was reverted");
   private static final Pattern UNRESTORABLE =
       Pattern.compile("replica of (\\S+) on n\\d has stopped: can't restore");
   private static final Pattern UNIMPORTED = Pattern.compile("waits for its import on (n\\d)");
@@ -77,6 +79,7 @@ final class Repair {
         round < ROUNDS_MAX && !status.problems().isEmpty() && !isClusterGone;
         round++) {
       correctEndpoints(status);
+      upgradeOutdatedTargets(status);
       follow(String.join("\n", status.problems()));
       status = awaitReady();
     }
@@ -211,6 +214,20 @@ final class Repair {
   private void completeSeeds(Host host) {
     host.seeds = site.hosts;
     host.stop(0);
+  }
+
+  /** Upgrades each host whose release was too old for a group that moved to it. A move that was reverted for another reason stays a failure. */
+  private void upgradeOutdatedTargets(ClusterStatus status) {
+    for (var move : REVERTED.matcher(String.join("\n", status.problems())).results().toList()) {
+      Host target = site.host(move.group(2));
+      if (status.groups().stream()
+          .anyMatch(
+              group ->
+                  group.name().equals(move.group(1))
+                      && group.versions().finalized() > target.version)) {
+        upgrade(target);
+      }
+    }
   }
 
   private void upgrade(Host host) {
