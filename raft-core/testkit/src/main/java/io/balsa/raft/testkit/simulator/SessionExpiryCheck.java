@@ -8,6 +8,8 @@ import io.balsa.raft.testkit.invariant.PropertyViolation;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 
 /** Checks, in virtual time, that the sessions of clients that have stopped sending expire neither early nor late. */
 final class SessionExpiryCheck {
@@ -27,6 +29,9 @@ final class SessionExpiryCheck {
   private final Map<Long, Long> renewalsSentAt = new HashMap<>();
   private final Map<Bytes, Long> reportsProposedAt = new HashMap<>();
 
+  /** By how many nanoseconds the nodes' monotonic clocks were set ahead, by the time of the jump. */
+  private final NavigableMap<Long, Long> clockJumps = new TreeMap<>();
+
   private long replayedIndex;
 
   SessionExpiryCheck(Simulation<?> simulation) {
@@ -39,6 +44,20 @@ final class SessionExpiryCheck {
       reportsProposedAt.put(command, simulation.world().now());
       var unused = simulation.history().attempted(simulation.nextNumber(), command);
     }
+  }
+
+  /** Called for each jump of a clock. Faults that force an election use such jumps too. */
+  void onClockJump(long nanos) {
+    clockJumps.merge(simulation.world().now(), nanos, Long::sum);
+  }
+
+  /** Returns the longest time that a node without drift can have measured between two moments. */
+  private long measuredMax(long from, long to) {
+    return to
+        - from
+        + clockJumps.subMap(from, true, Math.max(from, to), true).values().stream()
+            .mapToLong(Long::longValue)
+            .sum();
   }
 
   void onOutcome(Bytes attempt, long sentAt, Outcome<?> outcome) {
@@ -69,8 +88,6 @@ final class SessionExpiryCheck {
 
   /** Follows the committed log, and returns whether all sessions have ended. */
   private boolean replay(long ttlNanos) {
-    boolean areClocksRight =
-        !simulation.swarm().has(FaultKind.CLOCK_JUMPS) && !simulation.swarm().has(FaultKind.DRIFTS);
     while (replayedIndex < simulation.invariants().committed().lastIndex()) {
       Entry entry = simulation.invariants().committed().entry(++replayedIndex);
       sessions.apply(entry);
@@ -81,9 +98,9 @@ final class SessionExpiryCheck {
               "NoEarlyExpiry",
               "session " + session + " is ended by its own command at " + entry.id());
         }
-        if (areClocksRight
+        if (!simulation.swarm().has(FaultKind.DRIFTS)
             && reportedAt != null
-            && reportedAt - renewalsSentAt.getOrDefault(session, 0L) < ttlNanos) {
+            && measuredMax(renewalsSentAt.getOrDefault(session, 0L), reportedAt) < ttlNanos) {
           throw new PropertyViolation(
               "NoEarlyExpiry",
               "session " + session + " ends at " + entry.id() + ", within the TTL of a renewal");

@@ -402,6 +402,7 @@ final class SimNode<S extends StateMachine<?>> implements NodeView {
   void jumpClock(long nanos) {
     if (!isDown()) {
       process().jumpClock(nanos);
+      simulation.sessionExpiry().onClockJump(nanos);
       long millis = nanos / 1_000_000;
       process().jumpWallClock(millis % 2 == 0 ? millis : -millis);
     }
