@@ -35,7 +35,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Saves snapshots in both formats during the faults. At the end, restores one of them on a new machine, despite power
+ * Saves snapshots during the faults. At the end, restores one of them on a new machine, despite power
  * failures, starts a cluster from it, and compares its state with the history.
  */
 public final class BackupWorkload implements Workload {

@@ -9,7 +9,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
-/** Runs the commands of {@code examples/bin}, which all report wrong usage and errors in one line. Stateless. */
+/** Runs the commands in {@code examples}, which all report wrong usage and errors in one line. Stateless. */
 public final class Commands {
   private Commands() {}
 

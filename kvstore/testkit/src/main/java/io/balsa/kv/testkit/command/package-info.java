@@ -1,4 +1,4 @@
-/** The error handling and the output that the commands of {@code examples/bin} share. */
+/** The error handling and the output that the commands in {@code examples} share. */
 @NullMarked
 package io.balsa.kv.testkit.command;
 
