@@ -41,6 +41,9 @@ public interface Transport extends AutoCloseable {
    * Sets the endpoint of a peer, which replaces its previous address. Called when a group is opened and when its
    * membership changes. Also called for this host, but not for members without an endpoint. By default, endpoints are
    * ignored, and the transport knows only the peers that it was configured with.
+   *
+   * <p>The endpoint is outdated if this host has missed the peer's move, and the host can't catch up until its responses arrive. So a
+   * transport whose peers can move should also try the address that a peer announces when it connects.
    */
   default void setEndpoint(NodeId peer, String endpoint) {}
 

@@ -134,6 +134,25 @@ final class NettyTransportTest {
     sendUntilHeard(a, heard);
   }
 
+  /** A has an outdated endpoint of B, at which a host of another cluster now runs under the same name. */
+  @Test
+  void peerIsFoundAlthoughAForeignHostHasItsNameAndFormerAddress() throws Exception {
+    RecordingInbound heard = inboundOf(new HostIdentity(0xA1, 2));
+    NettyTransport b = start(B, heard);
+    NettyTransport a = start(A, inboundOf(new HostIdentity(0xA1, 1)));
+    join(a, start(B, inboundOf(new HostIdentity(0xB2, 3))));
+
+    b.setEndpoint(B, Endpoint.format(b.localAddress().orElseThrow()));
+    b.setPeer(A, a.localAddress().orElseThrow());
+    sendUntilHeard(a, heard);
+  }
+
+  private static RecordingInbound inboundOf(HostIdentity identity) {
+    RecordingInbound inbound = new RecordingInbound();
+    inbound.setIdentity(identity);
+    return inbound;
+  }
+
   /** A replaced container keeps its name and has a new address. */
   @Test
   void hostNameIsResolvedAtEachConnectionAttempt() throws Exception {

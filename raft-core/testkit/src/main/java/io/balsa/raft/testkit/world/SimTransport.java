@@ -1,6 +1,7 @@
 package io.balsa.raft.testkit.world;
 
 import io.balsa.raft.message.GroupMessage;
+import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.spi.Transport;
 import java.util.List;
@@ -45,7 +46,7 @@ public class SimTransport implements Transport {
   /** Like the Netty transport, also tries the address from which a peer has called, and asks the others about an unknown peer. */
   protected final @Nullable String locate(NodeId peer) {
     String known = endpoint(peer).or(() -> askPeersFor(peer)).orElse(null);
-    return known == null || listener(known, peer) != null
+    return known == null || passesHandshake(listener(known, peer))
         ? known
         : connectedFrom(peer).orElse(callers.getOrDefault(peer, known));
   }
@@ -57,12 +58,25 @@ public class SimTransport implements Transport {
   private Optional<String> connectedFrom(NodeId peer) {
     return network.transports.values().stream()
         .filter(
-            other -> other.self.equals(peer) && other.isOpen() && !other.released.contains(self))
+            other ->
+                other.self.equals(peer) && passesHandshake(other) && !other.released.contains(self))
         .filter(other -> process.host().equals(other.endpoints.get(self)))
         .map(other -> other.process.host())
         .filter(host -> !network.isCut(host, process.host()))
         .sorted()
         .findFirst();
+  }
+
+  /**
+   * Returns whether the other transport is open, and isn't of another cluster. This only affects the choice of addresses. Unlike with
+   * Netty, messages still reach a foreign host, so that Raft's own check is tested too.
+   */
+  private boolean passesHandshake(@Nullable SimTransport other) {
+    return other != null && other.isOpen() && !HostIdentity.areForeign(cluster(), other.cluster());
+  }
+
+  private long cluster() {
+    return (inbound == null ? HostIdentity.NONE : inbound.identity()).cluster();
   }
 
   private Optional<String> askPeersFor(NodeId unknown) {
@@ -167,7 +181,9 @@ public class SimTransport implements Transport {
   private void arrive(String host, NodeId to, GroupMessage message) {
     SimTransport peer = listener(host, to);
     if (peer != null) {
-      peer.callers.put(self, process.host());
+      if (passesHandshake(peer)) {
+        peer.callers.put(self, process.host());
+      }
       peer.process.io.executeNow(() -> peer.ifOpen(raft -> peer.receive(raft, self, message)));
     }
   }
