@@ -37,13 +37,14 @@ public enum Cause {
       "Open the peer port of MEMBERS (usually 2380) in the firewall or network policy, and check that --listen-peer-urls covers the advertised address."),
   MEMBER_DOWN(
       "No process listens at the address of MEMBERS",
-      "Start MEMBERS, for example with `systemctl start balsa`. If the start fails, the last lines of the log say why."),
+      "Start MEMBERS, for example with `systemctl start balsa`. If the start fails, the last lines of the log say why. "
+          + Cause.REPLACEMENT),
   MEMBER_ISOLATED(
       "MEMBERS reaches no other member",
       "Check the network and the firewall of MEMBERS, and that the other machines run. Then ask another member: `balsactl doctor --endpoints=URL`."),
   MEMBER_UNREACHABLE(
       "MEMBERS can't be reached",
-      "Check the machine, the network and the firewall of MEMBERS. If a machine is lost for good, replace its member."),
+      "Check the machine, the network and the firewall of MEMBERS. " + Cause.REPLACEMENT),
   CPU_THROTTLED(
       "The CPU limit slows down MEMBERS",
       "Raise or remove the CPU limit of MEMBERS: resources.limits.cpu on Kubernetes, CPUQuota under systemd."),
@@ -145,6 +146,9 @@ public enum Cause {
   ENDPOINT_UNREACHABLE(
       "An endpoint doesn't answer this client",
       "If its member runs, check --listen-client-urls, and open the client port (usually 2379) in the firewall or network policy.");
+
+  private static final String REPLACEMENT =
+      "If a machine is lost for good and a majority still works, replace its member: run `balsactl member remove NAME`, then `balsactl member join` on the new machine.";
 
   private final String summary;
   private final String remedy;

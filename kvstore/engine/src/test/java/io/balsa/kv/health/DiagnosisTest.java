@@ -13,6 +13,7 @@ import io.balsa.kv.proto.admin.Severity;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -66,6 +67,14 @@ final class DiagnosisTest {
     row("0 peer-unresolved n3", s -> s.gone(3, Failure.UNRESOLVED));
     row("0 member-not-started 3", s -> s.gone(3, REFUSED).member(3).getMemberBuilder().clearName());
     row("? member-down n2 n3 quorum-lost! n2 n3", s -> s.gone(2, REFUSED).gone(3, REFUSED));
+  }
+
+  @Test
+  void lostMachineIsReplacedOnlyWithAMajority() {
+    for (Failure failure : List.of(REFUSED, TIMEOUT)) {
+      assertThat(report(s -> s.gone(3, failure)).getFindings(0).getRemedy())
+          .containsSubsequence("majority", "member remove", "member join");
+    }
   }
 
   @Test
