@@ -19,6 +19,7 @@ import java.io.InputStream;
 import java.io.StringWriter;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -226,7 +227,25 @@ final class StandbyTest {
             "compaction 4")
         .forEach(line -> ctl(source, line));
     String hash = ctl(source, "endpoint hashkv").split(",", 2)[1];
-    followUntil(standby, from, "endpoint hashkv", hash);
+    FutureTask<Ctl> follower =
+        new FutureTask<>(() -> Ctl.run(args(standby, "standby follow " + from)));
+    new Thread(follower, "follower").start();
+    try {
+      standby.await(
+          () ->
+              follower.isDone() || Ctl.run(args(standby, "endpoint hashkv")).out().contains(hash));
+      promoteWithoutSource(source, standby, kept);
+      Ctl ended = follower.get();
+      assertThat(ended.exitCode()).as("%s", ended).isZero();
+      assertThat(ended.out()).contains("Finished");
+    } finally {
+      follower.cancel(true);
+    }
+    Ctl.expectFailure("If you have promoted it", args(standby, "standby follow " + from));
+  }
+
+  private static void promoteWithoutSource(Cluster source, Cluster standby, String kept)
+      throws Exception {
     List<String> leases = ctl(source, "lease list").lines().toList();
     source.member(0).stop();
 

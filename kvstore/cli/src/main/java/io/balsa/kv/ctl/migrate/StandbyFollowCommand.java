@@ -37,7 +37,10 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "follow",
     description = "Applies each change of an archive or a running cluster to a standby cluster.",
-    footer = {"", "Runs until it is stopped, and may be started again at any time."})
+    footer = {
+      "",
+      "Runs until the standby cluster is promoted, and then exits with 0. Until then, it may be stopped and started again at any time."
+    })
 final class StandbyFollowCommand implements Callable<Integer> {
   private static final Duration PAUSE = Duration.ofSeconds(1);
   private static final int POLLS_PER_REPORT = 10;
@@ -68,6 +71,33 @@ final class StandbyFollowCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     endpoint.waitAtLimits(command.commandLine().getErr());
+    checkIsStandby();
+    try {
+      followSource();
+    } catch (StatusRuntimeException e) {
+      if (!StandbyCluster.isPromoted(e)) {
+        throw e;
+      }
+      say("Finished: the cluster is no longer a standby, as expected after a promotion");
+    }
+    return 0;
+  }
+
+  /** Fails unless the cluster is a standby. At the start, a promoted cluster can't be told from one that was named by mistake. */
+  private void checkIsStandby() throws IOException {
+    try (StandbyCluster standby = new StandbyCluster(endpoint.open())) {
+      send(standby, FollowedChanges.getDefaultInstance());
+    } catch (StatusRuntimeException e) {
+      if (!StandbyCluster.isPromoted(e)) {
+        throw e;
+      }
+      throw new CtlException(
+          "this isn't a standby cluster. If you have promoted it, this command is no longer needed: disable its service."
+              + " Otherwise, check --endpoints, and that the cluster was restored with --standby");
+    }
+  }
+
+  private void followSource() throws IOException, InterruptedException {
     if (source.archive == null) {
       new Migration(
               endpoint::open,
@@ -83,7 +113,6 @@ final class StandbyFollowCommand implements Callable<Integer> {
         throw new CtlException(e.getMessage() + ADVICE);
       }
     }
-    return 0;
   }
 
   private void follow(ArchiveOptions archive, StandbyCluster standby)
