@@ -277,7 +277,7 @@ final class BackupCommandTest {
         "production",
         1_000_000_006,
         (cluster, server) -> {
-          cluster.await(this::hasSettledOwner);
+          cluster.await(() -> Ctl.run(backup("status")).exitCode() == 0);
           List<String> timelines = column(Ctl.expectSuccess(backup("verify")), "timeline");
           start(
               "drill",
@@ -285,7 +285,7 @@ final class BackupCommandTest {
                 cluster.await(() -> claims() == 4);
                 Ctl.expectFailure(
                     "add --force", "backup", "claim", "--endpoints=" + drill.member(0).endpoint());
-                cluster.await(this::hasSettledOwner);
+                cluster.await(() -> Ctl.run(backup("status")).exitCode() == 0);
                 assertThat(restore("a").get("timeline").getAsString())
                     .isEqualTo(timelines.get(timelines.size() - 1));
                 assertThat(column(Ctl.expectSuccess(backup("verify")), "timeline"))
@@ -301,6 +301,10 @@ final class BackupCommandTest {
 
     Ctl.expectFailure("has moved its archive to file://" + next, backup("restore", "--dry-run"));
     assertThat(Ctl.run(backup("status")).err()).contains("has moved its archive");
+    List<String> timelines = column(Ctl.run(backup("status")), "timeline");
+    Ctl named = Ctl.run(backup("status", "--timeline=" + timelines.get(timelines.size() - 1)));
+    assertThat(named.exitCode()).as("%s", named).isEqualTo(1);
+    assertThat(named.err()).contains("has moved its archive");
     assertThat(restore("a", "--revision=6").get("savedRevision").getAsLong()).isEqualTo(6);
   }
 
@@ -349,11 +353,6 @@ final class BackupCommandTest {
         member.dataDir().toString(),
         "--name=" + member.name(),
         "--initial-advertise-peer-urls=" + member.peerUrl());
-  }
-
-  private boolean hasSettledOwner() {
-    Ctl status = Ctl.run(backup("status"));
-    return status.exitCode() == 0 && status.err().isEmpty();
   }
 
   private int claims() {

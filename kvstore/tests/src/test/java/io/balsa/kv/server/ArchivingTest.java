@@ -274,7 +274,11 @@ final class ArchivingTest {
       Timeline restored = awaitTimeline(cluster);
       String[] status = {"backup", "status", "--from=" + url()};
       cluster.await(() -> Ctl.run(status).out().contains("candidate"));
-      assertThat(Ctl.expectSuccess(status).err()).contains("--timeline=" + restored.id());
+      // The new cluster might be a rehearsal, so its timeline counts only if it is named.
+      Ctl waiting = Ctl.run(status);
+      assertThat(waiting.exitCode()).as("%s", waiting).isEqualTo(1);
+      assertThat(waiting.err()).contains("isn't the owner yet", "--timeline=" + restored.id());
+      Ctl.expectSuccess(ObjectArrays.concat(status, "--timeline=" + restored.id()));
       put(member, 1);
       member.stop();
       // The restored cluster's own survivor isn't behind the writes that the restore has discarded.

@@ -115,16 +115,16 @@ public final class ArchiveOptions {
   }
 
   /**
-   * Returns whether a restore of the latest state would contain a cluster's recent data, and prints the reason if not. Skips the
-   * check with {@code --timeline}, because that timeline may have ended.
+   * Returns whether the timeline that {@code --timeline} names, or else the archive's owner, has its cluster's recent data. Prints
+   * the reason if not.
    */
   boolean checkHealth(CommandSpec command) {
     Optional<String> complaint;
     try {
       complaint =
           timeline.isPresent()
-              ? Optional.empty()
-              : ArchiveHealth.complaint(newestTimeline(command));
+              ? ArchiveHealth.complaint(open(command).read(timeline.get()))
+              : complaintAboutOwner(open(command));
     } catch (IOException e) {
       complaint = Optional.of("a restore would fail: " + e.getMessage());
     }
@@ -132,24 +132,17 @@ public final class ArchiveOptions {
     return complaint.isEmpty();
   }
 
-  /**
-   * Returns the archive's current history (timeline). Prefers that of a newly restored cluster if it is already restorable, and
-   * only waits to take over the archive.
-   */
-  private TimelineReader newestTimeline(CommandSpec command) throws IOException {
-    Optional<TimelineReader> successor =
-        open(command).ownership().successor().map(open(command)::read);
-    if (successor.isEmpty() || successor.get().intervals().isEmpty()) {
-      return open(command).readLatest();
+  /** A timeline that waits to become the owner may be a rehearsal's, so it doesn't show that the backup works. */
+  private static Optional<String> complaintAboutOwner(Archive archive) throws IOException {
+    Optional<String> successor = archive.ownership().successor();
+    if (successor.isEmpty()) {
+      return ArchiveHealth.complaint(archive.readLatest());
     }
-    command
-        .commandLine()
-        .getErr()
-        .printf(
-            "note: timeline %1$s is new. It becomes the owner within three minutes if its cluster runs and no other one writes."
-                + " Until then, a restore of it needs --timeline=%1$s%n",
-            successor.get().id());
-    return successor.get();
+    return Optional.of(
+        ("the new timeline %1$s isn't the owner yet. After a restore or a promotion, that is expected for up to three minutes:"
+                + " check again then. Meanwhile, a restore of it needs --timeline=%1$s. If its cluster is a rehearsal, stop it,"
+                + " and check production's backup with 'balsactl doctor'")
+            .formatted(successor.get()));
   }
 
   /**

@@ -50,7 +50,8 @@ final class BackupVerifyCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     Instant start = since.map(Instant.now()::minus).orElse(Instant.EPOCH);
     List<TimelineReader> timelines = archive.timelines(command);
-    boolean isHealthy = archive.checkHealth(command);
+    // A timeline that has ended can still be verified by its name.
+    boolean isHealthy = archive.namesTimeline() || archive.checkHealth(command);
     var report =
         new ArchiveVerifier<>(new StoreReplay(archive.scratchState(command)))
             .verify(timelines, start);
