@@ -54,7 +54,7 @@ final class AddressLookup implements AutoCloseable {
     return threads;
   }
 
-  /** Resolves the address. Listeners of the future run on {@code loop}. */
+  /** Resolves the address. The future completes on {@code loop}, or never if the loop ends first. */
   Future<SocketAddress> lookUp(SocketAddress socket, EventExecutor loop) {
     return lookUp(socket, loop, resolver);
   }
@@ -71,7 +71,7 @@ final class AddressLookup implements AutoCloseable {
     }
     Promise<SocketAddress> found = loop.newPromise();
     try {
-      threads.execute(() -> resolve(address, names, found));
+      threads.execute(() -> resolve(address, names, found, loop));
     } catch (RejectedExecutionException e) {
       found.tryFailure(new UnknownHostException("too many DNS lookups or the transport is closed"));
     }
@@ -96,12 +96,21 @@ final class AddressLookup implements AutoCloseable {
   }
 
   private static void resolve(
-      InetSocketAddress address, HostResolver names, Promise<SocketAddress> found) {
+      InetSocketAddress address,
+      HostResolver names,
+      Promise<SocketAddress> found,
+      EventExecutor loop) {
+    Runnable completion;
     try {
       InetAddress host = names.resolve(address.getHostString());
-      found.trySuccess(new InetSocketAddress(host, address.getPort()));
+      completion = () -> found.trySuccess(new InetSocketAddress(host, address.getPort()));
     } catch (UnknownHostException | RuntimeException e) {
-      found.tryFailure(e);
+      completion = () -> found.tryFailure(e);
+    }
+    try {
+      loop.execute(completion);
+    } catch (RejectedExecutionException e) {
+      // The loop has ended, so no listener can run. Netty would log a completion as an error.
     }
   }
 

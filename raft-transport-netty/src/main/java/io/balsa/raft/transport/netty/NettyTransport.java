@@ -477,7 +477,26 @@ public final class NettyTransport implements Transport {
       listeners.forEach(ConnectionPipeline::close);
       peers.values().forEach(Peer::close);
       acceptor.close();
-      return loops.shutdownGracefully(0, CLOSE_SECONDS_MAX, TimeUnit.SECONDS);
+      // Lets the loops close the listeners, and then register the connections that were accepted
+      // until then. A loop that is shutting down refuses them, and Netty logs a stack trace.
+      var unused =
+          queuedTasksDone()
+              .thenCompose(listenersClosed -> queuedTasksDone())
+              .whenComplete(
+                  (done, failure) -> {
+                    var unusedEnd =
+                        loops.shutdownGracefully(0, CLOSE_SECONDS_MAX, TimeUnit.SECONDS);
+                  });
+      return loops.terminationFuture();
     }
+  }
+
+  /** Returns a future that completes when all event loops have run the tasks that are queued now. */
+  private CompletableFuture<Void> queuedTasksDone() {
+    CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
+    for (EventExecutor loop : loops) {
+      done = done.thenRunAsync(() -> {}, loop);
+    }
+    return done;
   }
 }
