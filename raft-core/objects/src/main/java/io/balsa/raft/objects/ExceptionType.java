@@ -27,8 +27,16 @@ final class ExceptionType {
     }
     addCreator(type, true, false);
     addCreator(type, true, true);
-    addCreator(type, false, true);
-    if (creators.isEmpty()) {
+    boolean buildsMessage = creators.removeIf(this::altersMessage);
+    if (!buildsMessage || !fields.isEmpty()) {
+      addCreator(type, false, true);
+    }
+    if (creators.isEmpty() && buildsMessage) {
+      throw new InvalidConfigException(
+          ("%s declares %s, whose message callers can't rebuild: keep each parameter of its constructor in a field, in the same order,"
+                  + " or let the constructor take the whole message")
+              .formatted(method, type.getName()));
+    } else if (creators.isEmpty()) {
       throw new InvalidConfigException(
           "%s declares %s, which callers can't receive: add a constructor whose parameters are the message, the fields, or both"
               .formatted(method, type.getName()));
@@ -45,6 +53,24 @@ final class ExceptionType {
         var unused = constructor.trySetAccessible();
         creators.add(new Creator(constructor, takesMessage, takesFields));
       }
+    }
+  }
+
+  /**
+   * Returns whether the constructor's string is only a part of the message, as in {@code super("no value for " + key)}. The
+   * signature doesn't show that, so this method calls the constructor.
+   */
+  private boolean altersMessage(Creator creator) {
+    String sample = "a sample message";
+    Map<StoredField, @Nullable Object> zeros = new LinkedHashMap<>();
+    fields.keySet().forEach(field -> zeros.put(field, field.zero()));
+    try {
+      return create(creator, sample, zeros)
+          .map(Exception::getMessage)
+          .filter(message -> message.contains(sample) && !message.equals(sample))
+          .isPresent();
+    } catch (RuntimeException e) {
+      return false; // An overridden getMessage() may need real values in the fields.
     }
   }
 
@@ -79,7 +105,8 @@ final class ExceptionType {
 
   /**
    * Recreates an exception; empty if all constructors fail. Prefers the constructor that yields the original message, because
-   * a single string can be the message or a field.
+   * a single string can be the message or a field. If none does, for example after a release has reworded the message, a suppressed
+   * exception carries the original.
    *
    * @throws IllegalArgumentException if this version can't read a field
    */
@@ -101,6 +128,11 @@ final class ExceptionType {
         return created;
       }
       fallback = fallback.or(() -> created);
+    }
+    if (fallback.isPresent() && !result.getMessage().isEmpty()) {
+      fallback
+          .get()
+          .addSuppressed(new ReplicatedCallException(result.getException(), result.getMessage()));
     }
     return fallback;
   }

@@ -3,6 +3,7 @@ package io.balsa.raft.objects;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.balsa.raft.model.InvalidConfigException;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
@@ -78,6 +79,44 @@ final class ExceptionTypeTest {
   void callerReceivesAnExceptionWhoseClassHasMoved() {
     assertThatThrownBy(() -> replica.client(MovedStore.class).set(1, "stale"))
         .isInstanceOfSatisfying(MovedStore.Conflict.class, e -> assertThat(e.current).isEqualTo(1));
+  }
+
+  interface ForgetfulStore {
+    final class Missing extends Exception {
+      Missing(String key) {
+        super("no value for " + key);
+      }
+    }
+
+    void remove(String key) throws Missing;
+  }
+
+  @Test
+  void exceptionThatBuildsItsMessageFromALostParameterIsRefused() {
+    assertThatThrownBy(() -> replica.client(ForgetfulStore.class))
+        .isInstanceOf(InvalidConfigException.class)
+        .hasMessageContainingAll("ForgetfulStore$Missing", "in a field");
+  }
+
+  interface RewordedStore {
+    final class Missing extends Exception {
+      final String key;
+
+      Missing(String key) {
+        super(key + " is absent");
+        this.key = key;
+      }
+    }
+
+    void remove(String key) throws Missing;
+  }
+
+  @Test
+  void rewordedExceptionIsBuiltFromItsFieldsAndCarriesTheOriginalMessage() {
+    assertThatThrownBy(() -> replica.client(RewordedStore.class).remove("a"))
+        .isInstanceOf(RewordedStore.Missing.class)
+        .hasMessage("a is absent")
+        .hasSuppressedException(new ReplicatedCallException("Missing", "no value for a"));
   }
 
   interface Ambiguous {
