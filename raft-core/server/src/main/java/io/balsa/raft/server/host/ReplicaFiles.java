@@ -6,18 +6,22 @@ import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.StorageException;
+import io.balsa.raft.server.divergence.DivergenceChecks;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.spi.RaftRuntime;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Predicate;
 
 /**
@@ -29,6 +33,7 @@ final class ReplicaFiles {
    *   log/, snapshots/   the stores
    *   state/ID/          the directory of a state machine
    *   groups/ID          contains the name of a group, whose replica runs even while the metadata is unavailable
+   *   groups/ID.diverged the same file, renamed because a full disk had no room for diverged/ID
    *   deleted/ID         the same for a deleted group, whose data is kept for a while, and during a restore
    *   damaged/ID         describes the damage of a replica, which must not run again
    *   diverged/ID        describes how a replica differs from its group
@@ -44,6 +49,7 @@ final class ReplicaFiles {
   private static final String DELETED = "deleted";
   private static final String DAMAGED = "damaged";
   private static final String DIVERGED = "diverged";
+  private static final String FLAG = ".diverged";
   private static final String KIND = "kind";
   private static final Duration SHORTAGE_PAUSE = Duration.ofMillis(250);
   private static final String ID = "\\d{1,18}";
@@ -64,6 +70,9 @@ final class ReplicaFiles {
   /** The descriptions of divergence that still have to be stored, by group id. Used only on the lane. */
   private final Map<Long, Finding> unwrittenFindings = new HashMap<>();
 
+  /** The groups whose file in {@code groups/} has the suffix {@link #FLAG}. */
+  private final Set<Long> flagged = new ConcurrentSkipListSet<>();
+
   private record Finding(String text, CompletableFuture<Void> stopped) {}
 
   private interface Step<T> {
@@ -75,7 +84,7 @@ final class ReplicaFiles {
     this.disk = server.settings().disk();
     this.root = server.settings().directory();
     this.superseded = onDisk(() -> SupersededReplicas.open(server, lane, isHealthy));
-    this.running = onDisk(() -> listRunning(disk, root));
+    this.running = onDisk(() -> list(disk, root.resolve(RUNNING), flagged));
     this.deleted = onDisk(() -> list(disk, root.resolve(DELETED)));
     this.damaged = onDisk(() -> list(disk, root.resolve(DAMAGED)));
     this.diverged = onDisk(() -> list(disk, root.resolve(DIVERGED)));
@@ -130,11 +139,21 @@ final class ReplicaFiles {
   }
 
   private static SortedMap<Long, String> list(Disk disk, Path directory) throws IOException {
+    return list(disk, directory, new HashSet<>());
+  }
+
+  /** @param flagged receives the ids of the files with the suffix {@link #FLAG} */
+  private static SortedMap<Long, String> list(Disk disk, Path directory, Set<Long> flagged)
+      throws IOException {
     disk.createDirectories(directory);
     SortedMap<Long, String> names = new ConcurrentSkipListMap<>();
     for (String file : disk.list(directory)) {
-      if (file.matches(ID)) {
-        names.put(Long.parseLong(file), Bytes.wrap(disk.read(directory.resolve(file))).toUtf8());
+      String id = file.replace(FLAG, "");
+      if (id.matches(ID)) {
+        names.put(Long.parseLong(id), Bytes.wrap(disk.read(directory.resolve(file))).toUtf8());
+        if (file.endsWith(FLAG)) {
+          flagged.add(Long.parseLong(id));
+        }
       }
     }
     return names;
@@ -154,6 +173,9 @@ final class ReplicaFiles {
   }
 
   void markDeleted(long group, String name) {
+    if (flagged.contains(group)) {
+      storeDivergence(group, divergence(group)); // The flag would be deleted with its file.
+    }
     mark(DELETED, deleted, group, name);
     unmark(RUNNING, running, group);
   }
@@ -165,7 +187,8 @@ final class ReplicaFiles {
 
   /** Returns the stored description of how the replica has diverged, or "". */
   String divergence(long group) {
-    return diverged.getOrDefault(group, "");
+    return diverged.getOrDefault(
+        group, flagged.contains(group) ? DivergenceChecks.LOST_FINDING : "");
   }
 
   /**
@@ -189,11 +212,7 @@ final class ReplicaFiles {
       return;
     }
     try {
-      if (finding.text.isEmpty()) {
-        unmark(DIVERGED, diverged, group);
-      } else {
-        mark(DIVERGED, diverged, group, finding.text);
-      }
+      storeDivergence(group, finding.text);
     } catch (StorageException e) {
       if (!StorageException.isShortage(e)) {
         throw e;
@@ -201,6 +220,49 @@ final class ReplicaFiles {
       unwrittenFindings.put(group, finding);
       lane.schedule(SHORTAGE_PAUSE, () -> writeFinding(group));
     }
+  }
+
+  /**
+   * Stores a finding, or deletes it if it is empty. If the disk is full, flags the replica before it throws, so that the quarantine
+   * survives a crash.
+   */
+  private void storeDivergence(long group, String finding) {
+    if (finding.isEmpty()) {
+      unmark(DIVERGED, diverged, group);
+    } else {
+      try {
+        mark(DIVERGED, diverged, group, finding);
+      } catch (StorageException e) {
+        if (StorageException.isShortage(e)) {
+          setFlag(group, true);
+        }
+        throw e;
+      }
+    }
+    setFlag(group, false);
+  }
+
+  /** Renames the replica's file in {@code groups/}. Unlike a new file, a new name usually needs no free space. */
+  private void setFlag(long group, boolean isSet) {
+    if (flagged.contains(group) == isSet || !running.containsKey(group)) {
+      return;
+    }
+    Path directory = root.resolve(RUNNING);
+    Path plain = directory.resolve(Long.toString(group));
+    Path withFlag = directory.resolve(group + FLAG);
+    var unused =
+        onDisk(
+            () -> {
+              if (isSet) {
+                disk.rename(plain, withFlag);
+                flagged.add(group);
+              } else {
+                disk.rename(withFlag, plain);
+                flagged.remove(group);
+              }
+              disk.force(directory);
+              return directory;
+            });
   }
 
   void requireUndamaged(long group) {
@@ -238,7 +300,7 @@ final class ReplicaFiles {
               superseded.finish(GroupId.of(group), state, damaged.containsKey(group));
               return state;
             }));
-    unmark(DIVERGED, diverged, group);
+    storeDivergence(group, "");
     unmark(DAMAGED, damaged, group);
   }
 

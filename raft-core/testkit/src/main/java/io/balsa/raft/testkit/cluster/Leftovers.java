@@ -65,7 +65,7 @@ final class Leftovers {
     try {
       for (String id : list(host, directory)) {
         names.put(
-            id,
+            id.replace(".diverged", ""),
             Bytes.wrap(
                     host.directory.disk.files().read(Directory.ROOT.resolve(directory).resolve(id)))
                 .toUtf8());

@@ -98,10 +98,8 @@ final class DivergenceTest extends DivergingAccounts {
     assertRepairLeaves(totalOn(leader()));
   }
 
-  /** The file keeps the replica in quarantine after a restart. */
-  @Test
-  void divergenceIsRecordedOnceAFullDiskHasRoomAgain() throws IOException {
-    Path records = Servers.DATA.resolve("diverged");
+  /** Returns a switch that leaves no room for new files, except in the log and the snapshots. */
+  private AtomicBoolean mountFillableDisks() {
     AtomicBoolean isFull = new AtomicBoolean();
     servers.mounts =
         disk ->
@@ -113,12 +111,23 @@ final class DivergenceTest extends DivergingAccounts {
 
               @Override
               public File open(Path file, Access access) throws IOException {
-                if (isFull.get() && file.startsWith(records)) {
+                if (isFull.get()
+                    && access != Access.READ
+                    && !file.startsWith(Servers.DATA.resolve("log"))
+                    && !file.startsWith(Servers.DATA.resolve("snapshots"))) {
                   throw new IOException("No space left on device");
                 }
                 return super.open(file, access);
               }
             };
+    return isFull;
+  }
+
+  /** The file keeps the replica in quarantine after a restart. */
+  @Test
+  void divergenceIsRecordedOnceAFullDiskHasRoomAgain() throws IOException {
+    Path records = Servers.DATA.resolve("diverged");
+    AtomicBoolean isFull = mountFillableDisks();
     release = Code.RANDOM;
     install();
     isFull.set(true);
@@ -276,6 +285,49 @@ final class DivergenceTest extends DivergingAccounts {
     servers.start("n2");
     idle();
     assertRepairLeaves(70);
+  }
+
+  /** After the restart, n1 leads. It can't commit the verdict again before n3 has caught up, which needs a snapshot. */
+  @Test
+  void quarantineSurvivesACrashWithAFullDisk() throws IOException {
+    AtomicBoolean isFull = mountFillableDisks();
+    effect = Effect.STATE;
+    install();
+    restart(Code.CHANGED, "n1");
+    servers.awaitReady();
+    servers.admin().transferLeadership(GROUP, "n2");
+    idle();
+    servers.crash("n3");
+    servers.add(GROUP, 5);
+    servers.add(GROUP, -30);
+    world.join(node("n1").compactLog(world.join(node("n1").readBarrier())));
+    world.sleep(World.SECOND);
+    servers.add(GROUP, 1); // Only a later write makes the compaction durable.
+    world.sleep(World.SECOND);
+    isFull.set(true);
+    for (int tenths = 0; alarms.isEmpty() && tenths < 150; tenths++) {
+      world.sleep(100 * World.MILLI);
+    }
+    assertThat(alarms).singleElement().asString().contains("another state");
+    world.sleep(100 * World.MILLI);
+    servers.crash("n1", "n2");
+    assertThat(servers.disk("n1").files().list(Servers.DATA.resolve("diverged"))).isEmpty();
+
+    isFull.set(false);
+    servers.start("n1");
+    servers.start("n3");
+    CompletableFuture<Bytes> read = readAt("n1");
+    idle();
+
+    assertThat(totalOn("n1")).isGreaterThan(100);
+    assertThat(node("n1").status().firstIndex()).isGreaterThan(1);
+    assertThat(node("n3").status().firstIndex()).as("n3 has installed no snapshot").isOne();
+    assertThat(world.join(read).getLong(0)).as("the older state of n3").isEqualTo(100);
+    servers.start("n2");
+    idle();
+    assertRepairLeaves(76);
+    assertThat(servers.disk("n1").files().list(Servers.DATA.resolve("groups")))
+        .noneMatch(name -> name.contains("diverged"));
   }
 
   @Test
