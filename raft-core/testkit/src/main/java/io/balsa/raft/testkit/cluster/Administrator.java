@@ -6,6 +6,7 @@ import io.balsa.raft.testkit.world.Link;
 import io.balsa.raft.testkit.world.LinkSets;
 import io.balsa.raft.testkit.world.SimProcess;
 import io.balsa.raft.testkit.world.World;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,6 +42,7 @@ final class Administrator {
     offer("false-claims", 0.2, this::claimLoss);
     offer("unequal-survivors", 0.06, this::loseThreeOfFive);
     offer("restores-on-old-hosts", site.hasArchive ? 0.25 : 0, this::restoreOnOldHost);
+    offer("missed-deletions", 0.1, this::replaceGroupWithoutADirectory);
   }
 
   private void offer(String name, double share, Runnable... offered) {
@@ -214,6 +216,17 @@ final class Administrator {
               Instant.ofEpochMilli(
                   client.process.currentTimeMillis() - center.random.nextInt(5_000)));
     }
+  }
+
+  /** Deletes a group and creates it again while one directory is away. That directory returns with a replica of the former group. */
+  private void replaceGroupWithoutADirectory() {
+    mistakes.withoutDirectory(
+        center.pick(site.first),
+        () -> {
+          site.groups.delete(client, "x");
+          site.groups.create(client, "x");
+          client.attempt("await", admin -> admin.awaitReady(Duration.ofSeconds(5)));
+        });
   }
 
   /**

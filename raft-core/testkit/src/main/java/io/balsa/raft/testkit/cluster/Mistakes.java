@@ -77,15 +77,25 @@ final class Mistakes {
   }
 
   private void emptyDirectory() {
-    anyHost()
-        .filter(this::mayLose)
-        .ifPresent(
-            host -> {
-              if (host.site.damage.toleratesLoss()) {
-                center.world.reached("MINORITY_OF_DISKS_LOST");
-              }
-              earlier.put(host, host.empty(center.someNanos() / 4));
-            });
+    anyHost().filter(this::mayLose).ifPresent(this::emptyDirectory);
+  }
+
+  private void emptyDirectory(Host host) {
+    if (host.site.damage.toleratesLoss()) {
+      center.world.reached("MINORITY_OF_DISKS_LOST");
+    }
+    earlier.put(host, host.empty(center.someNanos() / 4));
+  }
+
+  /** Runs an action while a host has an empty directory, as if its disk weren't mounted. Does nothing if the host may not lose its data. */
+  void withoutDirectory(Host host, Runnable action) {
+    if (mayLose(host)) {
+      emptyDirectory(host);
+      action.run();
+      if (!hasEnded && earlier.containsKey(host) && mayLose(host)) {
+        returnEarlierDirectory(host);
+      }
+    }
   }
 
   /** Damages the log's identity, which all replicas need, or one snapshot. The next start reads both. */
@@ -125,13 +135,14 @@ final class Mistakes {
     earlier.keySet().stream()
         .filter(this::mayLose)
         .findFirst()
-        .ifPresent(
-            host -> {
-              center.note(host, "gets its earlier directory");
-              center.world.reached("EARLIER_DIRECTORY_RETURNED");
-              host.site.damage.onLoss(host.name);
-              earlier.put(host, host.mount(Objects.requireNonNull(earlier.get(host)), 0));
-            });
+        .ifPresent(this::returnEarlierDirectory);
+  }
+
+  private void returnEarlierDirectory(Host host) {
+    center.note(host, "gets its earlier directory");
+    center.world.reached("EARLIER_DIRECTORY_RETURNED");
+    host.site.damage.onLoss(host.name);
+    earlier.put(host, host.mount(Objects.requireNonNull(earlier.get(host)), 0));
   }
 
   /**
