@@ -62,7 +62,7 @@ final class QuietCloseTest {
             .build();
     try {
       transport.start(new RecordingInbound());
-      // The loops take turns, so the one after the listener's gets this task.
+      // The loops are chosen round-robin, so the one after the listener's gets this task.
       assertThat(
               transport.execute(
                   () -> {
