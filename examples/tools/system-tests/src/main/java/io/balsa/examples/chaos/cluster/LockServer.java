@@ -112,7 +112,11 @@ public final class LockServer {
 
   public static void main(String[] args) throws IOException {
     LockServer program = new LockServer();
-    new CommandLine(program).setUnmatchedArgumentsAllowed(true).parseArgs(args);
+    // The harness passes the flags of a store, and overrides some by repeating them.
+    new CommandLine(program)
+        .setUnmatchedArgumentsAllowed(true)
+        .setOverwrittenOptionsAllowed(true)
+        .parseArgs(args);
     program.serve();
   }
 
