@@ -115,6 +115,12 @@ final class Run<S extends StateMachine<?>> {
       awaitConvergence();
     }
     checkHistory();
+    // This phase follows the check, because its snapshot could replace a wrong state.
+    if (simulation.silencesTransfer()) {
+      new SilentTransferPhase<>(simulation, this::probe).run();
+      awaitConvergence();
+      checkHistory();
+    }
   }
 
   private void finishApplication() {

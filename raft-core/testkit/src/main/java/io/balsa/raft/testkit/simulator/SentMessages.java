@@ -2,6 +2,7 @@ package io.balsa.raft.testkit.simulator;
 
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.message.Message;
+import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.testkit.invariant.PropertyViolation;
 import io.balsa.raft.testkit.world.Link;
@@ -14,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /** Records messages during the fault phase, to replay them and to interrupt snapshots. */
@@ -40,6 +42,8 @@ final class SentMessages {
   /** The incarnation that sent each request for a read index. Never iterated. */
   private final Map<Read, Long> readers = new HashMap<>();
 
+  private final Map<NodeId, CompletableFuture<Void>> chunkResponses = new TreeMap<>();
+
   private Consumer<Link> onChunk = link -> {};
   private long snapshotBytesMax;
 
@@ -53,6 +57,9 @@ final class SentMessages {
       snapshotBytesMax = Math.max(snapshotBytesMax, chunk.offset());
     } else if (message.message() instanceof Message.ReadIndexRequest) {
       checkUnique(new Read(from.id(), message), from.incarnation());
+    } else if (message.message() instanceof Message.InstallSnapshotResponse
+        && message.group().equals(GroupId.DEFAULT)) {
+      Optional.ofNullable(chunkResponses.remove(from.id())).ifPresent(next -> next.complete(null));
     }
     if (simulation.network().isCalm()) {
       return;
@@ -112,6 +119,11 @@ final class SentMessages {
   /** Calls the action once, with the link that carries the next chunk of a snapshot. */
   void onNextChunk(Consumer<Link> action) {
     onChunk = action;
+  }
+
+  /** Returns a future that completes when the node next responds to a chunk of the default group's snapshot. */
+  CompletableFuture<Void> nextChunkResponse(NodeId node) {
+    return chunkResponses.computeIfAbsent(node, id -> new CompletableFuture<>());
   }
 
   void replayReadResponses(NodeId to) {

@@ -31,6 +31,7 @@ final class Simulation<S extends StateMachine<?>> implements ClusterView {
   private final Machines<S> machines;
   private final Application application;
   private final boolean probesNodes;
+  private final boolean silencesTransfer;
   private final Optional<BadDayPhase.Kind> badDay;
   private final SwarmConfig swarm;
   private final Membership initial;
@@ -95,6 +96,7 @@ final class Simulation<S extends StateMachine<?>> implements ClusterView {
       application.addLedgers();
     }
     this.probesNodes = enablesBuiltIn("probes", 0.5);
+    this.silencesTransfer = enablesBuiltIn("silent-transfer", 0.1);
     this.badDay =
         enablesBuiltIn("bad-day", 0.4)
             ? Optional.of(BadDayPhase.Kind.draw(world))
@@ -122,6 +124,11 @@ final class Simulation<S extends StateMachine<?>> implements ClusterView {
   /** Returns whether the application also calls the nodes of the default group. */
   boolean probesNodes() {
     return probesNodes;
+  }
+
+  /** Returns whether the run ends with a {@link SilentTransferPhase}. */
+  boolean silencesTransfer() {
+    return silencesTransfer;
   }
 
   Optional<BadDayPhase.Kind> badDay() {
