@@ -18,6 +18,8 @@ import java.util.TreeMap;
  * @param token distinguishes clusters with the same addresses
  */
 public record InitialCluster(SortedMap<String, List<URI>> peerUrls, String token) {
+  /** The default of {@code --initial-cluster-token}, as in etcd. */
+  public static final String DEFAULT_TOKEN = "etcd-cluster";
 
   public InitialCluster {
     peerUrls = Collections.unmodifiableSortedMap(new TreeMap<>(peerUrls));

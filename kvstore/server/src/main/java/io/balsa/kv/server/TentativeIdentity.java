@@ -2,6 +2,7 @@ package io.balsa.kv.server;
 
 import io.balsa.kv.api.KvException;
 import io.balsa.kv.members.BootstrapInfo;
+import io.balsa.kv.members.InitialCluster;
 import io.balsa.kv.members.MemberList;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.RestoredClusterId;
@@ -23,12 +24,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Corrects ids that a member has chosen without its peers, as long as it belongs to no Raft cluster. The peers would otherwise refuse it
- * forever. Immutable. There are two cases:
+ * forever. Thread-safe. There are two cases:
  *
  * <ul>
  *   <li>An emptied member that reaches no peer derives an initial member's ids from its flags. The cluster may know it under other ids.
@@ -42,6 +44,7 @@ final class TentativeIdentity {
   private final ServerConfig config;
   private final MemberIdentity self;
   private final PeerPortClient peers;
+  private final AtomicBoolean hasWarned = new AtomicBoolean();
 
   TentativeIdentity(ServerConfig config, MemberIdentity self, PeerPort port) {
     this.config = config;
@@ -180,13 +183,21 @@ final class TentativeIdentity {
 
   /**
    * Adopts the listed ids if the flags let an empty directory join the cluster. Fails if the member has run before and mustn't be
-   * refilled.
+   * refilled, unless it may be meant for a new cluster.
    */
   private void decide(
       MembersResponse list, Member listed, CompletableFuture<MemberIdentity> found) {
     boolean mayRefill = config.raft().refillEmptyDirectory();
     if (MemberList.isStarted(listed) && !mayRefill) {
-      found.completeExceptionally(MemberBootstrap.alreadyBootstrapped(config, listed));
+      StartupException refusal = MemberBootstrap.alreadyBootstrapped(config, listed);
+      if (!mayReplace(list)) {
+        found.completeExceptionally(refusal);
+      } else if (!hasWarned.getAndSet(true)) {
+        log.warn(
+            "the peers belong to another cluster than --initial-cluster-token names. Waiting for them to restart with empty directories,"
+                + " which creates a new, empty cluster. If that isn't intended, stop this member: {}",
+            refusal.getMessage());
+      }
     } else if (mayRefill || config.joinsExisting()) {
       found.complete(
           new MemberIdentity(
@@ -195,6 +206,13 @@ final class TentativeIdentity {
               config.name(),
               BootstrapInfo.joined(list.getMembersList())));
     }
+  }
+
+  /** Returns whether the flags ask for a new cluster. As in etcd, a new token can replace a running cluster member by member. */
+  private boolean mayReplace(MembersResponse running) {
+    return running.getClusterId() != self.clusterId()
+        && !config.joinsExisting()
+        && !config.initialCluster().token().equals(InitialCluster.DEFAULT_TOKEN);
   }
 
   private static String describe(MemberIdentity right) {

@@ -1,6 +1,7 @@
 package io.balsa.kv.ctl.snapshot;
 
 import io.balsa.kv.ctl.output.CtlException;
+import io.balsa.kv.members.InitialCluster;
 import io.balsa.kv.server.MemberRestorer;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -28,7 +29,7 @@ public final class RestoreOptions {
       names = "--initial-cluster-token",
       paramLabel = "TOKEN",
       description = "Unique name of the new cluster (${DEFAULT-VALUE}).")
-  private String token = "etcd-cluster";
+  private String token = InitialCluster.DEFAULT_TOKEN;
 
   @Option(
       names = "--initial-advertise-peer-urls",

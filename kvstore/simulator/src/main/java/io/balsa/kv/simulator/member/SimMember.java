@@ -3,6 +3,7 @@ package io.balsa.kv.simulator.member;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.balsa.kv.call.Dispatcher;
 import io.balsa.kv.engine.Engine;
+import io.balsa.kv.members.InitialCluster;
 import io.balsa.kv.server.MemberRestorer;
 import io.balsa.kv.server.StoppedMemberState;
 import io.balsa.kv.server.config.Flags;
@@ -257,7 +258,7 @@ public final class SimMember {
         new MemberRestorer.Options(
             name,
             SimMembers.peerUrls(cluster),
-            "etcd-cluster",
+            InitialCluster.DEFAULT_TOKEN,
             peerUrl(),
             Optional.of(DATA_DIR),
             Optional.empty(),

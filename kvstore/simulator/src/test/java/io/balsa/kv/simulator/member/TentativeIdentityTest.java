@@ -47,6 +47,26 @@ final class TentativeIdentityTest {
     assertThat(late.identity().orElseThrow().member()).isEqualTo(id);
   }
 
+  /** As in {@code TestInPlaceRecovery} of etcd 3.7.4. */
+  @Test
+  void newTokenReplacesTheClusterMemberByMember() {
+    members.forEach(member -> member.start(List.of(cluster)));
+    awaitReady(members);
+    long former = late.identity().orElseThrow().clusterId();
+
+    for (SimMember member : members) {
+      member.crash();
+      member.wipe();
+      MemberProcess process = member.start(List.of(cluster, "--initial-cluster-token=new"));
+      assertThat(world.await(process.exited()::isDone, 10 * World.SECOND))
+          .as("has exited")
+          .isFalse();
+    }
+
+    awaitReady(members);
+    assertThat(late.identity().orElseThrow().clusterId()).isNotEqualTo(former);
+  }
+
   /** The conversion gives a partial id to a member that has missed etcd's run after a restore. */
   @Test
   void partialClusterIdIsCompletedFromThePeers() {
