@@ -115,7 +115,12 @@ public final class Engine {
     context.timers().repeat(LoadMeter.INTERVAL, context.load()::nextInterval);
 
     this.membership =
-        new MembershipFeature(context, members, parts.network(), config.memberRules());
+        new MembershipFeature(
+            context,
+            members,
+            parts.network(),
+            config.memberRules(),
+            config.initialCluster().tokenHash());
     this.smallest = new ClusterMemory(context, peers, config.memory());
     this.auth =
         new AuthFeature(context, config.auth(), config.memory(), smallest, parts.processors());

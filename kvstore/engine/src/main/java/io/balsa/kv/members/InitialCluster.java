@@ -73,6 +73,11 @@ public record InitialCluster(SortedMap<String, List<URI>> peerUrls, String token
     return peerUrls.keySet().stream().map(this::memberId).toList();
   }
 
+  /** Returns a hash with which members compare their tokens. */
+  public long tokenHash() {
+    return MemberId.ofInitial(List.of(), token).value();
+  }
+
   public long clusterId() {
     return MemberId.clusterId(memberIds());
   }

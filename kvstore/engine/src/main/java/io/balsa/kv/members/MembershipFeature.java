@@ -21,13 +21,14 @@ public final class MembershipFeature implements Feature {
       MemberContext context,
       ClusterMembers members,
       PeerNetwork network,
-      ClusterService.Rules rules) {
+      ClusterService.Rules rules,
+      long tokenHash) {
     this.changer = new MemberChanger(context, rules, network);
     this.strictChanger =
         new MemberChanger(context, new ClusterService.Rules(true, rules.learnersMax()), network);
     this.removals = new MemberRemovals(context, members, network);
 
-    this.peerPort = new PeerPortService(context, members, removals);
+    this.peerPort = new PeerPortService(context, members, removals, tokenHash);
     context.node().addListener(removals::onStatus);
     context
         .node()

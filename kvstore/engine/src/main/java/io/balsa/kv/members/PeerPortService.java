@@ -22,13 +22,16 @@ public final class PeerPortService {
   private final ClusterMembers members;
 
   private final MemberRemovals removals;
+  private final long tokenHash;
 
-  PeerPortService(MemberContext context, ClusterMembers members, MemberRemovals removals) {
+  PeerPortService(
+      MemberContext context, ClusterMembers members, MemberRemovals removals, long tokenHash) {
 
     this.context = context;
     this.members = members;
 
     this.removals = removals;
+    this.tokenHash = tokenHash;
   }
 
   public boolean wasRemoved(NodeId node) {
@@ -72,6 +75,7 @@ public final class PeerPortService {
               MembersResponse.newBuilder()
                   .setClusterId(context.clusterId())
                   .setRaftClusterId(context.node().identity().cluster())
+                  .setTokenHash(tokenHash)
                   .addAllMembers(list.members())
                   .addAllRemovedIds(list.removed().stream().map(MemberId::value).toList())
                   .build()

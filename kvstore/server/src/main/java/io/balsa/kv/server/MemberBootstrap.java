@@ -109,6 +109,10 @@ final class MemberBootstrap {
           .filter(member -> member.getID() == self.value())
           .findFirst()
           .ifPresent(this::rejectIfStarted);
+      if (!hasNewToken(config, answer)) {
+        // After a restore or a replacement, the cluster knows this member under another id.
+        findSelf(config, answer).ifPresent(this::rejectIfStarted);
+      }
     }
     return new MemberIdentity(
         initialCluster.clusterId(), self, config.name(), BootstrapInfo.initial(initialCluster));
@@ -169,6 +173,16 @@ final class MemberBootstrap {
                 urls.equals(Set.copyOf(member.getPeerURLsList())) || hasMovedHere(config, member))
         .filter(member -> !MemberList.isStarted(member) || member.getName().equals(config.name()))
         .findFirst();
+  }
+
+  /**
+   * Returns whether the operator has given this member another token than a running peer. As in etcd, this replaces a cluster by a
+   * new one, member by member. The default token doesn't count, because the flag may just have been forgotten.
+   */
+  static boolean hasNewToken(ServerConfig config, MembersResponse peer) {
+    InitialCluster flags = config.initialCluster();
+    return flags.tokenHash() != peer.getTokenHash()
+        && !flags.token().equals(InitialCluster.DEFAULT_TOKEN);
   }
 
   private static boolean hasMovedHere(ServerConfig config, Member member) {

@@ -2,7 +2,6 @@ package io.balsa.kv.server;
 
 import io.balsa.kv.api.KvException;
 import io.balsa.kv.members.BootstrapInfo;
-import io.balsa.kv.members.InitialCluster;
 import io.balsa.kv.members.MemberList;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.RestoredClusterId;
@@ -208,11 +207,11 @@ final class TentativeIdentity {
     }
   }
 
-  /** Returns whether the flags ask for a new cluster. As in etcd, a new token can replace a running cluster member by member. */
+  /** Returns whether the flags ask for a new cluster in place of the running one. */
   private boolean mayReplace(MembersResponse running) {
     return running.getClusterId() != self.clusterId()
         && !config.joinsExisting()
-        && !config.initialCluster().token().equals(InitialCluster.DEFAULT_TOKEN);
+        && MemberBootstrap.hasNewToken(config, running);
   }
 
   private static String describe(MemberIdentity right) {

@@ -16,12 +16,15 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A member chooses its ids while its peers are down, and they turn out to be wrong. */
 @Tag("slow")
 final class TentativeIdentityTest {
   private static final long MINUTE = 60 * World.SECOND;
   private static final String REFILL = "--balsa-refill-empty-directory";
+  private static final String TOKEN = "--initial-cluster-token=production";
 
   @AutoClose private final World world = new World(1, Set.of("small-limits"));
   private final SimMembers machines = new SimMembers(world);
@@ -39,7 +42,7 @@ final class TentativeIdentityTest {
     members.forEach(SimMember::crash);
     late.wipe();
 
-    assertThat(errorAfterStartingFirst()).contains(REFILL);
+    assertThat(errorAfterStartingFirst(cluster)).contains(REFILL);
     assertThat(world.join(late.restart().exited()).message()).contains(REFILL);
     late.start(List.of(cluster, REFILL));
 
@@ -67,6 +70,29 @@ final class TentativeIdentityTest {
     assertThat(late.identity().orElseThrow().clusterId()).isNotEqualTo(former);
   }
 
+  /** Two emptied members would otherwise create an empty cluster beside the one with the data. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void emptiedMembersWithTheTokenOfTheirPeersExit(int count) {
+    runRestoredCluster();
+    List<SimMember> emptied = members.subList(0, count);
+    emptied.forEach(SimMember::crash);
+    emptied.forEach(SimMember::wipe);
+
+    for (MemberProcess process : emptied.stream().map(SimMember::restart).toList()) {
+      assertThat(errorOf(process)).contains("has already been bootstrapped");
+    }
+  }
+
+  @Test
+  void emptiedMemberWithTheTokenOfItsPeersExitsWhenTheyReturn() {
+    runRestoredCluster();
+    members.forEach(SimMember::crash);
+    late.wipe();
+
+    assertThat(errorAfterStartingFirst(cluster, TOKEN)).contains("has already been bootstrapped");
+  }
+
   /** The conversion gives a partial id to a member that has missed etcd's run after a restore. */
   @Test
   void partialClusterIdIsCompletedFromThePeers() {
@@ -83,16 +109,31 @@ final class TentativeIdentityTest {
     DataDirectory.open(late.disk().files(), SimMember.DATA_DIR, converted, Optional.empty())
         .close();
 
-    assertThat(errorAfterStartingFirst()).contains("Start it again");
+    assertThat(errorAfterStartingFirst(cluster)).contains("Start it again");
     late.restart();
 
     awaitReady(members);
   }
 
-  private String errorAfterStartingFirst() {
-    MemberProcess process = late.start(List.of(cluster));
+  /** Afterwards, the cluster has other ids than its flags yield. */
+  private void runRestoredCluster() {
+    members.forEach(member -> member.start(List.of(cluster, TOKEN)));
+    awaitReady(members);
+    members.forEach(SimMember::crash);
+    var copy = late.disk().copy();
+    members.forEach(member -> world.join(member.restore(copy, members)));
+    members.forEach(member -> member.start(List.of(cluster, TOKEN)));
+    awaitReady(members);
+  }
+
+  private String errorAfterStartingFirst(String... flags) {
+    MemberProcess process = late.start(List.of(flags));
     assertThat(world.await(() -> late.engine().isPresent(), MINUTE)).isTrue();
     others.forEach(SimMember::restart);
+    return errorOf(process);
+  }
+
+  private String errorOf(MemberProcess process) {
     assertThat(world.await(process.exited()::isDone, MINUTE)).as("has exited").isTrue();
     return process.exited().join().message();
   }
