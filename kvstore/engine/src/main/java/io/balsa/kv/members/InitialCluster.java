@@ -73,9 +73,9 @@ public record InitialCluster(SortedMap<String, List<URI>> peerUrls, String token
     return peerUrls.keySet().stream().map(this::memberId).toList();
   }
 
-  /** Returns a hash with which members compare their tokens. */
+  /** Returns a hash with which members compare their tokens, or 0 for the default token. */
   public long tokenHash() {
-    return MemberId.ofInitial(List.of(), token).value();
+    return token.equals(DEFAULT_TOKEN) ? 0 : MemberId.ofInitial(List.of(), token).value();
   }
 
   public long clusterId() {

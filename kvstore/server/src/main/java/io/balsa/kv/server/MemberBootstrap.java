@@ -177,12 +177,11 @@ final class MemberBootstrap {
 
   /**
    * Returns whether the operator has given this member another token than a running peer. As in etcd, this replaces a cluster by a
-   * new one, member by member. The default token doesn't count, because the flag may just have been forgotten.
+   * new one, member by member. The default token doesn't count, because members that join usually omit the flag.
    */
   static boolean hasNewToken(ServerConfig config, MembersResponse peer) {
-    InitialCluster flags = config.initialCluster();
-    return flags.tokenHash() != peer.getTokenHash()
-        && !flags.token().equals(InitialCluster.DEFAULT_TOKEN);
+    long own = config.initialCluster().tokenHash();
+    return own != 0 && peer.getTokenHash() != 0 && own != peer.getTokenHash();
   }
 
   private static boolean hasMovedHere(ServerConfig config, Member member) {

@@ -159,14 +159,14 @@ final class TentativeIdentity {
 
   /**
    * Asks a peer whether it knows this initial member under other ids. The first query needs no leader, which a new cluster lacks.
-   * A second, linearizable query confirms a match, because the first list may be outdated.
+   * Before the ids are adopted, a linearizable query confirms them, because the first list may be outdated.
    */
   private CompletableFuture<Void> askAsFounder(URI url, CompletableFuture<MemberIdentity> found) {
     return peers
         .requestMembers(url, false, TIMEOUT)
         .thenCompose(
             list ->
-                findUnderOtherIds(list).isPresent()
+                mayJoin() && findUnderOtherIds(list).isPresent()
                     ? peers.requestMembers(url, true, TIMEOUT)
                     : CompletableFuture.completedFuture(list))
         .thenAccept(
@@ -186,8 +186,7 @@ final class TentativeIdentity {
    */
   private void decide(
       MembersResponse list, Member listed, CompletableFuture<MemberIdentity> found) {
-    boolean mayRefill = config.raft().refillEmptyDirectory();
-    if (MemberList.isStarted(listed) && !mayRefill) {
+    if (MemberList.isStarted(listed) && !config.raft().refillEmptyDirectory()) {
       StartupException refusal = MemberBootstrap.alreadyBootstrapped(config, listed);
       if (!mayReplace(list)) {
         found.completeExceptionally(refusal);
@@ -197,7 +196,7 @@ final class TentativeIdentity {
                 + " which creates a new, empty cluster. If that isn't intended, stop this member: {}",
             refusal.getMessage());
       }
-    } else if (mayRefill || config.joinsExisting()) {
+    } else if (mayJoin()) {
       found.complete(
           new MemberIdentity(
               list.getClusterId(),
@@ -205,6 +204,10 @@ final class TentativeIdentity {
               config.name(),
               BootstrapInfo.joined(list.getMembersList())));
     }
+  }
+
+  private boolean mayJoin() {
+    return config.raft().refillEmptyDirectory() || config.joinsExisting();
   }
 
   /** Returns whether the flags ask for a new cluster in place of the running one. */

@@ -42,7 +42,7 @@ final class TentativeIdentityTest {
     members.forEach(SimMember::crash);
     late.wipe();
 
-    assertThat(errorAfterStartingFirst(cluster)).contains(REFILL);
+    assertThat(errorAfterStartingFirst()).contains(REFILL);
     assertThat(world.join(late.restart().exited()).message()).contains(REFILL);
     late.start(List.of(cluster, REFILL));
 
@@ -53,7 +53,7 @@ final class TentativeIdentityTest {
   /** As in {@code TestInPlaceRecovery} of etcd 3.7.4. */
   @Test
   void newTokenReplacesTheClusterMemberByMember() {
-    members.forEach(member -> member.start(List.of(cluster)));
+    members.forEach(member -> member.start(List.of(cluster, TOKEN)));
     awaitReady(members);
     long former = late.identity().orElseThrow().clusterId();
 
@@ -84,13 +84,19 @@ final class TentativeIdentityTest {
     }
   }
 
-  @Test
-  void emptiedMemberWithTheTokenOfItsPeersExitsWhenTheyReturn() {
+  /** The peer has no leader. If it has joined later, it usually has no token either. */
+  @ParameterizedTest
+  @ValueSource(strings = {TOKEN, "--initial-cluster-state=existing"})
+  void emptiedMemberExitsWhenOnePeerReturns(String flagOfPeer) {
     runRestoredCluster();
     members.forEach(SimMember::crash);
     late.wipe();
+    MemberProcess process = late.restart();
+    assertThat(world.await(() -> late.engine().isPresent(), MINUTE)).isTrue();
 
-    assertThat(errorAfterStartingFirst(cluster, TOKEN)).contains("has already been bootstrapped");
+    others.get(0).start(List.of(cluster, flagOfPeer));
+
+    assertThat(errorOf(process)).contains("has already been bootstrapped");
   }
 
   /** The conversion gives a partial id to a member that has missed etcd's run after a restore. */
@@ -109,7 +115,7 @@ final class TentativeIdentityTest {
     DataDirectory.open(late.disk().files(), SimMember.DATA_DIR, converted, Optional.empty())
         .close();
 
-    assertThat(errorAfterStartingFirst(cluster)).contains("Start it again");
+    assertThat(errorAfterStartingFirst()).contains("Start it again");
     late.restart();
 
     awaitReady(members);
@@ -126,8 +132,8 @@ final class TentativeIdentityTest {
     awaitReady(members);
   }
 
-  private String errorAfterStartingFirst(String... flags) {
-    MemberProcess process = late.start(List.of(flags));
+  private String errorAfterStartingFirst() {
+    MemberProcess process = late.start(List.of(cluster));
     assertThat(world.await(() -> late.engine().isPresent(), MINUTE)).isTrue();
     others.forEach(SimMember::restart);
     return errorOf(process);
