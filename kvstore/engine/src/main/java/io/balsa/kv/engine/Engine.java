@@ -114,13 +114,9 @@ public final class Engine {
     resources.add("the timers", context.timers()::shutdown);
     context.timers().repeat(LoadMeter.INTERVAL, context.load()::nextInterval);
 
+    long tokenHash = config.initialCluster().tokenHash();
     this.membership =
-        new MembershipFeature(
-            context,
-            members,
-            parts.network(),
-            config.memberRules(),
-            config.initialCluster().tokenHash());
+        new MembershipFeature(context, members, parts.network(), config.memberRules(), tokenHash);
     this.smallest = new ClusterMemory(context, peers, config.memory());
     this.auth =
         new AuthFeature(context, config.auth(), config.memory(), smallest, parts.processors());
