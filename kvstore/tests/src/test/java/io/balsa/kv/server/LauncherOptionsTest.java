@@ -42,7 +42,7 @@ final class LauncherOptionsTest {
   void chosenCompilerReplacesTheDefault() throws IOException {
     install(dir);
     assertThat(jvmArguments(Map.of("JAVA_OPTS", NO_OPTIMIZING_COMPILER), dir.resolve("bin/balsa")))
-        .contains(NO_OPTIMIZING_COMPILER)
+        .contains(NO_OPTIMIZING_COMPILER, "-XX:-AOTReplayTraining")
         .noneMatch(option -> option.contains("ProfileDelayFactor"));
   }
 
