@@ -87,7 +87,10 @@ public final class JwtTokens implements Tokens {
   @Override
   public boolean mayBeUnapplied(String token, AuthState auth) {
     try {
-      return verify(token).getAuthRevision() > auth.revision();
+      // As in etcd, AuthEnable doesn't raise the revision. Tokens are only issued after it, so a
+      // token of the current revision can still be ahead of this member.
+      long revision = verify(token).getAuthRevision();
+      return revision > auth.revision() || (revision == auth.revision() && !auth.enabled());
     } catch (KvException e) {
       return false;
     }

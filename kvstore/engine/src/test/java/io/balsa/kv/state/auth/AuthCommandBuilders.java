@@ -1,6 +1,7 @@
 package io.balsa.kv.state.auth;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.proto.AuthDisableRequest;
 import io.balsa.kv.proto.AuthEnableRequest;
 import io.balsa.kv.proto.AuthRoleAddRequest;
 import io.balsa.kv.proto.AuthRoleGrantPermissionRequest;
@@ -51,6 +52,10 @@ public final class AuthCommandBuilders {
   }
 
   /** Creates the root user with the root role and enables authentication. */
+  public static KvCommand.Builder disable() {
+    return KvCommand.newBuilder().setAuthDisable(AuthDisableRequest.getDefaultInstance());
+  }
+
   public static List<KvCommand.Builder> rootAndEnable() {
     return List.of(userAdd("root"), grantRole("root", "root"), enable());
   }

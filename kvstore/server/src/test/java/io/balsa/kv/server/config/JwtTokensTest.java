@@ -242,6 +242,16 @@ final class JwtTokensTest {
   }
 
   @Test
+  void memberThatHasNotEnabledAuthenticationYetCatchesUp() throws Exception {
+    JwtTokens tokens = tokens(rsa("RS256"), NOON);
+    AuthState disabled = AuthCommands.of(AuthCommandBuilders.disable().build(), enabledAuth());
+    AuthState enabledAgain = AuthCommands.of(AuthCommandBuilders.enable().build(), disabled);
+
+    assertThat(tokens.mayBeUnapplied(issue(tokens, enabledAgain), disabled)).isTrue();
+    assertThat(tokens.mayBeUnapplied(issue(tokens, enabledAuth()), disabled)).isFalse();
+  }
+
+  @Test
   void tokenWithOtherAlgorithmIsRejected() throws Exception {
     String options = rsa("RS256");
     AuthState auth = enabledAuth();
