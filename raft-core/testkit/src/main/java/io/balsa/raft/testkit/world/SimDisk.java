@@ -195,16 +195,26 @@ public final class SimDisk {
       }
       SimPool pool = world.scheduler.current;
       if (call == Call.FORCE && pool != null) {
-        long nanos =
-            slowMaxNanos > 0
-                ? random.nextLong(slowMinNanos, slowMaxNanos + 1)
-                : random.nextLong(flushNanos + 1);
-        pool.charge(nanos, random.nextLong(flushNanos + 1));
+        chargeFlush(pool);
         if (world.now() < stalledUntil) {
           process.stall(pool.name, stalledUntil - world.now());
         }
       }
       return false;
+    }
+
+    /**
+     * Keeps a pool busy for one flush. A task makes all its flushes at one instant, but waits for them in sequence. So a slow flush
+     * takes its time only if the disk is still slow when that wait begins.
+     */
+    private void chargeFlush(SimPool pool) {
+      if (slowMaxNanos > 0) {
+        long nanos = random.nextLong(slowMinNanos, slowMaxNanos + 1);
+        pool.chargeLazily(() -> slowMaxNanos > 0 ? nanos : flushNanos);
+        pool.charge(0, random.nextLong(flushNanos + 1));
+      } else {
+        pool.charge(random.nextLong(flushNanos + 1), random.nextLong(flushNanos + 1));
+      }
     }
 
     private IOException error(Call call, FaultyDisk.Fault fault) {

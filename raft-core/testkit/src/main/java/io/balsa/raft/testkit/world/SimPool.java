@@ -3,8 +3,12 @@ package io.balsa.raft.testkit.world;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** An executor of a simulated process: a thread pool, or a lane, which runs one task at a time. */
@@ -16,6 +20,7 @@ final class SimPool implements RaftRuntime.Lane {
   private final int parallelism;
   private final Queue<Runnable> tasks = new ArrayDeque<>();
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
+  private final List<LongSupplier> lazyCharges = new ArrayList<>();
   private final Runnable step = this::step;
 
   /** The number of simulated threads that are waking up, running or blocked. */
@@ -68,6 +73,11 @@ final class SimPool implements RaftRuntime.Lane {
     nextWakeUpNanos = beforeNextNanos;
   }
 
+  /** Keeps the thread busy after the running task and its earlier lazy charges, for a time that is determined only then. */
+  void chargeLazily(LongSupplier nanos) {
+    lazyCharges.add(nanos);
+  }
+
   boolean defers(Runnable event) {
     return process.defers(name, event);
   }
@@ -80,11 +90,21 @@ final class SimPool implements RaftRuntime.Lane {
     if (task != null) {
       run(task);
     }
-    if (busyNanos > 0 || !tasks.isEmpty()) {
-      world.after(busyNanos + process.wakeUpNanos() / 4, step);
+    if (busyNanos > 0 || !lazyCharges.isEmpty() || !tasks.isEmpty()) {
+      stepAfter(List.copyOf(lazyCharges).iterator(), busyNanos + process.wakeUpNanos() / 4);
+      lazyCharges.clear();
       busyNanos = 0;
     } else if (--workers == 0 && isShutDown && process.isAlive()) {
       run(() -> ended.complete(null));
+    }
+  }
+
+  private void stepAfter(Iterator<LongSupplier> charges, long furtherNanos) {
+    long nanos = charges.hasNext() ? charges.next().getAsLong() : 0;
+    if (charges.hasNext()) {
+      world.after(nanos, () -> stepAfter(charges, furtherNanos));
+    } else {
+      world.after(nanos + furtherNanos, step);
     }
   }
 

@@ -7,6 +7,7 @@ import io.balsa.raft.file.FileLogStore;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.testkit.disk.MemoryDisk;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -80,6 +81,27 @@ final class SimDiskTest {
     mounted.replace(DIRECTORY, "file", new byte[] {2});
 
     assertThat(mounted.read(FILE)).containsExactly(2);
+  }
+
+  @Test
+  void healingSpeedsUpTheRemainingFlushesOfATask() {
+    disk.setFlushNanos(0);
+    disk.slowDown(World.SECOND, World.SECOND);
+    process.io().execute(() -> flush(50));
+    world.after(2500 * World.MILLI, disk::heal);
+
+    assertThat(world.join(CompletableFuture.supplyAsync(world::now, process.io())))
+        .isBetween(3 * World.SECOND, 3500 * World.MILLI);
+  }
+
+  private void flush(int times) {
+    try {
+      for (int i = 0; i < times; i++) {
+        mounted.force(DIRECTORY);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   @Test
