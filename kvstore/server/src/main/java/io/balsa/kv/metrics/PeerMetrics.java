@@ -8,6 +8,7 @@ import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.core.metrics.Histogram;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.ToLongFunction;
 
 /** Metrics of the connections to the other members, labelled with their ids. Thread-safe. */
@@ -16,9 +17,11 @@ public final class PeerMetrics {
   private static final int BUCKETS = 16;
   private static final double NANOS_PER_SECOND = 1e9;
 
+  private final NettyTransport transport;
   private final Histogram roundTrips;
 
   public PeerMetrics(NettyTransport transport, MemberId self, PrometheusRegistry registry) {
+    this.transport = transport;
     roundTrips =
         Histogram.builder()
             .name("etcd_network_peer_round_trip_time_seconds")
@@ -90,7 +93,11 @@ public final class PeerMetrics {
         .register(registry);
   }
 
+  /** Records a round trip. Also drops the series of removed members, which would otherwise pile up. */
   public void onRoundTrip(MemberId peer, Duration time) {
+    List<String> peers =
+        transport.stats().peers().keySet().stream().map(id -> MemberId.of(id).toString()).toList();
+    roundTrips.removeIf(labels -> !peers.containsAll(labels));
     roundTrips.labelValues(peer.toString()).observe(time.toNanos() / NANOS_PER_SECOND);
   }
 }

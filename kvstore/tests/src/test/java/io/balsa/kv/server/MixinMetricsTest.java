@@ -3,6 +3,7 @@ package io.balsa.kv.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.kv.model.MemberId;
+import io.balsa.kv.proto.MemberRemoveRequest;
 import io.balsa.kv.testkit.cluster.Cluster;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -31,6 +32,8 @@ final class MixinMetricsTest {
 
   /** Makes the members compare their states often, which is when they measure round-trip times. */
   private static final String FREQUENT_CHECKS = "--corrupt-check-time=50ms";
+
+  private static final String LAX_REMOVAL = "--strict-reconfig-check=false";
 
   @Test
   void memberExposesAllMetricsOfEtcdsMixin(@TempDir Path dir) throws Exception {
@@ -65,6 +68,27 @@ final class MixinMetricsTest {
       assertThat(figure(lines, "etcd_disk_backend_commit_duration_seconds_count")).isPositive();
       assertThat(figure(lines, "etcd_network_client_grpc_received_bytes_total"))
           .isGreaterThan("keyvalue".length());
+    }
+  }
+
+  @Test
+  void removedMemberLeavesNoSeries(@TempDir Path dir) throws Exception {
+    try (Cluster cluster = TestClusters.stopped(dir, 3);
+        KvServer first = KvServer.start(cluster.member(0).config(LAX_REMOVAL));
+        KvServer second = KvServer.start(cluster.member(1).config(LAX_REMOVAL));
+        KvServer third = KvServer.start(cluster.member(2).config(LAX_REMOVAL))) {
+      for (KvServer server : List.of(first, second, third)) {
+        server.ready().get(30, TimeUnit.SECONDS);
+      }
+      MemberId removed = MemberId.of(third.node().status().self());
+      URI metrics = URI.create(cluster.member(0).clientUrl() + "/metrics");
+      cluster.await(() -> read(metrics).contains(RTT + "_count{To=\"" + removed));
+
+      var request = MemberRemoveRequest.newBuilder().setID(removed.value()).build();
+      cluster.member(0).client().cluster().memberRemove(request);
+
+      cluster.await(() -> !read(metrics).contains(removed.toString()));
+      assertThat(read(metrics)).contains(RTT + "_count");
     }
   }
 
