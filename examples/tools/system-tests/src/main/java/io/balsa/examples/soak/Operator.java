@@ -71,7 +71,7 @@ final class Operator {
 
   /**
    * Replaces the third member by a new one, which joins as a learner. Also transfers the leadership, so that the two permanent
-   * members take turns as leader and follower.
+   * members alternate as leader and follower.
    */
   private void replaceMember(long n) {
     ClusterMember old = cluster.members().get(lasting.size());

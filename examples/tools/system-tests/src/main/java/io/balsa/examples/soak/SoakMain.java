@@ -43,6 +43,12 @@ public final class SoakMain implements Callable<Integer> {
   /** The members' heap size. With it, their cache of key versions is full after 32,768 keys, which must happen during the warm-up. */
   private static final String HEAP = "128m";
 
+  /**
+   * Keeps the whole heap resident, so that the resident memory changes only with the memory outside it. A heap that resizes itself
+   * stays 30 MiB larger or smaller for minutes, which could hide a leak or look like one.
+   */
+  private static final String FIXED_HEAP = "-Xms" + HEAP + " -XX:+AlwaysPreTouch";
+
   private static final List<String> FLAGS = List.of("--auth-token-ttl=20", "--bcrypt-cost=4");
 
   @Option(
@@ -77,7 +83,8 @@ public final class SoakMain implements Callable<Integer> {
     var authority = new CertificateAuthority(out.resolve("certificates"), "soak");
     Identity root = authority.issue(Clients.ROOT);
     MutualTls tls = new MutualTls(authority, root);
-    ServerProgram server = ServerProgram.balsa().withEnvironment(Map.of("BALSA_HEAP", HEAP));
+    ServerProgram server =
+        ServerProgram.balsa().withEnvironment(Map.of("BALSA_HEAP", HEAP, "JAVA_OPTS", FIXED_HEAP));
     Backup backup = new Backup(server, out);
     try (Cluster cluster = Cluster.of(server).tls(tls).flags(FLAGS).flags(backup.flags()).build()) {
       List<ClusterMember> lasting = cluster.members().subList(0, 2);
@@ -111,8 +118,6 @@ public final class SoakMain implements Callable<Integer> {
   private void addGauges(Machine machine) {
     machine.member().addFlags(machine.flags());
     String name = machine.member().name();
-    // Sample the resident memory first. Measuring the heap runs a garbage collection, which may
-    // return memory to the system.
     series.add(new Series(Quantity.RESIDENT, name, () -> machine.statusBytes("VmRSS") / MIB));
     series.add(new Series(Quantity.HEAP, name, () -> machine.liveHeapBytes() / MIB));
     series.add(new Series(Quantity.DESCRIPTORS, name, machine::descriptors));
