@@ -19,14 +19,12 @@ import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -85,9 +83,7 @@ public final class AdminCalls {
    */
   public ClusterView observe(boolean isComplete) {
     Calls.requireMayBlock();
-    ClusterView view =
-        new ClusterView(
-            new TreeMap<>(), new HashMap<>(), new HashMap<>(), new TreeMap<>(), new TreeSet<>());
+    ClusterView view = new ClusterView();
     Set<String> asked = new HashSet<>();
     Set<String> next = client.hosts().known();
     while (!next.isEmpty()) {

@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -56,6 +57,11 @@ public record ClusterView(
 
   private static final String ADVICE_WITHOUT_LEADER =
       ". If this lasts while all hosts with data run, call recover";
+
+  /** Ranks highest the process that the metadata group's leader serves, and then one whose directory hasn't just moved. */
+  private static final Comparator<HostReport> CREDIBILITY =
+      Comparator.comparing(ClusterView::hasCurrentMetadata)
+          .thenComparing(host -> !host.getConfined());
 
   /** A host's report about one replica. */
   public record Copy(HostReport source, ReplicaReport report) {
@@ -115,7 +121,19 @@ public record ClusterView(
     }
   }
 
+  /** Creates a view without reports. */
+  ClusterView() {
+    this(new TreeMap<>(), new HashMap<>(), new HashMap<>(), new TreeMap<>(), new TreeSet<>());
+  }
+
+  /**
+   * Adds a report, unless a more credible one has the same name. Two processes can answer under one name, for example if a
+   * directory of that host still runs at another address.
+   */
   void add(String endpoint, HostReport host) {
+    if (CREDIBILITY.compare(host, reports.getOrDefault(host.getName(), host)) < 0) {
+      return;
+    }
     if (reports.put(host.getName(), host) != null) {
       replicas.values().forEach(copies -> copies.remove(host.getName()));
     }
@@ -125,6 +143,11 @@ public record ClusterView(
           .computeIfAbsent(replica.getGroup(), group -> new TreeMap<>())
           .put(host.getName(), new Copy(host, replica));
     }
+  }
+
+  private static boolean hasCurrentMetadata(HostReport host) {
+    return host.getReplicasList().stream()
+        .anyMatch(replica -> replica.getGroup() == Metadata.GROUP && replica.getReady());
   }
 
   /** Returns the newest copy of the metadata. */
