@@ -40,6 +40,7 @@ import java.util.stream.Stream;
  * @param reports the reports of the hosts of the client's cluster, by name
  * @param replicas the replicas in these reports, by group and host
  * @param endpoints the endpoint at which each of them has answered
+ * @param duplicates the reports that are ignored because a more credible one has the same name, by endpoint
  * @param problems why other endpoints haven't contributed
  * @param foreign the endpoints in {@code problems} at which another cluster has answered last
  */
@@ -47,6 +48,7 @@ public record ClusterView(
     SortedMap<String, HostReport> reports,
     Map<Long, SortedMap<String, Copy>> replicas,
     Map<String, String> endpoints,
+    SortedMap<String, HostReport> duplicates,
     SortedMap<String, String> problems,
     SortedSet<String> foreign) {
   /**
@@ -58,9 +60,20 @@ public record ClusterView(
   private static final String ADVICE_WITHOUT_LEADER =
       ". If this lasts while all hosts with data run, call recover";
 
-  /** Ranks highest the process that the metadata group's leader serves, and then one whose directory hasn't just moved. */
+  /** Orders the replicas of one group from the oldest data to the newest. */
+  static final Comparator<ReplicaReport> BY_LOG =
+      Comparator.comparingLong(ReplicaReport::getEpoch)
+          .thenComparingLong(ReplicaReport::getLastTerm)
+          .thenComparingLong(ReplicaReport::getLastIndex);
+
+  /**
+   * Ranks highest the process that the metadata group's leader serves, then the one with the newest metadata, and then one whose
+   * directory hasn't just moved.
+   */
   private static final Comparator<HostReport> CREDIBILITY =
-      Comparator.comparing(ClusterView::hasCurrentMetadata)
+      Comparator.comparing(
+              (HostReport host) -> replicaOf(host, Metadata.GROUP),
+              Comparator.comparing(ReplicaReport::getReady).thenComparing(BY_LOG))
           .thenComparing(host -> !host.getConfined());
 
   /** A host's report about one replica. */
@@ -123,7 +136,13 @@ public record ClusterView(
 
   /** Creates a view without reports. */
   ClusterView() {
-    this(new TreeMap<>(), new HashMap<>(), new HashMap<>(), new TreeMap<>(), new TreeSet<>());
+    this(
+        new TreeMap<>(),
+        new HashMap<>(),
+        new HashMap<>(),
+        new TreeMap<>(),
+        new TreeMap<>(),
+        new TreeSet<>());
   }
 
   /**
@@ -132,9 +151,12 @@ public record ClusterView(
    */
   void add(String endpoint, HostReport host) {
     if (CREDIBILITY.compare(host, reports.getOrDefault(host.getName(), host)) < 0) {
+      duplicates.put(endpoint, host);
       return;
     }
-    if (reports.put(host.getName(), host) != null) {
+    HostReport replaced = reports.put(host.getName(), host);
+    if (replaced != null) {
+      duplicates.put(endpoints.get(host.getName()), replaced);
       replicas.values().forEach(copies -> copies.remove(host.getName()));
     }
     endpoints.put(host.getName(), endpoint);
@@ -145,9 +167,12 @@ public record ClusterView(
     }
   }
 
-  private static boolean hasCurrentMetadata(HostReport host) {
+  /** Returns the host's report about its replica of the group; an empty report if it has none. */
+  static ReplicaReport replicaOf(HostReport host, long group) {
     return host.getReplicasList().stream()
-        .anyMatch(replica -> replica.getGroup() == Metadata.GROUP && replica.getReady());
+        .filter(replica -> replica.getGroup() == group)
+        .findAny()
+        .orElse(ReplicaReport.getDefaultInstance());
   }
 
   /** Returns the newest copy of the metadata. */

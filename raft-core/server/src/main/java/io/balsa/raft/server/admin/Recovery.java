@@ -6,6 +6,7 @@ import io.balsa.raft.server.admin.ClusterView.Copy;
 import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -54,8 +55,31 @@ public record Recovery(ClusterView view, Set<String> lost) {
     } else if (current.stream().anyMatch(copy -> !copy.report().getLeader().isEmpty())) {
       return new Wait("a replica of " + name + " still hears a leader");
     }
-    // Chooses the surviving replica, which all other replicas will copy, so it should not have
-    // diverged. If only a diverged replica has the newest entries, the administrator must choose.
+    return waitForDuplicate(group, name).orElseGet(() -> chooseSurvivor(group, name, current));
+  }
+
+  /** Blocks the recovery if it would drop entries that only a second process of the same name has. */
+  private Optional<Step> waitForDuplicate(long group, String name) {
+    for (var duplicate : view.duplicates().entrySet()) {
+      String host = duplicate.getValue().getName();
+      ReplicaReport ignored = ClusterView.replicaOf(duplicate.getValue(), group);
+      if (ignored.getLastIndex() > 0
+          && view.copies(group).stream()
+              .allMatch(copy -> ClusterView.BY_LOG.compare(ignored, copy.report()) > 0)) {
+        return Optional.of(
+            new Wait(
+                "two processes answer as %s, and the one at %s has newer data of %s. Stop the one at %s"
+                    .formatted(host, duplicate.getKey(), name, view.endpoints().get(host))));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * Chooses the surviving replica, which all other replicas will copy, so it should not have diverged. If only a diverged replica
+   * has the newest entries, the administrator must choose.
+   */
+  private Step chooseSurvivor(long group, String name, List<Copy> current) {
     List<Copy> candidates = current.stream().filter(copy -> !isWitness(copy)).toList();
     List<Copy> kept = candidates.stream().filter(copy -> !lost.contains(copy.host())).toList();
     if (candidates.stream().anyMatch(Copy::hasDiverged) && !kept.isEmpty()) {
