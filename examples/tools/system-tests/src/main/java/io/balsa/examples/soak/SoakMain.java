@@ -83,8 +83,9 @@ public final class SoakMain implements Callable<Integer> {
     var authority = new CertificateAuthority(out.resolve("certificates"), "soak");
     Identity root = authority.issue(Clients.ROOT);
     MutualTls tls = new MutualTls(authority, root);
+    String javaOptions = FIXED_HEAP + " " + System.getenv().getOrDefault("JAVA_OPTS", "");
     ServerProgram server =
-        ServerProgram.balsa().withEnvironment(Map.of("BALSA_HEAP", HEAP, "JAVA_OPTS", FIXED_HEAP));
+        ServerProgram.balsa().withEnvironment(Map.of("BALSA_HEAP", HEAP, "JAVA_OPTS", javaOptions));
     Backup backup = new Backup(server, out);
     try (Cluster cluster = Cluster.of(server).tls(tls).flags(FLAGS).flags(backup.flags()).build()) {
       List<ClusterMember> lasting = cluster.members().subList(0, 2);
