@@ -51,11 +51,11 @@ public final class AuthCommandBuilders {
     return KvCommand.newBuilder().setAuthEnable(AuthEnableRequest.getDefaultInstance());
   }
 
-  /** Creates the root user with the root role and enables authentication. */
   public static KvCommand.Builder disable() {
     return KvCommand.newBuilder().setAuthDisable(AuthDisableRequest.getDefaultInstance());
   }
 
+  /** Creates the root user with the root role and enables authentication. */
   public static List<KvCommand.Builder> rootAndEnable() {
     return List.of(userAdd("root"), grantRole("root", "root"), enable());
   }
