@@ -58,13 +58,17 @@ public record Recovery(ClusterView view, Set<String> lost) {
     return waitForDuplicate(group, name).orElseGet(() -> chooseSurvivor(group, name, current));
   }
 
-  /** Blocks the recovery if it would drop entries that only a second process of the same name has. */
+  /**
+   * Blocks the recovery if it would drop entries that only a second process of the same name has. One process that answers at two
+   * endpoints doesn't block it, because its reports are equal.
+   */
   private Optional<Step> waitForDuplicate(long group, String name) {
     for (var duplicate : view.duplicates().entrySet()) {
       String host = duplicate.getValue().getName();
       ReplicaReport ignored = ClusterView.replicaOf(duplicate.getValue(), group);
       if (ignored.getLastIndex() > 0
           && view.copies(group).stream()
+              .filter(copy -> copy.host().equals(host) || hasUsableData(copy))
               .allMatch(copy -> ClusterView.BY_LOG.compare(ignored, copy.report()) > 0)) {
         return Optional.of(
             new Wait(
@@ -185,6 +189,10 @@ public record Recovery(ClusterView view, Set<String> lost) {
         && votes.test(NodeId.of(candidate.host()))
         && isMajority(members.voters(), votes)
         && (!members.isJoint() || isMajority(members.outgoingVoters(), votes));
+  }
+
+  private static boolean hasUsableData(Copy copy) {
+    return copy.hasData() && !isWitness(copy) && !copy.hasDiverged();
   }
 
   private static boolean isWitness(Copy copy) {

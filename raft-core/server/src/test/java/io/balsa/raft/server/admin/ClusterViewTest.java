@@ -51,6 +51,23 @@ final class ClusterViewTest {
   }
 
   @Test
+  void witnessIsNoSubstituteForTheIgnoredProcess() {
+    ClusterView view = new ClusterView();
+    view.add("new", host().addReplicas(withLog(GROUP, 9)).setConfined(true).build());
+    view.add("old", host().addReplicas(withLog(GROUP, 5)).build());
+    view.add(
+        "n2",
+        host()
+            .setName("n2")
+            .addReplicas(withLog(GROUP, 9).setWitness(true).setVotingTerm(1).setVotingIndex(9))
+            .build());
+
+    assertThat(new Recovery(view, Set.of()).next(GROUP, "x"))
+        .isInstanceOfSatisfying(
+            Recovery.Wait.class, wait -> assertThat(wait.reason()).endsWith("Stop the one at old"));
+  }
+
+  @Test
   void hostWithTwoEndpointsDoesNotBlockRecovery() {
     ClusterView view = new ClusterView();
     view.add("name", host().addReplicas(withLog(GROUP, 9)).build());
