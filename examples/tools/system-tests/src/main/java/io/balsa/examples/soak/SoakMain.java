@@ -45,7 +45,7 @@ public final class SoakMain implements Callable<Integer> {
 
   /**
    * Keeps the whole heap resident, so that the resident memory changes only with the memory outside it. A heap that resizes itself
-   * stays 30 MiB larger or smaller for minutes, which could hide a leak or look like one.
+   * could hide a leak or look like one.
    */
   private static final String FIXED_HEAP = "-Xms" + HEAP + " -XX:+AlwaysPreTouch";
 
