@@ -121,6 +121,10 @@ public record ClusterView(
       return report.getFailure().isEmpty() && !report.getBlank();
     }
 
+    boolean isWitness() {
+      return report.getWitness() || membership().voters().isEmpty();
+    }
+
     Membership membership() {
       return Membership.decode(Protobuf.unwrap(report.getMembership()));
     }

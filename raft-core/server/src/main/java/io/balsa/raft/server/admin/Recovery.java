@@ -6,7 +6,6 @@ import io.balsa.raft.server.admin.ClusterView.Copy;
 import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
-import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -55,28 +54,10 @@ public record Recovery(ClusterView view, Set<String> lost) {
     } else if (current.stream().anyMatch(copy -> !copy.report().getLeader().isEmpty())) {
       return new Wait("a replica of " + name + " still hears a leader");
     }
-    return waitForDuplicate(group, name).orElseGet(() -> chooseSurvivor(group, name, current));
-  }
-
-  /**
-   * Blocks the recovery if it would drop entries that only a second process of the same name has. One process that answers at two
-   * endpoints doesn't block it, because its reports are equal.
-   */
-  private Optional<Step> waitForDuplicate(long group, String name) {
-    for (var duplicate : view.duplicates().entrySet()) {
-      String host = duplicate.getValue().getName();
-      ReplicaReport ignored = ClusterView.replicaOf(duplicate.getValue(), group);
-      if (ignored.getLastIndex() > 0
-          && view.copies(group).stream()
-              .filter(copy -> copy.host().equals(host) || hasUsableData(copy))
-              .allMatch(copy -> ClusterView.BY_LOG.compare(ignored, copy.report()) > 0)) {
-        return Optional.of(
-            new Wait(
-                "two processes answer as %s, and the one at %s has newer data of %s. Stop the one at %s"
-                    .formatted(host, duplicate.getKey(), name, view.endpoints().get(host))));
-      }
-    }
-    return Optional.empty();
+    return new DuplicateHosts(view)
+        .obstacle()
+        .<Step>map(Wait::new)
+        .orElseGet(() -> chooseSurvivor(group, name, current));
   }
 
   /**
@@ -84,7 +65,7 @@ public record Recovery(ClusterView view, Set<String> lost) {
    * has the newest entries, the administrator must choose.
    */
   private Step chooseSurvivor(long group, String name, List<Copy> current) {
-    List<Copy> candidates = current.stream().filter(copy -> !isWitness(copy)).toList();
+    List<Copy> candidates = current.stream().filter(copy -> !copy.isWitness()).toList();
     List<Copy> kept = candidates.stream().filter(copy -> !lost.contains(copy.host())).toList();
     if (candidates.stream().anyMatch(Copy::hasDiverged) && !kept.isEmpty()) {
       candidates = kept;
@@ -184,19 +165,11 @@ public record Recovery(ClusterView view, Set<String> lost) {
                         copy.host().equals(id.value())
                             && copy.isVoterIn(members)
                             && copy.lastForVoting().compareTo(candidate.last()) <= 0);
-    return !isWitness(candidate)
+    return !candidate.isWitness()
         && !candidate.report().getRemoved()
         && votes.test(NodeId.of(candidate.host()))
         && isMajority(members.voters(), votes)
         && (!members.isJoint() || isMajority(members.outgoingVoters(), votes));
-  }
-
-  private static boolean hasUsableData(Copy copy) {
-    return copy.hasData() && !isWitness(copy) && !copy.hasDiverged();
-  }
-
-  private static boolean isWitness(Copy copy) {
-    return copy.report().getWitness() || copy.membership().voters().isEmpty();
   }
 
   private static boolean isMajority(Set<NodeId> voters, Predicate<NodeId> condition) {

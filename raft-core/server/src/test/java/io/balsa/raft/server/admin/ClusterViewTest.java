@@ -6,6 +6,8 @@ import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.rpc.Protobuf;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
 import io.balsa.raft.server.wire.ClusterWire.HostReport;
 import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
 import java.util.List;
@@ -16,6 +18,8 @@ import org.junit.jupiter.api.Test;
 /** Which report counts if two processes answer under one host's name. */
 final class ClusterViewTest {
   private static final long GROUP = 7;
+  private static final long OTHER = 8;
+  private static final long DELETED = 9;
 
   @Test
   void strayProcessDoesNotHideTheHostThatFollowsTheLeader() {
@@ -41,8 +45,8 @@ final class ClusterViewTest {
   @Test
   void recoveryWaitsIfOnlyTheIgnoredProcessHasTheNewestEntries() {
     ClusterView view = new ClusterView();
-    view.add("new", host().addReplicas(withLog(GROUP, 9)).setConfined(true).build());
-    view.add("old", host().addReplicas(withLog(GROUP, 5)).build());
+    view.add("new", hostWithMetadata().addReplicas(withLog(GROUP, 9)).setConfined(true).build());
+    view.add("old", hostWithMetadata().addReplicas(withLog(GROUP, 5)).build());
 
     assertThat(new Recovery(view, Set.of("n2")).next(GROUP, "x"))
         .isEqualTo(
@@ -51,10 +55,65 @@ final class ClusterViewTest {
   }
 
   @Test
+  void recoveryNamesBothLossesIfEachProcessIsNewestForAGroup() {
+    assertThat(adviceWith(withLog(OTHER, 9), withLog(OTHER, 5)))
+        .isEqualTo(
+            "two processes answer as n1, and the one at b has newer data of x. But the one at a may have the newest data of y. Stop the one whose data you give up");
+  }
+
+  @Test
+  void failedReplicaMayHaveTheNewestData() {
+    assertThat(
+            adviceWith(
+                ReplicaReport.newBuilder().setGroup(OTHER).setFailure("disk full"),
+                withLog(OTHER, 5)))
+        .contains("But the one at a may have the newest data of y");
+  }
+
+  @Test
+  void divergedReplicaIsNoSubstituteForASoundOne() {
+    assertThat(adviceWith(withLog(OTHER, 5), withLog(OTHER, 5).setDivergence("other digest")))
+        .contains("But the one at a may have the newest data of y");
+  }
+
+  @Test
+  void logOfAWitnessIsNoDataToGiveUp() {
+    assertThat(adviceWith(withLog(OTHER, 9).setWitness(true), withLog(OTHER, 5).setWitness(true)))
+        .endsWith("Stop the one at a");
+  }
+
+  @Test
+  void noGroupIsRecoveredOnAProcessThatMustBeStopped() {
+    ClusterView view = new ClusterView();
+    view.add(
+        "old",
+        hostWithMetadata().addReplicas(withLog(GROUP, 5)).addReplicas(withLog(OTHER, 5)).build());
+    view.add(
+        "new",
+        hostWithMetadata()
+            .addReplicas(withLog(GROUP, 9))
+            .addReplicas(withLog(OTHER, 5))
+            .setConfined(true)
+            .build());
+
+    assertThat(new Recovery(view, Set.of("n2")).next(OTHER, "y")).isInstanceOf(Recovery.Wait.class);
+  }
+
+  @Test
+  void deletedGroupOfAStaleCopyDoesNotBlockRecovery() {
+    ClusterView view = new ClusterView();
+    view.add("host", hostWithMetadata().addReplicas(withLog(GROUP, 9)).build());
+    view.add(
+        "stale", hostWithMetadata().addReplicas(withLog(DELETED, 5)).setConfined(true).build());
+
+    assertThat(new Recovery(view, Set.of("n2")).next(GROUP, "x")).isInstanceOf(Recovery.Send.class);
+  }
+
+  @Test
   void witnessIsNoSubstituteForTheIgnoredProcess() {
     ClusterView view = new ClusterView();
-    view.add("new", host().addReplicas(withLog(GROUP, 9)).setConfined(true).build());
-    view.add("old", host().addReplicas(withLog(GROUP, 5)).build());
+    view.add("new", hostWithMetadata().addReplicas(withLog(GROUP, 9)).setConfined(true).build());
+    view.add("old", hostWithMetadata().addReplicas(withLog(GROUP, 5)).build());
     view.add(
         "n2",
         host()
@@ -70,10 +129,24 @@ final class ClusterViewTest {
   @Test
   void hostWithTwoEndpointsDoesNotBlockRecovery() {
     ClusterView view = new ClusterView();
-    view.add("name", host().addReplicas(withLog(GROUP, 9)).build());
-    view.add("address", host().addReplicas(withLog(GROUP, 9)).build());
+    view.add("name", hostWithMetadata().addReplicas(withLog(GROUP, 9)).build());
+    view.add("address", hostWithMetadata().addReplicas(withLog(GROUP, 9)).build());
 
     assertThat(new Recovery(view, Set.of("n2")).next(GROUP, "x")).isInstanceOf(Recovery.Send.class);
+  }
+
+  /** Returns the advice if the ignored process at b is newest for x, and the processes also have these replicas. */
+  private static String adviceWith(ReplicaReport.Builder atA, ReplicaReport.Builder atB) {
+    ClusterView view = new ClusterView();
+    view.add("a", hostWithMetadata().addReplicas(withLog(GROUP, 5)).addReplicas(atA).build());
+    view.add(
+        "b",
+        hostWithMetadata()
+            .addReplicas(withLog(GROUP, 9))
+            .addReplicas(atB)
+            .setConfined(true)
+            .build());
+    return ((Recovery.Wait) new Recovery(view, Set.of("n2")).next(GROUP, "x")).reason();
   }
 
   private static ReplicaReport.Builder withLog(long group, long lastIndex) {
@@ -100,6 +173,15 @@ final class ClusterViewTest {
 
   private static HostReport.Builder host() {
     return HostReport.newBuilder().setName("n1");
+  }
+
+  private static HostReport.Builder hostWithMetadata() {
+    HostReport.Builder host = host().addReplicas(metadataReplica());
+    host.getMetadataBuilder()
+        .addGroups(GroupRecord.newBuilder().setId(GROUP).setName("x").setState(State.LIVE))
+        .addGroups(GroupRecord.newBuilder().setId(OTHER).setName("y").setState(State.LIVE))
+        .addGroups(GroupRecord.newBuilder().setId(DELETED).setName("z").setState(State.DELETED));
+    return host;
   }
 
   private static ReplicaReport.Builder metadataReplica() {

@@ -1,0 +1,96 @@
+package io.balsa.raft.server.admin;
+
+import io.balsa.raft.server.admin.ClusterView.Copy;
+import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
+import io.balsa.raft.server.wire.ClusterWire.HostReport;
+import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Finds data that a recovery would miss because two processes answer under one host's name, and the view ignores one of them.
+ *
+ * <p>It compares all groups at once, because stopping a process hides all its replicas.
+ */
+record DuplicateHosts(ClusterView view) {
+  /** Tells the operator which process to stop; empty if no ignored process has data that all others lack. */
+  Optional<String> obstacle() {
+    return view.duplicates().entrySet().stream()
+        .flatMap(duplicate -> advice(duplicate.getKey(), duplicate.getValue()).stream())
+        .findFirst();
+  }
+
+  private Optional<String> advice(String ignoredAt, HostReport ignored) {
+    String host = ignored.getName();
+    HostReport preferred = Objects.requireNonNull(view.reports().get(host));
+    String preferredAt = view.endpoints().get(host);
+    String onlyIgnored = liveGroups(ignored, copy -> isOnlyNewest(copy, preferred));
+    String onlyPreferred =
+        liveGroups(preferred, copy -> isOnlyNewest(copy, ignored) || isUnknown(copy));
+    if (onlyIgnored.isEmpty()) {
+      return Optional.empty();
+    }
+
+    String remedy =
+        onlyPreferred.isEmpty()
+            ? "Stop the one at " + preferredAt
+            : "But the one at %s may have the newest data of %s. Stop the one whose data you give up"
+                .formatted(preferredAt, onlyPreferred);
+    return Optional.of(
+        "two processes answer as %s, and the one at %s has newer data of %s. %s"
+            .formatted(host, ignoredAt, onlyIgnored, remedy));
+  }
+
+  /** Lists the live groups whose replica in this process meets the condition, separated by commas. */
+  private String liveGroups(HostReport process, Predicate<Copy> condition) {
+    Metadata metadata = view.metadata();
+    return process.getReplicasList().stream()
+        .filter(replica -> condition.test(new Copy(process, replica)))
+        .map(replica -> recordOf(metadata, replica.getGroup()))
+        .filter(group -> group.getState() == State.LIVE)
+        .map(GroupRecord::getName)
+        .collect(Collectors.joining(", "));
+  }
+
+  /** Returns whether the replica has failed, so that it reports no log, and its group has no ready replica. */
+  private boolean isUnknown(Copy copy) {
+    return !copy.report().getFailure().isEmpty() && view.ready(copy.report().getGroup()).isEmpty();
+  }
+
+  /** Returns whether the replica has data that neither another host has, nor the other process of its name. */
+  private boolean isOnlyNewest(Copy copy, HostReport namesake) {
+    long group = copy.report().getGroup();
+    Stream<Copy> others =
+        Stream.concat(
+            view.copies(group).stream().filter(other -> !other.host().equals(copy.host())),
+            Stream.of(new Copy(namesake, ClusterView.replicaOf(namesake, group))));
+    return hasEntries(copy) && others.noneMatch(other -> canReplace(other, copy));
+  }
+
+  /** Returns whether {@code substitute} is as new and as sound as {@code copy}. */
+  private static boolean canReplace(Copy substitute, Copy copy) {
+    ReplicaReport report = substitute.report();
+    // A ready replica has all committed entries, even if its log was shorter when it reported.
+    boolean isAsNew =
+        ClusterView.BY_LOG.compare(report, copy.report()) >= 0
+            || (report.getReady() && report.getEpoch() == copy.report().getEpoch());
+    return isAsNew && hasEntries(substitute) && (!substitute.hasDiverged() || copy.hasDiverged());
+  }
+
+  private static boolean hasEntries(Copy copy) {
+    return copy.report().getLastIndex() > 0 && copy.hasData() && !copy.isWitness();
+  }
+
+  /** Returns the group's record. An unknown group counts as live, because metadata without a leader may be outdated. */
+  private static GroupRecord recordOf(Metadata metadata, long group) {
+    String name = group == Metadata.GROUP ? Metadata.NAME : "group " + group;
+    return metadata
+        .groups()
+        .getOrDefault(group, GroupRecord.newBuilder().setName(name).setState(State.LIVE).build());
+  }
+}
