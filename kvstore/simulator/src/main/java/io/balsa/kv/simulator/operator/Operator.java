@@ -12,7 +12,9 @@ import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.simulator.run.Workload;
 import io.balsa.raft.model.NodeId;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
@@ -27,6 +29,10 @@ public final class Operator implements Workload {
   private final MemberCalls calls;
   private final SplittableRandom random;
   private final List<Runnable> tasks = new ArrayList<>();
+
+  /** The new machine of each member whose move the cluster hasn't confirmed yet, by its former machine. */
+  private final Map<SimMember, SimMember> pendingMoves = new LinkedHashMap<>();
+
   private int working;
 
   public Operator(StoreRun run) {
@@ -143,14 +149,13 @@ public final class Operator implements Workload {
     }
     SimMember to = cluster.newMachine();
     caretaker.moving.addAll(List.of(from, to));
+    pendingMoves.put(from, to);
     cluster.retire(from);
     to.copyDiskFrom(from);
     from.wipe();
     String declaration = "--balsa-moved-from=" + (random.nextBoolean() ? from.peerUrl() : "");
     cluster
-        .supervise(
-            to,
-            () -> Stream.concat(cluster.joinFlags(to).stream(), Stream.of(declaration)).toList())
+        .supervise(to, () -> Stream.concat(flagsAfterMoves(to), Stream.of(declaration)).toList())
         .startAfter(random.nextLong(run.electionNanos()));
     boolean isCertain = true;
     while (cluster.ledger().committed().contains(node) && !calls.update(member, to)) {
@@ -158,11 +163,27 @@ public final class Operator implements Workload {
       pause(2);
     }
     caretaker.moving.removeAll(List.of(from, to));
+    pendingMoves.remove(from);
     // If the update was retried, the member stays marked as impaired: a late duplicate of the
     // request would undo its next move.
     if (isCertain) {
       recoverOnceStarted(node, to);
     }
+  }
+
+  /**
+   * Returns a moved member's flags with the new URLs of the other members that are moving, as the guide demands. Two moved members
+   * that each list the other's former URL never connect (decision 86).
+   */
+  private Stream<String> flagsAfterMoves(SimMember machine) {
+    List<String> flags = new ArrayList<>(cluster.joinFlags(machine));
+    pendingMoves.forEach(
+        (from, to) -> {
+          if (to != machine) {
+            flags.replaceAll(flag -> flag.replace(from.peerUrl(), to.peerUrl()));
+          }
+        });
+    return flags.stream();
   }
 
   /**

@@ -96,6 +96,26 @@ final class MovedMemberTest {
     assertListedAtItsMachine(renamed);
   }
 
+  /** Each of a and b lists the other's former URL, and c is down. One corrected flag suffices. */
+  @Test
+  void correctedFlagConnectsMembersThatHaveMovedUnawareOfEachOther() {
+    bootstrap(a, b, c);
+    SimMember second = machines.create("second");
+    target.copyDiskFrom(a);
+    second.copyDiskFrom(b);
+    List.of(a, b, c).forEach(SimMember::crash);
+    String declaration = "--balsa-moved-from=" + a.peerUrl() + "," + b.peerUrl();
+    target.start(List.of("--name=a", cluster(target, b), declaration));
+    second.start(List.of("--name=b", cluster(a, second), declaration));
+    assertThat(world.await(second::isReady, MINUTE)).isFalse();
+
+    second.crash();
+    second.start(List.of("--name=b", cluster(target, second), declaration));
+
+    assertListedAtItsMachine(target);
+    assertListedAtItsMachine(second);
+  }
+
   @Test
   void emptiedMemberMovesWhileItsPeersAreDown() {
     bootstrap(a, b, c);
