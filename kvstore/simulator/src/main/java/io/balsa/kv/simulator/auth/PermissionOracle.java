@@ -39,10 +39,12 @@ import org.jspecify.annotations.Nullable;
  * permitted at its own log index. A response must be permitted by a policy that is recent enough for its request.
  */
 final class PermissionOracle implements CallOracle {
+  /** The calls that must work without a quorum, according to {@code docs/store/security.md}. */
   private static final List<Rpc> DIAGNOSES =
       List.of(
           Rpc.STATUS,
           Rpc.CLUSTER_STATUS,
+          Rpc.DIAGNOSTICS,
           Rpc.SNAPSHOT,
           Rpc.LOG_LEVEL,
           Rpc.LIST_KEYS,
