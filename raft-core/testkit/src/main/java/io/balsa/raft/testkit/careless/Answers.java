@@ -32,7 +32,10 @@ final class Answers {
     acknowledged.replaceAll(
         (group, known) -> {
           String own = machine.applied(group);
-          return own.startsWith(known) || known.startsWith(own) ? known : own;
+          if (own.startsWith(known)) {
+            return known;
+          }
+          return known.startsWith(own) ? excuses.keptBy(machine.name, group, known) : own;
         });
     return acknowledged;
   }

@@ -27,6 +27,9 @@ final class Excuses {
   /** For each disk image to which a host was rolled back: the acknowledged history of each group when the image was taken. */
   private final List<Map<String, String>> images = new ArrayList<>();
 
+  /** The latest of these images for each host. */
+  private final Map<String, Map<String, String>> latestImages = new TreeMap<>();
+
   private final Map<String, Integer> changes = new TreeMap<>();
   private boolean isRecovering;
 
@@ -45,6 +48,7 @@ final class Excuses {
     places = presentPlaces;
     harmed.clear();
     images.clear();
+    latestImages.clear();
     changes.clear();
     isRecovering = false;
   }
@@ -61,8 +65,19 @@ final class Excuses {
     harmed.add(host);
   }
 
-  void onRollback(Map<String, String> acknowledgedAtImage) {
+  void onRollback(String host, Map<String, String> acknowledgedAtImage) {
     images.add(acknowledgedAtImage);
+    latestImages.put(host, acknowledgedAtImage);
+  }
+
+  /**
+   * Returns the part of an acknowledged history that a new image of this host must preserve. If the host was just rolled back, its
+   * disk already lacks the rest, even if no response has shown that yet.
+   */
+  String keptBy(String host, String group, String acknowledged) {
+    Map<String, String> image = latestImages.get(host);
+    String kept = image == null ? acknowledged : image.getOrDefault(group, "");
+    return acknowledged.startsWith(kept) ? kept : acknowledged;
   }
 
   void onRecovery() {
