@@ -8,6 +8,7 @@ import io.balsa.raft.server.wire.ClusterWire.HostReport;
 import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -16,8 +17,10 @@ import java.util.stream.Stream;
  * Finds data that a recovery would miss because two processes answer under one host's name, and the view ignores one of them.
  *
  * <p>It compares all groups at once, because stopping a process hides all its replicas.
+ *
+ * @param lost the hosts that the operator has given up, and whose data the recovery may therefore discard
  */
-record DuplicateHosts(ClusterView view) {
+record DuplicateHosts(ClusterView view, Set<String> lost) {
   /** Tells the operator which process to stop; empty if no ignored process has data that all others lack. */
   Optional<String> obstacle() {
     return view.duplicates().entrySet().stream()
@@ -29,9 +32,8 @@ record DuplicateHosts(ClusterView view) {
     String host = ignored.getName();
     HostReport preferred = Objects.requireNonNull(view.reports().get(host));
     String preferredAt = view.endpoints().get(host);
-    String onlyIgnored = liveGroups(ignored, copy -> isOnlyNewest(copy, preferred));
-    String onlyPreferred =
-        liveGroups(preferred, copy -> isOnlyNewest(copy, ignored) || isUnknown(copy));
+    String onlyIgnored = liveGroups(ignored, copy -> mayBeOnlyNewest(copy, preferred));
+    String onlyPreferred = liveGroups(preferred, copy -> mayBeOnlyNewest(copy, ignored));
     if (onlyIgnored.isEmpty()) {
       return Optional.empty();
     }
@@ -42,7 +44,7 @@ record DuplicateHosts(ClusterView view) {
             : "But the one at %s may have the newest data of %s. Stop the one whose data you give up"
                 .formatted(preferredAt, onlyPreferred);
     return Optional.of(
-        "two processes answer as %s, and the one at %s has newer data of %s. %s"
+        "two processes answer as %s, and the one at %s may have newer data of %s. %s"
             .formatted(host, ignoredAt, onlyIgnored, remedy));
   }
 
@@ -57,18 +59,21 @@ record DuplicateHosts(ClusterView view) {
         .collect(Collectors.joining(", "));
   }
 
-  /** Returns whether the replica has failed, so that it reports no log, and its group has no ready replica. */
-  private boolean isUnknown(Copy copy) {
-    return !copy.report().getFailure().isEmpty() && view.ready(copy.report().getGroup()).isEmpty();
-  }
-
-  /** Returns whether the replica has data that neither another host has, nor the other process of its name. */
-  private boolean isOnlyNewest(Copy copy, HostReport namesake) {
+  /** Returns whether the replica may have data that neither another host has, nor the other process of its name. */
+  private boolean mayBeOnlyNewest(Copy copy, HostReport namesake) {
     long group = copy.report().getGroup();
+    Copy counterpart = new Copy(namesake, ClusterView.replicaOf(namesake, group));
+    if (!copy.report().getFailure().isEmpty()) {
+      // A failed replica reports no log. If both have failed, this may be one process with two
+      // endpoints, and the recovery
+      // waits for the failed replica anyway.
+      return view.ready(group).isEmpty() && counterpart.report().getFailure().isEmpty();
+    }
     Stream<Copy> others =
         Stream.concat(
-            view.copies(group).stream().filter(other -> !other.host().equals(copy.host())),
-            Stream.of(new Copy(namesake, ClusterView.replicaOf(namesake, group))));
+            view.copies(group).stream()
+                .filter(other -> !other.host().equals(copy.host()) && !lost.contains(other.host())),
+            Stream.of(counterpart));
     return hasEntries(copy) && others.noneMatch(other -> canReplace(other, copy));
   }
 

@@ -54,7 +54,7 @@ public record Recovery(ClusterView view, Set<String> lost) {
     } else if (current.stream().anyMatch(copy -> !copy.report().getLeader().isEmpty())) {
       return new Wait("a replica of " + name + " still hears a leader");
     }
-    return new DuplicateHosts(view)
+    return new DuplicateHosts(view, lost)
         .obstacle()
         .<Step>map(Wait::new)
         .orElseGet(() -> chooseSurvivor(group, name, current));

@@ -51,14 +51,14 @@ final class ClusterViewTest {
     assertThat(new Recovery(view, Set.of("n2")).next(GROUP, "x"))
         .isEqualTo(
             new Recovery.Wait(
-                "two processes answer as n1, and the one at new has newer data of x. Stop the one at old"));
+                "two processes answer as n1, and the one at new may have newer data of x. Stop the one at old"));
   }
 
   @Test
   void recoveryNamesBothLossesIfEachProcessIsNewestForAGroup() {
     assertThat(adviceWith(withLog(OTHER, 9), withLog(OTHER, 5)))
         .isEqualTo(
-            "two processes answer as n1, and the one at b has newer data of x. But the one at a may have the newest data of y. Stop the one whose data you give up");
+            "two processes answer as n1, and the one at b may have newer data of x. But the one at a may have the newest data of y. Stop the one whose data you give up");
   }
 
   @Test
@@ -68,6 +68,32 @@ final class ClusterViewTest {
                 ReplicaReport.newBuilder().setGroup(OTHER).setFailure("disk full"),
                 withLog(OTHER, 5)))
         .contains("But the one at a may have the newest data of y");
+  }
+
+  @Test
+  void failedReplicaOfTheIgnoredProcessBlocksRecovery() {
+    ClusterView view = new ClusterView();
+    view.add("a", hostWithMetadata().addReplicas(withLog(GROUP, 5)).build());
+    view.add(
+        "b",
+        hostWithMetadata()
+            .addReplicas(ReplicaReport.newBuilder().setGroup(GROUP).setFailure("disk full"))
+            .setConfined(true)
+            .build());
+
+    assertThat(new Recovery(view, Set.of("n2")).next(GROUP, "x")).isInstanceOf(Recovery.Wait.class);
+  }
+
+  @Test
+  void hostThatIsGivenUpIsNoSubstituteForTheIgnoredProcess() {
+    ClusterView view = new ClusterView();
+    view.add("a", hostWithMetadata().addReplicas(withLog(GROUP, 5)).build());
+    view.add("b", hostWithMetadata().addReplicas(withLog(GROUP, 9)).setConfined(true).build());
+    view.add("n2", host().setName("n2").addReplicas(withLog(GROUP, 9)).build());
+
+    assertThat(new Recovery(view, Set.of("n2")).next(GROUP, "x"))
+        .isInstanceOfSatisfying(
+            Recovery.Wait.class, wait -> assertThat(wait.reason()).endsWith("Stop the one at a"));
   }
 
   @Test
