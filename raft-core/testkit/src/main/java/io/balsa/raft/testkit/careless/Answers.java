@@ -35,7 +35,8 @@ final class Answers {
           if (own.startsWith(known)) {
             return known;
           }
-          return known.startsWith(own) ? excuses.keptBy(machine.name, group, known) : own;
+          String kept = excuses.keptBy(machine.name, group, known);
+          return kept.startsWith(own) ? kept : own;
         });
     return acknowledged;
   }
