@@ -178,7 +178,7 @@ final class PeerAddresses {
     if (isConfined && !differences(list).isEmpty()) {
       log.warn(
           "this member has moved, and still contacts only the URLs in --initial-cluster, because the member list differs in {}."
-              + " Start or remove these members, or correct the flag",
+              + " Check that the flag has the present URLs of all members, and start or remove any that are down",
           differences(list));
     }
   }
