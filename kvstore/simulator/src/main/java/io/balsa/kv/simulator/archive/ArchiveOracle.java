@@ -303,10 +303,11 @@ final class ArchiveOracle {
       return false;
     }
     for (Step step : cluster.steps()) {
+      boolean isRestored = step.index() <= replay.position().index();
       run.check(
           !step.isTimely()
-              || (step.index() <= replay.position().index())
-                  == (step.timeMillis() <= wanted.timeMillis()),
+              || isRestored == (step.timeMillis() <= wanted.timeMillis())
+              || (isRestored && wasAppliedBefore(step, wanted.timeMillis())),
           RESTORES,
           "the time %d is restored as %s, although there is %s",
           wanted.timeMillis(),
@@ -314,6 +315,15 @@ final class ArchiveOracle {
           step);
     }
     return true;
+  }
+
+  /**
+   * Returns whether the command truly preceded this time. Its timestamp can be later, because a leader keeps the log's time if its
+   * predecessor's clock was ahead by less than {@link Entry#SKEW_MILLIS}.
+   */
+  private boolean wasAppliedBefore(Step step, long millis) {
+    Long nanos = appliedNanos.get(step);
+    return nanos != null && SimProcess.EPOCH_MILLIS + nanos / World.MILLI < millis;
   }
 
   /** Compares the current keys with a revision of the run's cluster. */
