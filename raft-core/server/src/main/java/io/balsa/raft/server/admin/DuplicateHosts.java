@@ -65,8 +65,7 @@ record DuplicateHosts(ClusterView view, Set<String> lost) {
     Copy counterpart = new Copy(namesake, ClusterView.replicaOf(namesake, group));
     if (!copy.report().getFailure().isEmpty()) {
       // A failed replica reports no log. If both have failed, this may be one process with two
-      // endpoints, and the recovery
-      // waits for the failed replica anyway.
+      // endpoints, and the recovery waits for the failed replica anyway.
       return view.ready(group).isEmpty() && counterpart.report().getFailure().isEmpty();
     }
     Stream<Copy> others =

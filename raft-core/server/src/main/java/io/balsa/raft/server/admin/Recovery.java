@@ -17,8 +17,14 @@ import java.util.stream.Stream;
 /**
  * Decides from the hosts' reports how to recover the groups that have lost their majority. A silent host counts as lost only if
  * the operator has named it.
+ *
+ * @param duplicateObstacle the result of {@link DuplicateHosts#obstacle}, which is the same for all groups
  */
-public record Recovery(ClusterView view, Set<String> lost) {
+public record Recovery(ClusterView view, Set<String> lost, Optional<String> duplicateObstacle) {
+  public Recovery(ClusterView view, Set<String> lost) {
+    this(view, lost, new DuplicateHosts(view, lost).obstacle());
+  }
+
   /** The next action in the recovery of a group. */
   public sealed interface Step {}
 
@@ -54,8 +60,7 @@ public record Recovery(ClusterView view, Set<String> lost) {
     } else if (current.stream().anyMatch(copy -> !copy.report().getLeader().isEmpty())) {
       return new Wait("a replica of " + name + " still hears a leader");
     }
-    return new DuplicateHosts(view, lost)
-        .obstacle()
+    return duplicateObstacle
         .<Step>map(Wait::new)
         .orElseGet(() -> chooseSurvivor(group, name, current));
   }

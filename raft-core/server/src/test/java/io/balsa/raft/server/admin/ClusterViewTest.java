@@ -13,7 +13,9 @@ import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Which report counts if two processes answer under one host's name. */
 final class ClusterViewTest {
@@ -159,6 +161,23 @@ final class ClusterViewTest {
     view.add("address", hostWithMetadata().addReplicas(withLog(GROUP, 9)).build());
 
     assertThat(new Recovery(view, Set.of("n2")).next(GROUP, "x")).isInstanceOf(Recovery.Send.class);
+  }
+
+  /** The limit fails if each group repeats the comparison of all groups. */
+  @Test
+  @Timeout(15)
+  void hostWithTwoEndpointsRecoversThousandsOfGroups() {
+    int groups = 2000;
+    HostReport.Builder host = host();
+    LongStream.rangeClosed(1, groups).forEach(group -> host.addReplicas(withLog(group, 9)));
+    ClusterView view = new ClusterView();
+    view.add("name", host.build());
+    view.add("address", host.build());
+    Recovery recovery = new Recovery(view, Set.of("n2"));
+
+    for (long group = 1; group <= groups && !Thread.currentThread().isInterrupted(); group++) {
+      assertThat(recovery.next(group, "x")).isInstanceOf(Recovery.Send.class);
+    }
   }
 
   /** Returns the advice if the ignored process at b is newest for x, and the processes also have these replicas. */
