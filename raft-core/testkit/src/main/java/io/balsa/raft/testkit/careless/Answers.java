@@ -41,6 +41,11 @@ final class Answers {
     return acknowledged;
   }
 
+  /** Returns the acknowledged commands of each group's current history. */
+  Map<String, String> latest() {
+    return Map.copyOf(latest);
+  }
+
   void inherit(Answers original) {
     latest.putAll(original.latest);
   }

@@ -30,6 +30,9 @@ final class Excuses {
   /** The latest of these images for each host. */
   private final Map<String, Map<String, String>> latestImages = new TreeMap<>();
 
+  /** For each rollback: the acknowledged history of each group just before it. */
+  private final List<Map<String, String>> beforeRollbacks = new ArrayList<>();
+
   private final Map<String, Integer> changes = new TreeMap<>();
   private boolean isRecovering;
 
@@ -49,6 +52,7 @@ final class Excuses {
     harmed.clear();
     images.clear();
     latestImages.clear();
+    beforeRollbacks.clear();
     changes.clear();
     isRecovering = false;
   }
@@ -58,6 +62,7 @@ final class Excuses {
     places = original.places;
     harmed.addAll(original.harmed);
     images.addAll(original.images);
+    beforeRollbacks.addAll(original.beforeRollbacks);
     mayHaveBranched = original.mayHaveBranched;
   }
 
@@ -65,7 +70,9 @@ final class Excuses {
     harmed.add(host);
   }
 
-  void onRollback(String host, Map<String, String> acknowledgedAtImage) {
+  void onRollback(
+      String host, Map<String, String> acknowledgedAtImage, Map<String, String> acknowledgedNow) {
+    beforeRollbacks.add(acknowledgedNow);
     images.add(acknowledgedAtImage);
     latestImages.put(host, acknowledgedAtImage);
   }
@@ -106,10 +113,13 @@ final class Excuses {
 
   /**
    * Returns whether the change of a group's history from {@code before} to {@code after} is excused. A rollback may lose only
-   * what was acknowledged after one of its disk images. A recovery may lose anything here; the workload "cluster" checks it.
+   * what was acknowledged after one of its disk images. The group may also return to its history from before the rollback, which
+   * lacks an image's commands if they had been given up. A recovery may lose anything here; the workload "cluster" checks it.
    */
   boolean explainsLoss(String group, String before, String after) {
     return isRecovering
+        || beforeRollbacks.stream()
+            .anyMatch(then -> then.containsKey(group) && after.startsWith(then.get(group)))
         || images.stream()
             .map(image -> image.getOrDefault(group, ""))
             .anyMatch(kept -> after.startsWith(kept) || !before.startsWith(kept));

@@ -196,7 +196,7 @@ final class Mistakes {
         if (isHarmless) {
           lab.world.reached("HARMLESS_ROLLBACK");
         } else {
-          site.excuses.onRollback(machine.name, image.acknowledged());
+          site.excuses.onRollback(machine.name, image.acknowledged(), site.answers.latest());
         }
       }
     }
