@@ -153,12 +153,18 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
   }
 
   /**
-   * Fails if the log is empty although the directory has replicas. With a new log in place of the lost one, the host could join
-   * another cluster.
+   * Fails if the directory has replicas, but has lost its log or the log's identity. With a new log in place of the lost one, the
+   * host could join another cluster. A log with entries but no identity would look like restored data, which can't join any.
    */
   void requireLogOfReplicas(LogStore store) {
+    if (store.readIdentity().isPresent()) {
+      return;
+    }
+    if (!store.groups().isEmpty()) {
+      throw new DataCorruptionException(log() + " has data, but has lost its identity");
+    }
     try {
-      if (store.readIdentity().isEmpty() && !ReplicaFiles.listRunning(disk, root).isEmpty()) {
+      if (!ReplicaFiles.listRunning(disk, root).isEmpty()) {
         String problem = log() + " is empty, although the directory has replicas";
         throw settings.config().refillEmptyDirectory()
             ? new DataCorruptionException(problem)

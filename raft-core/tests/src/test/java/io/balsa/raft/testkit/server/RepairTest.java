@@ -84,6 +84,17 @@ final class RepairTest {
   }
 
   @Test
+  void logThatHasLostItsIdentityIsSetAsideAndRefilled() throws IOException {
+    servers.crash("n3");
+    servers.disk("n3").files().remove(Servers.DATA.resolve("log/identity"));
+
+    servers.start("n3");
+
+    assertVotesAgain();
+    assertThat(files("log.damaged-1")).isNotEmpty();
+  }
+
+  @Test
   void recordedDamageKeepsTheHostDownUntilAQuorumOrTheOperatorDecides() throws IOException {
     servers.crash("n2", "n3");
     new DirectoryRepair(servers.disk("n3").files(), Servers.DATA).recordDamage("a test");
