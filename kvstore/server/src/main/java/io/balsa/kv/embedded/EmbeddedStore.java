@@ -75,7 +75,7 @@ public final class EmbeddedStore implements AutoCloseable {
         new ArrayList<>(
             List.of(
                 "--name=m" + number,
-                "--data-dir=" + directory.member(number),
+                "--data-dir=" + dataDir(number),
                 "--listen-client-urls=" + clientUrl(number),
                 "--listen-peer-urls=" + peer,
                 "--initial-advertise-peer-urls=" + peer,
@@ -105,6 +105,11 @@ public final class EmbeddedStore implements AutoCloseable {
   /** Returns the client URLs of all members, for example for jetcd. They also contain members that are stopped. */
   public List<URI> endpoints() {
     return IntStream.range(0, members.size()).mapToObj(i -> URI.create(clientUrl(i))).toList();
+  }
+
+  /** Returns the data directory of a member. */
+  Path dataDir(int number) {
+    return directory.member(number);
   }
 
   /** Returns the client of the first running member, which needs no network. It works until this member stops. */

@@ -21,7 +21,6 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
@@ -32,7 +31,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -177,31 +175,21 @@ final class EmbeddedStoreTest {
 
   @Test
   void closedStoreLeavesNoFilesAndThreads() throws Exception {
-    List<String> filesBefore = temporaryDirectories();
     Set<Thread> threadsBefore = Thread.getAllStackTraces().keySet();
     EmbeddedStore store = EmbeddedStore.start();
     Lease lease = store.client().grantLease(Duration.ofSeconds(30)).join();
-    assertThat(temporaryDirectories()).hasSize(filesBefore.size() + 1);
+    Path root = store.dataDir(0).getParent();
+    assertThat(root).isNotEmptyDirectory().hasParent(Path.of(System.getProperty("java.io.tmpdir")));
     store.close();
     store.close();
     lease.lost().get(20, TimeUnit.SECONDS);
-    assertThat(temporaryDirectories()).isEqualTo(filesBefore);
+    assertThat(root).doesNotExist();
     Set<Thread> left = new HashSet<>(Thread.getAllStackTraces().keySet());
     left.removeAll(threadsBefore);
     left.removeIf(thread -> !thread.getName().matches("(balsa|kv|raft)-.*"));
     for (Thread thread : left) {
       thread.join(20_000);
       assertThat(thread.isAlive()).as("%s is alive", thread).isFalse();
-    }
-  }
-
-  private static List<String> temporaryDirectories() throws Exception {
-    try (Stream<Path> files = Files.list(Path.of(System.getProperty("java.io.tmpdir")))) {
-      return files
-          .map(Path::toString)
-          .filter(name -> name.contains("balsa-store-"))
-          .sorted()
-          .toList();
     }
   }
 
