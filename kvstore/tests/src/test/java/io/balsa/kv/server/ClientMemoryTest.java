@@ -30,7 +30,6 @@ import io.balsa.kv.testkit.process.Await;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
-import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -282,12 +281,7 @@ final class ClientMemoryTest {
     IntStream.rangeClosed(1, 20).forEach(number -> client.addRole("r".repeat(10_000) + number));
   }
 
-  /**
-   * The put takes several seconds of CPU time, so a busy machine can exceed the member's request timeout. Even then, both members
-   * must apply it.
-   */
   @Test
-  @Timeout(240)
   void largestPossibleRequestIsReplicated() {
     List<String> flags = List.of("--max-request-bytes=" + (60 << 20), "--election-timeout=3000");
     cluster = TestClusters.balsaProcesses(dir, 2, "1g", flags);
@@ -295,12 +289,7 @@ final class ClientMemoryTest {
     PutRequest huge =
         LARGE_PUT.toBuilder().setValue(ByteString.copyFrom(new byte[(60 << 20) - 100])).build();
 
-    try {
-      assertThat(connect().kv().withDeadline(null).put(huge).getHeader().getRevision())
-          .isEqualTo(2);
-    } catch (StatusRuntimeException e) {
-      assertThat(e).hasMessageEndingWith(KvError.TIMEOUT.text());
-    }
+    assertThat(connect().kv().put(huge).getHeader().getRevision()).isEqualTo(2);
 
     for (ClusterMember member : cluster.members()) {
       cluster.await(
