@@ -342,7 +342,7 @@ public final class LocalMember {
   private RaftNode<KvResult> createNode(KvStateMachine state, Transport transport, EtcdFiles etcd) {
     MemberIdentity self = directory.identity();
     boolean isUnchanged = etcd.areCurrent();
-    LogStore raftLog = openLog(directory.log());
+    LogStore raftLog = openCheckedLog();
     RaftHost host =
         RaftHost.builder(self.member().toNodeId())
             .runtime(runtime)
@@ -390,6 +390,20 @@ public final class LocalMember {
         measured.onLeaderChange(term, leader);
       }
     };
+  }
+
+  /** Opens the log, and checks its identity unless the operator vouches for the data. */
+  private LogStore openCheckedLog() {
+    LogStore raftLog = openLog(directory.log());
+    try {
+      if (SelfRepair.isAllowed(config)) {
+        directory.requireIdentityOf(raftLog);
+      }
+      return raftLog;
+    } catch (RuntimeException e) {
+      raftLog.close();
+      throw e;
+    }
   }
 
   private LogStore openLog(Path dir) {

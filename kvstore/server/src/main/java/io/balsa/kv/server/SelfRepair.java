@@ -68,7 +68,7 @@ final class SelfRepair {
         throw new StartupException(
             "an interrupted repair has begun to delete this member's data. Use --force-new-cluster on another member");
       }
-      if (state == State.CLEARING || (state == State.DAMAGED && isAllowed())) {
+      if (state == State.CLEARING || (state == State.DAMAGED && isAllowed(config))) {
         run(owner.orElseThrow(), repair.damage());
       } else if (state == State.DAMAGED) {
         log.warn(
@@ -88,12 +88,12 @@ final class SelfRepair {
    * @throws RemovedException if the member has been removed from the cluster
    */
   boolean repair(DataCorruptionException damage) {
-    Optional<MemberIdentity> owner = owner().filter(any -> isAllowed());
+    Optional<MemberIdentity> owner = owner().filter(any -> isAllowed(config));
     owner.ifPresent(self -> run(self, String.valueOf(damage.getMessage())));
     return owner.isPresent();
   }
 
-  private boolean isAllowed() {
+  static boolean isAllowed(ServerConfig config) {
     return config.selfRepair() && !config.forceNewCluster();
   }
 

@@ -189,6 +189,28 @@ final class SelfRepairTest {
   }
 
   @Test
+  void logWithoutItsIdentityIsRepairedFromPeers() throws Exception {
+    Files.delete(data("log/identity"));
+    cluster.member(DAMAGED).start();
+    assertThat(data("log.damaged-1")).isDirectory();
+    assertRepaired();
+  }
+
+  @Test
+  void logWithoutItsIdentityCanFormANewCluster() throws Exception {
+    cluster.member(1).stop();
+    cluster.member(2).stop();
+    Files.delete(data("log/identity"));
+
+    cluster.member(DAMAGED).start("--force-new-cluster");
+
+    cluster.member(DAMAGED).awaitReady();
+    try (MemberClient client = new MemberClient(cluster, DAMAGED)) {
+      assertThat(client.get("key99")).isEqualTo(VALUE);
+    }
+  }
+
+  @Test
   void unopenableStateIsRepairedFromPeers() throws Exception {
     Files.delete(largest(data("state"), "CURRENT"));
     cluster.member(DAMAGED).start();

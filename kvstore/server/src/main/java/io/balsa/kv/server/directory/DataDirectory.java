@@ -7,6 +7,8 @@ import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.lifecycle.DirectoryLocation;
 import io.balsa.raft.lifecycle.DirectoryRepair;
 import io.balsa.raft.model.DataCorruptionException;
+import io.balsa.raft.model.HostIdentity;
+import io.balsa.raft.spi.LogStore;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -366,6 +368,24 @@ public final class DataDirectory implements AutoCloseable {
     try {
       disk.replace(filesIn(dir), IDENTITY, changed.encode());
       identity = changed;
+    } catch (IOException e) {
+      throw unusable(dir, e);
+    }
+  }
+
+  /**
+   * Fails if the log has data but no identity, although the member has joined a Raft cluster. Raft would take such a log for
+   * restored data, and the member would never join its cluster again.
+   *
+   * @throws DataCorruptionException if the identity is lost
+   */
+  public void requireIdentityOf(LogStore raftLog) {
+    try {
+      if (raftLog.readIdentity().isEmpty()
+          && !raftLog.groups().isEmpty()
+          && repair().cluster() != HostIdentity.NO_CLUSTER) {
+        throw new DataCorruptionException(log() + " has data, but has lost its identity");
+      }
     } catch (IOException e) {
       throw unusable(dir, e);
     }
