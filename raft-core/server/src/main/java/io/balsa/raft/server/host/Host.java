@@ -104,9 +104,9 @@ public final class Host implements AutoCloseable {
     Transport transport =
         startup.add(settings.network().transport(settings.self(), settings.endpoint()));
     LogStore log = startup.add(settings.logStores().apply(directory.log()));
-    directory.requireLogOfReplicas(log);
     SnapshotStore snapshots =
         startup.add(FileSnapshotStore.on(settings.disk(), directory.snapshots()));
+    directory.requireLogOfReplicas(log, snapshots);
     HostTransport peers =
         new HostTransport(
             transport,

@@ -15,6 +15,7 @@ import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.settings.ServerSettings;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.SnapshotStore;
 import io.balsa.raft.spi.Transport;
 import java.io.Closeable;
 import java.io.IOException;
@@ -156,7 +157,7 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
    * Fails if the directory has replicas, but has lost its log or the log's identity. With a new log in place of the lost one, the
    * host could join another cluster. A log with entries but no identity would look like restored data, which can't join any.
    */
-  void requireLogOfReplicas(LogStore store) {
+  void requireLogOfReplicas(LogStore store, SnapshotStore snapshots) {
     if (store.readIdentity().isPresent()) {
       return;
     }
@@ -164,7 +165,9 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
       throw new DataCorruptionException(log() + " has data, but has lost its identity");
     }
     try {
-      if (!ReplicaFiles.listRunning(disk, root).isEmpty()) {
+      // The metadata's replica has no marker file, so only its snapshot can show that it exists.
+      if (!ReplicaFiles.listRunning(disk, root).isEmpty()
+          || snapshots.latest(GroupId.of(Metadata.GROUP)).isPresent()) {
         String problem = log() + " is empty, although the directory has replicas";
         throw settings.config().refillEmptyDirectory()
             ? new DataCorruptionException(problem)

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.lifecycle.DirectoryRepair;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.testkit.disk.InterceptedDisk;
 import io.balsa.raft.testkit.world.LinkSets;
 import io.balsa.raft.testkit.world.SimDisk;
@@ -134,6 +135,22 @@ final class RepairTest {
     servers.start("n3");
 
     assertVotesAgain();
+  }
+
+  @Test
+  void missingLogIsNoticedIfOnlyTheMetadataHasASnapshot() throws IOException {
+    servers.settings =
+        (host, builder) -> builder.config(RaftConfig.builder().snapshotEveryEntries(1).build());
+    servers.crash("n3");
+    servers.start("n3");
+    Path snapshot = Servers.DATA.resolve("snapshots/0.snapshot");
+    assertThat(world.await(() -> servers.disk("n3").files().exists(snapshot), 60 * World.SECOND))
+        .isTrue();
+    servers.crash("n3");
+    servers.disk("n3").files().deleteAll(Servers.DATA.resolve("groups"));
+    servers.disk("n3").files().deleteAll(Servers.DATA.resolve("log"));
+
+    assertThatThrownBy(() -> servers.start("n3")).hasMessageContaining("Mount its volume");
   }
 
   @Test
