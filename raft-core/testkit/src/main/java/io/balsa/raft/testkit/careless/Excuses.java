@@ -30,7 +30,7 @@ final class Excuses {
   /** The latest of these images for each host. */
   private final Map<String, Map<String, String>> latestImages = new TreeMap<>();
 
-  /** For each rollback: the acknowledged history of each group just before it. */
+  /** For each rollback that has spared a host: the acknowledged history of each group just before it. */
   private final List<Map<String, String>> beforeRollbacks = new ArrayList<>();
 
   private final Map<String, Integer> changes = new TreeMap<>();
@@ -70,9 +70,12 @@ final class Excuses {
     harmed.add(host);
   }
 
-  void onRollback(
-      String host, Map<String, String> acknowledgedAtImage, Map<String, String> acknowledgedNow) {
+  /** Records a rollback that has spared a host, which can bring the present histories back. */
+  void onPartialRollback(Map<String, String> acknowledgedNow) {
     beforeRollbacks.add(acknowledgedNow);
+  }
+
+  void onRollback(String host, Map<String, String> acknowledgedAtImage) {
     images.add(acknowledgedAtImage);
     latestImages.put(host, acknowledgedAtImage);
   }
@@ -113,8 +116,9 @@ final class Excuses {
 
   /**
    * Returns whether the change of a group's history from {@code before} to {@code after} is excused. A rollback may lose only
-   * what was acknowledged after one of its disk images. The group may also return to its history from before the rollback, which
-   * lacks an image's commands if they had been given up. A recovery may lose anything here; the workload "cluster" checks it.
+   * what was acknowledged after one of its disk images. If it has spared a host, the group may also return to its history from
+   * before the rollback, which lacks an image's commands if they had been given up. A recovery may lose anything here; the
+   * workload "cluster" checks it.
    */
   boolean explainsLoss(String group, String before, String after) {
     return isRecovering

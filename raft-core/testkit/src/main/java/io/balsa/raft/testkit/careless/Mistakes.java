@@ -182,6 +182,7 @@ final class Mistakes {
         isAlone
             && site.excuses.isHarmlessRollback(
                 victims.stream().map(machine -> machine.name).toList());
+    int harmful = 0;
     for (Machine machine : victims) {
       List<Image> own =
           images.getOrDefault(machine.name, List.of()).stream()
@@ -196,9 +197,13 @@ final class Mistakes {
         if (isHarmless) {
           lab.world.reached("HARMLESS_ROLLBACK");
         } else {
-          site.excuses.onRollback(machine.name, image.acknowledged(), site.answers.latest());
+          site.excuses.onRollback(machine.name, image.acknowledged());
+          harmful++;
         }
       }
+    }
+    if (harmful > 0 && harmful < site.machines.size()) {
+      site.excuses.onPartialRollback(site.answers.latest());
     }
   }
 
