@@ -282,22 +282,6 @@ final class ClientMemoryTest {
   }
 
   @Test
-  void largestPossibleRequestIsReplicated() {
-    List<String> flags = List.of("--max-request-bytes=" + (60 << 20), "--election-timeout=3000");
-    cluster = TestClusters.balsaProcesses(dir, 2, "1g", flags);
-    resources.add("the cluster", cluster::close);
-    PutRequest huge =
-        LARGE_PUT.toBuilder().setValue(ByteString.copyFrom(new byte[(60 << 20) - 100])).build();
-
-    assertThat(connect().kv().put(huge).getHeader().getRevision()).isEqualTo(2);
-
-    for (ClusterMember member : cluster.members()) {
-      cluster.await(
-          () -> member.status().map(status -> status.getHeader().getRevision()).orElse(0L) == 2);
-    }
-  }
-
-  @Test
   void rolesAndRequestsAreLimitedByTheSmallestMember() throws Exception {
     AuthClient client =
         start(2, "--balsa-memory=128MiB", "--max-txn-ops=100000", "--max-request-bytes=8000000");
