@@ -89,12 +89,6 @@ public final class RequestRouter implements AutoCloseable {
     public Limits withLargeBytes(int bytes) {
       return new Limits(requestBytesMax, timeout, proposalsMax, bytes);
     }
-
-    /** Returns etcd's request timeout: 5 s for disk and network, plus two election timeouts to elect a new leader. */
-    public static Limits of(int requestBytesMax, Duration electionTimeout) {
-      return new Limits(
-          requestBytesMax, Duration.ofSeconds(5).plus(electionTimeout.multipliedBy(2)));
-    }
   }
 
   /** Creates a router without admission control. */

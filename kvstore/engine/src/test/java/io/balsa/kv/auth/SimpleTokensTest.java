@@ -40,7 +40,7 @@ final class SimpleTokensTest {
           new ImmediateReplica(state),
           () -> 1,
           new MemberId(1),
-          RequestRouter.Limits.of(1 << 20, Duration.ofSeconds(1)));
+          new RequestRouter.Limits(1 << 20, Duration.ofSeconds(7)));
   private final AtomicLong now = new AtomicLong(-1);
   private long otherApplied;
   private final SimpleTokens tokens =

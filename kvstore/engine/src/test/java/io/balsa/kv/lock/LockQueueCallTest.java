@@ -97,7 +97,7 @@ final class LockQueueCallTest {
         member,
         () -> 99,
         LocalTestReplica.SELF,
-        RequestRouter.Limits.of(1 << 20, Duration.ofSeconds(1)));
+        new RequestRouter.Limits(1 << 20, Duration.ofSeconds(7)));
   }
 
   private LocalKvClient clientOf(RequestRouter member) {

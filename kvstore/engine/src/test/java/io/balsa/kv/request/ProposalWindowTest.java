@@ -58,7 +58,7 @@ final class ProposalWindowTest {
           replica,
           () -> 1,
           new MemberId(2),
-          RequestRouter.Limits.of(1 << 20, Duration.ofSeconds(1)));
+          new RequestRouter.Limits(1 << 20, Duration.ofSeconds(7)));
 
   @Test
   void smallerCommandsOvertakeLargeOnesAndTheLinkStaysFull() {

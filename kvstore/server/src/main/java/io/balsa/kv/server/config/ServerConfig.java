@@ -312,8 +312,9 @@ public record ServerConfig(
 
   @Override
   public RequestRouter.Limits requestLimits() {
+    Duration timeout = Duration.ofNanos(raft.proposalTimeoutNanos());
     return tuning.requests(
-        RequestRouter.Limits.of(clientPort.requestBytesMax(), raft.electionTimeout())
+        new RequestRouter.Limits(clientPort.requestBytesMax(), timeout)
             .withProposalsMax(2L * memory.callsMax()));
   }
 
@@ -413,6 +414,7 @@ public record ServerConfig(
 
   private static RaftConfig raft(Flags flags, MemoryPlan memory, Tuning tuning) {
     Duration election = Duration.ofMillis(flags.number("election-timeout", 1, ELECTION_MILLIS_MAX));
+    // As in etcd, a request gets 5 s for disk and network, plus the time to elect a new leader.
     Duration request = Duration.ofSeconds(5).plus(election.multipliedBy(2));
     // Give each follower at most half of the send queues' memory, because two may be catching up
     // with different entries.
