@@ -36,26 +36,6 @@
           <runOrder>alphabetical</runOrder>
         </configuration>
       </plugin>
-      <!-- Tests named *IT need much CPU time within a timeout, so they run afterwards, one at a time. -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-failsafe-plugin</artifactId>
-        <executions>
-          <execution>
-            <goals>
-              <goal>integration-test</goal>
-              <goal>verify</goal>
-            </goals>
-          </execution>
-        </executions>
-        <configuration>
-          <useModulePath>false</useModulePath>
-          <systemPropertyVariables>
-            <!-- Reuses the ports of the last process above, because the system tests may be using those of the negative numbers. -->
-            <balsa.test.fork>${test.forks}</balsa.test.fork>
-          </systemPropertyVariables>
-        </configuration>
-      </plugin>
     </plugins>
   </build>
 

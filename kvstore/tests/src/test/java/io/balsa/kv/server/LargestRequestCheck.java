@@ -8,18 +8,16 @@ import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A put of the largest size that the flags allow. It needs several seconds of CPU time within the request's timeout, so it runs after
- * the module's other tests, and not beside them.
+ * A put of the largest size that the flags allow. It needs several seconds of CPU time within the request's timeout, so no other
+ * tests may run beside it. Its name keeps it out of the parallel builds; {@code .ci/run} and the release check run it afterwards.
  */
 @Timeout(120)
-@Tag("slow")
-final class LargestRequestIT {
+final class LargestRequestCheck {
   private static final int REQUEST_BYTES_MAX = 60 << 20;
 
   @Test
