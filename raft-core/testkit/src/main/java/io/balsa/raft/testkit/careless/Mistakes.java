@@ -182,7 +182,7 @@ final class Mistakes {
         isAlone
             && site.excuses.isHarmlessRollback(
                 victims.stream().map(machine -> machine.name).toList());
-    int harmful = 0;
+    List<Machine> harmed = new ArrayList<>();
     for (Machine machine : victims) {
       List<Image> own =
           images.getOrDefault(machine.name, List.of()).stream()
@@ -198,13 +198,11 @@ final class Mistakes {
           lab.world.reached("HARMLESS_ROLLBACK");
         } else {
           site.excuses.onRollback(machine.name, image.acknowledged());
-          harmful++;
+          harmed.add(machine);
         }
       }
     }
-    if (harmful > 0 && harmful < site.machines.size()) {
-      site.excuses.onPartialRollback(site.answers.latest());
-    }
+    site.onRollback(harmed);
   }
 
   private void move(Machine machine) {

@@ -55,6 +55,13 @@ final class Site {
     return machines.stream().filter(machine -> machine.isOn).toList();
   }
 
+  /** Records that these machines were rolled back together. If a host was spared, it can bring the present histories back. */
+  void onRollback(List<Machine> rolledBack) {
+    if (!rolledBack.isEmpty() && !rolledBack.containsAll(running())) {
+      excuses.onPartialRollback(answers.latest());
+    }
+  }
+
   /** Returns whether all hosts have been able to reach each other for the time {@link #CONTACT}. */
   boolean haveHostsMet() {
     long since = lab.world.now() - CONTACT;
