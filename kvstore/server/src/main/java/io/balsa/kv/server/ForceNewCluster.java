@@ -101,6 +101,7 @@ final class ForceNewCluster {
     // detected again.
     directory.forgetDamage();
     directory.forgetMembers();
+    directory.forgetCluster();
     long clusterId = directory.identity().clusterId();
     directory.changeIdentity(old.asOnlyMember(clusterId, Kind.FORCED));
     log.warn(

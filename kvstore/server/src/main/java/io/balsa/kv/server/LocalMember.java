@@ -392,13 +392,11 @@ public final class LocalMember {
     };
   }
 
-  /** Opens the log, and checks its identity unless the operator vouches for the data. */
+  /** Opens the log, and checks that it hasn't lost its identity. */
   private LogStore openCheckedLog() {
     LogStore raftLog = openLog(directory.log());
     try {
-      if (SelfRepair.isAllowed(config)) {
-        directory.requireIdentityOf(raftLog);
-      }
+      directory.requireIdentityOf(raftLog);
       return raftLog;
     } catch (RuntimeException e) {
       raftLog.close();

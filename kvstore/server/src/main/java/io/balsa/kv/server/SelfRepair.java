@@ -68,7 +68,7 @@ final class SelfRepair {
         throw new StartupException(
             "an interrupted repair has begun to delete this member's data. Use --force-new-cluster on another member");
       }
-      if (state == State.CLEARING || (state == State.DAMAGED && isAllowed(config))) {
+      if (state == State.CLEARING || (state == State.DAMAGED && isAllowed())) {
         run(owner.orElseThrow(), repair.damage());
       } else if (state == State.DAMAGED) {
         log.warn(
@@ -88,12 +88,12 @@ final class SelfRepair {
    * @throws RemovedException if the member has been removed from the cluster
    */
   boolean repair(DataCorruptionException damage) {
-    Optional<MemberIdentity> owner = owner().filter(any -> isAllowed(config));
+    Optional<MemberIdentity> owner = owner().filter(any -> isAllowed());
     owner.ifPresent(self -> run(self, String.valueOf(damage.getMessage())));
     return owner.isPresent();
   }
 
-  static boolean isAllowed(ServerConfig config) {
+  private boolean isAllowed() {
     return config.selfRepair() && !config.forceNewCluster();
   }
 

@@ -211,6 +211,36 @@ final class SelfRepairTest {
   }
 
   @Test
+  void logWithoutItsIdentityStaysRepairableWhileRepairsAreDisabled() throws Exception {
+    Files.delete(data("log/identity"));
+    assertThat(startupFailure("--balsa-self-repair=false"))
+        .hasMessageContaining("has lost its identity");
+
+    cluster.member(DAMAGED).start();
+    assertRepaired();
+  }
+
+  @Test
+  void logWithoutItsIdentityStartsAfterACrashThatFollowsForceNewCluster() throws Exception {
+    cluster.member(1).stop();
+    cluster.member(2).stop();
+    Files.delete(data("log/identity"));
+    ServerConfig forcing = cluster.member(DAMAGED).config("--force-new-cluster");
+    try (ThreadRuntime runtime = new ThreadRuntime();
+        DataDirectory directory =
+            DataDirectory.open(Disk.ofSystem(), forcing.dataDir(), identity(), Optional.empty())) {
+      ForceNewCluster.apply(forcing, directory, MemberEnvironment.SYSTEM, runtime);
+    }
+
+    cluster.member(DAMAGED).start();
+
+    cluster.member(DAMAGED).awaitReady();
+    try (MemberClient client = new MemberClient(cluster, DAMAGED)) {
+      assertThat(client.get("key99")).isEqualTo(VALUE);
+    }
+  }
+
+  @Test
   void unopenableStateIsRepairedFromPeers() throws Exception {
     Files.delete(largest(data("state"), "CURRENT"));
     cluster.member(DAMAGED).start();

@@ -363,6 +363,18 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
+  /**
+   * Durably withdraws the record of the Raft cluster that the member has joined. The next start then accepts a log without an
+   * identity, as after a restore.
+   */
+  public void forgetCluster() {
+    try {
+      repair().recordCluster(HostIdentity.NO_CLUSTER);
+    } catch (IOException e) {
+      throw unusable(dir, e);
+    }
+  }
+
   /** Replaces the identity; durable on return. */
   public void changeIdentity(MemberIdentity changed) {
     try {
