@@ -80,6 +80,7 @@ final class Repair {
         round++) {
       correctEndpoints(status);
       upgradeOutdatedTargets(status);
+      addHostIfAllLeave(status);
       follow(String.join("\n", status.problems()));
       status = awaitReady();
     }
@@ -124,6 +125,23 @@ final class Repair {
         .map(site::host)
         .filter(host -> site.wanted.isEmpty())
         .forEach(this::add);
+  }
+
+  /**
+   * Adds an empty host if the status advises this and all hosts are leaving. The other advice, to lower the number of replicas,
+   * can't help then.
+   */
+  private void addHostIfAllLeave(ClusterStatus status) {
+    if (status.problems().stream().noneMatch(problem -> problem.contains("Add one"))
+        || !status.hosts().stream().allMatch(ClusterStatus.Host::isLeaving)) {
+      return;
+    }
+    List<String> leaving = status.hosts().stream().map(ClusterStatus.Host::name).toList();
+    Host added =
+        center.pick(site.hosts.stream().filter(host -> !leaving.contains(host.name)).toList());
+    added.seeds = site.hosts;
+    added.empty(0);
+    add(added);
   }
 
   private void follow(String advice) {

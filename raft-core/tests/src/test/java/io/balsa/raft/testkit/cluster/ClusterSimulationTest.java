@@ -15,9 +15,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class ClusterSimulationTest {
   private final SeedRunner runner = new ClusterSeeds();
 
-  /** In seed 11100, a witness that its own membership doesn't list has the longest log at a recovery. */
+  /**
+   * In seed 11100, a witness that its own membership doesn't list has the longest log at a recovery. In 3003503188, the only host is
+   * leaving, and its replacement has been removed.
+   */
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 11100})
+  @ValueSource(longs = {1, 2, 3, 11100, 3003503188L})
   void seedPasses(long seed) {
     assertThat(runner.run(seed, RunScope.FULL).map(SeedRunner.Finding::story)).isEmpty();
   }
