@@ -28,6 +28,7 @@ final class Repair {
       Pattern.compile(
           " and \\[([^]]*)] follow different recoveries|(n\\d) has followed another recovery");
   private static final Pattern FENCED = Pattern.compile("(n\\d) was fenced");
+  private static final Pattern ROLLED_BACK = Pattern.compile("(n\\d) was rolled back.*restart it");
   private static final Pattern LACKS_SEEDS = Pattern.compile("(?m)^(n\\d) .*seeds must name");
   private static final Pattern UNRECORDED = Pattern.compile("(n\\d) runs at .* call addHost");
   private static final Pattern UNMOUNTED =
@@ -168,6 +169,9 @@ final class Repair {
     matches(MISPLACED, advice).map(site::host).forEach(this::moveDirectoryBack);
     matches(WORN_OUT, advice).forEach(name -> site.host(name).empty(0));
     matches(FENCED, advice).forEach(name -> site.host(name).stop(0));
+    if (site.damage.mayHaveLostMajority) { // Otherwise, the other hosts must elect a leader.
+      matches(ROLLED_BACK, advice).forEach(name -> site.host(name).stop(0));
+    }
     matches(STOPPED, advice).map(site::host).forEach(this::upgrade);
     matches(UNRESTORABLE, advice).forEach(name -> site.groups.delete(operator, name));
     matches(UNIMPORTED, advice).map(site::host).forEach(this::finishImport);

@@ -17,10 +17,11 @@ final class ClusterSimulationTest {
 
   /**
    * In seed 11100, a witness that its own membership doesn't list has the longest log at a recovery. In 3003503188, the only host is
-   * leaving, and its replacement has been removed.
+   * leaving, and its replacement has been removed. In 855158191, two of three hosts return to earlier directories, and vote
+   * only after a restart.
    */
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 11100, 3003503188L})
+  @ValueSource(longs = {1, 2, 3, 11100, 3003503188L, 855158191})
   void seedPasses(long seed) {
     assertThat(runner.run(seed, RunScope.FULL).map(SeedRunner.Finding::story)).isEmpty();
   }
