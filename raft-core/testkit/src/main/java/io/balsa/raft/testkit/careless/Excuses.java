@@ -30,7 +30,7 @@ final class Excuses {
   /** The latest of these images for each host. */
   private final Map<String, Map<String, String>> latestImages = new TreeMap<>();
 
-  /** For each rollback that has spared a host: the acknowledged history of each group just before it. */
+  /** For each rollback: the acknowledged history, just before it, of each group of which it has spared a voter. */
   private final List<Map<String, String>> beforeRollbacks = new ArrayList<>();
 
   private final Map<String, Integer> changes = new TreeMap<>();
@@ -70,9 +70,15 @@ final class Excuses {
     harmed.add(host);
   }
 
-  /** Records a rollback that has spared a host, which can bring the present histories back. */
-  void onPartialRollback(Map<String, String> acknowledgedNow) {
-    beforeRollbacks.add(acknowledgedNow);
+  /** Records that a rollback has spared these hosts. They can bring back the present history of each group in which they have voted. */
+  void onSpared(List<String> hosts, Map<String, String> acknowledgedNow) {
+    Map<String, String> surviving = new TreeMap<>(acknowledgedNow);
+    surviving.keySet().removeIf(group -> !hasVoterAmong(group, hosts));
+    beforeRollbacks.add(surviving);
+  }
+
+  private boolean hasVoterAmong(String group, List<String> hosts) {
+    return voters.getOrDefault(group, Set.of()).stream().anyMatch(set -> common(set, hosts) > 0);
   }
 
   void onRollback(String host, Map<String, String> acknowledgedAtImage) {
@@ -116,7 +122,7 @@ final class Excuses {
 
   /**
    * Returns whether the change of a group's history from {@code before} to {@code after} is excused. A rollback may lose only
-   * what was acknowledged after one of its disk images. If it has spared a host, the group may also return to its history from
+   * what was acknowledged after one of its disk images. If it has spared a voter, the group may also return to its history from
    * before the rollback, which lacks an image's commands if they had been given up. A recovery may lose anything here; the
    * workload "cluster" checks it.
    */

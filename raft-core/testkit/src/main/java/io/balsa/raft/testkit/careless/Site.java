@@ -55,10 +55,15 @@ final class Site {
     return machines.stream().filter(machine -> machine.isOn).toList();
   }
 
-  /** Records that these machines were rolled back together. If a host was spared, it can bring the present histories back. */
+  /** Records that these machines were rolled back together, and that the other hosts were spared. */
   void onRollback(List<Machine> rolledBack) {
-    if (!rolledBack.isEmpty() && !rolledBack.containsAll(running())) {
-      excuses.onPartialRollback(answers.latest());
+    if (!rolledBack.isEmpty()) {
+      List<String> spared =
+          running().stream()
+              .filter(machine -> !rolledBack.contains(machine))
+              .map(machine -> machine.name)
+              .toList();
+      excuses.onSpared(spared, answers.latest());
     }
   }
 
