@@ -61,6 +61,11 @@ final class Damage {
     }
   }
 
+  /** Forgets the directory of a host that isn't in the cluster, so that its next directory doesn't count as a loss. */
+  void forgetDirectory(String host) {
+    directories.remove(host);
+  }
+
   void onLoss(String host) {
     replaced.add(host);
     refilling.add(host);

@@ -250,6 +250,13 @@ final class Host extends Machine {
     return mount(new Directory(center.world, endpoint), downNanos);
   }
 
+  /** Gives a host that isn't in the cluster an empty directory. Unlike {@link #empty}, this can't excuse a later recovery. */
+  void reinstall() {
+    center.note(this, "is installed anew");
+    var unused = mount(new Directory(center.world, endpoint), 0);
+    site.damage.forgetDirectory(name);
+  }
+
   @Override
   public String toString() {
     return site.name + name;

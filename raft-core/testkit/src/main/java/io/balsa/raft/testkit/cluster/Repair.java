@@ -141,7 +141,7 @@ final class Repair {
     Host added =
         center.pick(site.hosts.stream().filter(host -> !leaving.contains(host.name)).toList());
     added.seeds = site.hosts;
-    added.empty(0);
+    added.reinstall();
     add(added);
   }
 
@@ -169,7 +169,8 @@ final class Repair {
     matches(MISPLACED, advice).map(site::host).forEach(this::moveDirectoryBack);
     matches(WORN_OUT, advice).forEach(name -> site.host(name).empty(0));
     matches(FENCED, advice).forEach(name -> site.host(name).stop(0));
-    if (site.damage.mayHaveLostMajority) { // Otherwise, the other hosts must elect a leader.
+    // A restart is advised only without a leader. With one, the host must recover by itself.
+    if (site.damage.mayHaveLostMajority && advice.contains("has no leader")) {
       matches(ROLLED_BACK, advice).forEach(name -> site.host(name).stop(0));
     }
     matches(STOPPED, advice).map(site::host).forEach(this::upgrade);

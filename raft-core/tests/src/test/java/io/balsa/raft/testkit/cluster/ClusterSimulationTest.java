@@ -17,8 +17,8 @@ final class ClusterSimulationTest {
 
   /**
    * In seed 11100, a witness that its own membership doesn't list has the longest log at a recovery. In 3003503188, the only host is
-   * leaving, and its replacement has been removed. In 855158191, two of three hosts return to earlier directories, and vote
-   * only after a restart.
+   * leaving, and its replacement has been removed. In 855158191, two of three hosts return to earlier directories, and the
+   * cluster needs both their restart and a recovery.
    */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 11100, 3003503188L, 855158191})
