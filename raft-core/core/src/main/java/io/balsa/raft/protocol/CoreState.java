@@ -425,6 +425,13 @@ final class CoreState {
     }
   }
 
+  /** Writes the unchanged hard state again, to learn how long a write takes now. Does nothing while another write is in flight. */
+  void measureDisk() {
+    if (writes.isEmpty()) {
+      persistHardState();
+    }
+  }
+
   private void persistHardState() {
     outbox.persist(new HardState(term, votedFor, lostThrough, commitHint));
   }

@@ -42,6 +42,12 @@ final class ElectionRules {
       state.electionTimer.postponeUntil(state.now + state.config.electionTimeoutNanos());
       return;
     }
+    if (state.electionTimer.prolongForFlushes(state.now, flushesNanos())) {
+      // A node without a leader writes nothing else, so it wouldn't notice that its disk has
+      // recovered.
+      state.measureDisk();
+      return;
+    }
     if (state.role instanceof CandidateState candidate && !candidate.isPreVote) {
       state.electionTimer.backOff();
     }
@@ -176,13 +182,19 @@ final class ElectionRules {
    * candidate also counts its own vote.
    */
   void onVoteDurable() {
-    long allowanceNanos = state.health.allowanceNanos(VOTE_WRITES);
     if (state.role instanceof CandidateState candidate && !candidate.isPreVote) {
-      state.electionTimer.restartForVote(state.now, allowanceNanos);
+      state.electionTimer.restartForVote(state.now);
+      state.electionTimer.allowForFlushes(flushesNanos());
       countVote(candidate, state.self(), true);
     } else if (state.role.leader().isEmpty() && state.electionTimer.failedLeader().isEmpty()) {
-      state.electionTimer.restart(state.now + allowanceNanos);
+      state.electionTimer.restart(state.now);
+      state.electionTimer.allowForFlushes(flushesNanos());
     }
+  }
+
+  /** Returns how long the other voters may need to make their votes durable, if their disks are as fast as this node's. */
+  private long flushesNanos() {
+    return state.health.allowanceNanos(VOTE_WRITES);
   }
 
   private void countVote(CandidateState candidate, NodeId voter, boolean granted) {

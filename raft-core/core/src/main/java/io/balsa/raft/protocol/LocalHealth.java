@@ -16,9 +16,6 @@ final class LocalHealth {
    */
   private static final int ALLOWANCE_TIMEOUTS_MAX = 30;
 
-  /** The same limit after a node's first write. That write alone can't tell a slow disk from one that has hung once. */
-  private static final int FIRST_ALLOWANCE_TIMEOUTS_MAX = 4;
-
   private final PendingWrites writes;
   private final long timeoutNanos;
   private Optional<Stall.Kind> reported = Optional.empty();
@@ -74,9 +71,8 @@ final class LocalHealth {
    * node's.
    */
   long allowanceNanos(int writeCount) {
-    int timeoutsMax =
-        writes.times().hasSingleSample() ? FIRST_ALLOWANCE_TIMEOUTS_MAX : ALLOWANCE_TIMEOUTS_MAX;
-    return Math.min(writeCount * writes.times().fastestNanos(), timeoutsMax * timeoutNanos);
+    return Math.min(
+        writeCount * writes.times().fastestNanos(), ALLOWANCE_TIMEOUTS_MAX * timeoutNanos);
   }
 
   /** Returns whether the log is stalled for longer than the usual speed of its disk explains. */

@@ -119,7 +119,7 @@ final class RoleTransitions {
     CandidateState candidate = CandidateState.forVote(state.quorum(), state.now);
     discountFailedLeader(candidate);
     state.role = candidate;
-    state.electionTimer.restartForVote(state.now, 0);
+    state.electionTimer.restartForVote(state.now);
     VoteRequest request = new VoteRequest(state.term(), state.log.last(), leadershipTransfer);
     for (NodeId peer : state.peers()) {
       if (state.membership().isVoter(peer)) {

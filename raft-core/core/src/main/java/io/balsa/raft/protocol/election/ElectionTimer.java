@@ -2,6 +2,7 @@ package io.balsa.raft.protocol.election;
 
 import io.balsa.raft.model.NodeId;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SplittableRandom;
 
 /**
@@ -10,16 +11,23 @@ import java.util.SplittableRandom;
  * to prevent most split votes.
  *
  * <p>A candidate waits for 1 to 2 timeouts, plus the time that it expects the voters' flushes to take. Their disks may
- * be slower than its own, so it waits longer after each election that has timed out (exponential backoff).
+ * be slower than its own, so it waits longer after each election that has timed out (exponential backoff). The time for flushes
+ * is granted in steps, so that the wait ends early if disks become fast again.
  */
 public final class ElectionTimer {
   private static final int VOTE_TIMEOUTS_MAX = 8;
+
+  /** The longest first step of the wait for flushes, in election timeouts. Each further step takes at most one timeout. */
+  private static final int FIRST_STEP_TIMEOUTS_MAX = 4;
 
   private final long timeoutNanos;
   private final long retryNanos;
   private final SplittableRandom random;
 
   private long deadline;
+
+  /** The deadline without the time for the voters' flushes; empty unless the timer allows for them. */
+  private OptionalLong deadlineWithoutFlushes = OptionalLong.empty();
 
   /** The number of election timeouts for which a candidate waits at least. */
   private int voteTimeouts = 1;
@@ -40,12 +48,12 @@ public final class ElectionTimer {
 
   /** Starts the timer with a delay that is long enough for an active leader to contact this node first. */
   public final void restartAfterStart(long now) {
-    deadline = now + 2 * retryNanos + random.nextLong(timeoutNanos);
+    expireAt(now + 2 * retryNanos + random.nextLong(timeoutNanos));
   }
 
   /** Schedules an early retry of the election. This is safe only without an active leader, which frequent retries could disrupt. */
   public void restartSoon(long now) {
-    deadline = now + retryNanos + random.nextLong(retryNanos);
+    expireAt(now + retryNanos + random.nextLong(retryNanos));
   }
 
   public long deadline() {
@@ -74,7 +82,7 @@ public final class ElectionTimer {
   public void restart(long now) {
     isProlonged = false;
     failedLeader = Optional.empty();
-    deadline = now + timeoutNanos + random.nextLong(timeoutNanos / 2);
+    expireAt(now + timeoutNanos + random.nextLong(timeoutNanos / 2));
   }
 
   /**
@@ -83,7 +91,7 @@ public final class ElectionTimer {
    */
   public void restartAfterSilence(long now) {
     failedLeader = Optional.empty();
-    deadline = now + random.nextLong(timeoutNanos);
+    expireAt(now + random.nextLong(timeoutNanos));
   }
 
   /** Schedules the next pre-vote, in case the current one fails. */
@@ -96,8 +104,32 @@ public final class ElectionTimer {
   }
 
   /** Schedules the next election after at least a full timeout, because voters write to disk before they respond. */
-  public void restartForVote(long now, long flushesNanos) {
-    deadline = now + voteTimeouts * timeoutNanos + flushesNanos + random.nextLong(timeoutNanos);
+  public void restartForVote(long now) {
+    expireAt(now + voteTimeouts * timeoutNanos + random.nextLong(timeoutNanos));
+  }
+
+  /** Extends a timer that was just restarted by the time that the voters' flushes should take, or by the first step of this time. */
+  public void allowForFlushes(long flushesNanos) {
+    deadlineWithoutFlushes = OptionalLong.of(deadline);
+    deadline += Math.min(flushesNanos, FIRST_STEP_TIMEOUTS_MAX * timeoutNanos);
+  }
+
+  /**
+   * Extends an expired timer by the next step of the time for flushes. Returns false if this time is over, or if the timer doesn't
+   * {@linkplain #allowForFlushes allow for flushes}.
+   *
+   * @param flushesNanos the whole time for the flushes, as estimated now
+   */
+  public boolean prolongForFlushes(long now, long flushesNanos) {
+    if (deadlineWithoutFlushes.isEmpty()) {
+      return false;
+    }
+    long remainingNanos = deadlineWithoutFlushes.getAsLong() + flushesNanos - now;
+    if (remainingNanos <= 0) {
+      return false;
+    }
+    deadline = now + Math.min(remainingNanos, timeoutNanos);
+    return true;
   }
 
   /** Doubles the wait for votes, because an election has timed out. */
@@ -119,18 +151,18 @@ public final class ElectionTimer {
 
   /** Postpones the election to the given time plus a random delay. */
   public void postponeUntil(long time) {
-    deadline = time + random.nextLong(retryNanos);
+    expireAt(time + random.nextLong(retryNanos));
   }
 
   /** Expires the timer immediately, because this node has no reason to wait for a leader. */
   public void expire(long now) {
-    deadline = now;
+    expireAt(now);
   }
 
   /** Schedules an election within a heartbeat interval, because the leader's process has ended. */
   public void onLeaderFailed(NodeId leader, long now) {
     failedLeader = Optional.of(leader);
-    deadline = Math.min(deadline, now + random.nextLong(retryNanos));
+    expireAt(Math.min(deadline, now + random.nextLong(retryNanos)));
   }
 
   /** Withdraws the report of a failed leader if this leader responds. Its vote then counts as usual. */
@@ -143,5 +175,10 @@ public final class ElectionTimer {
   /** Returns the leader that is known to have failed, if any. The vote of this leader counts as refused. */
   public Optional<NodeId> failedLeader() {
     return failedLeader;
+  }
+
+  private void expireAt(long time) {
+    deadline = time;
+    deadlineWithoutFlushes = OptionalLong.empty();
   }
 }

@@ -20,11 +20,6 @@ public final class WriteTimes {
     completedAt[latest] = now;
   }
 
-  /** Returns whether only one write has completed, so that {@link #fastestNanos} may be an outlier. */
-  public boolean hasSingleSample() {
-    return count == 1;
-  }
-
   /** Returns the shortest duration; 0 before the first write. */
   public long fastestNanos() {
     long fastest = durations[0];

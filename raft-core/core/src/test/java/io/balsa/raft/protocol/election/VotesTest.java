@@ -87,7 +87,7 @@ class VotesTest {
     assertThat(timer.deadline()).isLessThan(110);
     timer.restartForPreVote(200);
     assertThat(timer.deadline()).isLessThan(400);
-    timer.restartForVote(210, 0);
+    timer.restartForVote(210);
     assertThat(timer.deadline()).as("votes wait for disk writes").isGreaterThanOrEqualTo(1_210);
     timer.onElectionLost(220);
     assertThat(timer.deadline()).as("a split vote is retried soon").isLessThan(420);
