@@ -106,10 +106,7 @@ public final class LocalMember {
       try {
         return openOnce(config, environment, pod, frontends);
       } catch (StartupException e) {
-        Optional<DataCorruptionException> damage = DataCorruptionException.findIn(e);
-        if (damage.isEmpty() || !repair.repair(damage.get())) {
-          throw e;
-        }
+        repair.repairAfter(e);
         return openOnce(config, environment, pod, frontends);
       }
     }

@@ -82,15 +82,30 @@ final class SelfRepair {
   }
 
   /**
-   * Repairs a member that can't start. Returns false if the flags forbid this, or the directory has no identity.
+   * Repairs a member whose start has failed because of damaged data.
    *
-   * @throws StartupException if the repair fails; the message describes the damage
+   * @throws StartupException if the start has failed for another reason, or the repair is forbidden or fails
    * @throws RemovedException if the member has been removed from the cluster
    */
-  boolean repair(DataCorruptionException damage) {
-    Optional<MemberIdentity> owner = owner().filter(any -> isAllowed());
-    owner.ifPresent(self -> run(self, String.valueOf(damage.getMessage())));
-    return owner.isPresent();
+  void repairAfter(StartupException failure) {
+    DataCorruptionException damage =
+        DataCorruptionException.findIn(failure).orElseThrow(() -> failure);
+    MemberIdentity self = owner().orElseThrow(() -> failure);
+    if (!isAllowed()) {
+      throw new StartupException(
+          "%s. To repair this member from the others, start it without %s. %s"
+              .formatted(
+                  failure.getMessage(),
+                  config.forceNewCluster() ? "--force-new-cluster" : "--balsa-self-repair=false",
+                  lastResort()),
+          failure);
+    }
+    run(self, String.valueOf(damage.getMessage()));
+  }
+
+  private String lastResort() {
+    return "If no majority can return, make a new cluster from what is readable: 'balsactl snapshot restore %s --data-dir NEW_DIR'"
+        .formatted(config.dataDir());
   }
 
   private boolean isAllowed() {
@@ -116,10 +131,8 @@ final class SelfRepair {
     } catch (IOException | InvalidConfigException e) {
       throw new StartupException(
           ("the data of this member is damaged (%s), and it can't be repaired automatically: %s. For details, run"
-                  + " 'balsactl log verify %3$s'. If the files were only moved and are back, start once with --balsa-self-repair=false."
-                  + " If no majority can return, make a new cluster from what is readable:"
-                  + " 'balsactl snapshot restore %3$s --data-dir NEW_DIR'")
-              .formatted(damage, e.getMessage(), config.dataDir()),
+                  + " 'balsactl log verify %s'. If the files were only moved and are back, start once with --balsa-self-repair=false. %s")
+              .formatted(damage, e.getMessage(), config.dataDir(), lastResort()),
           e);
     }
   }

@@ -1,5 +1,6 @@
 package io.balsa.kv.server;
 
+import static io.balsa.kv.server.SelfRepairTest.damage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -7,7 +8,6 @@ import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.HostIdentity;
 import java.nio.file.Path;
 import java.util.List;
@@ -66,7 +66,7 @@ final class GrownClusterRepairTest {
           .hasMessageContaining("The log was lost");
 
       SelfRepair repair = SelfRepairTest.impatientRepair(survivor.config());
-      assertThatThrownBy(() -> repair.repair(new DataCorruptionException("no log")))
+      assertThatThrownBy(() -> repair.repairAfter(damage("no log")))
           .hasMessageContainingAll(HostIdentity.format(own), HostIdentity.format(foreign));
       assertThat(survivor.filesDir().resolve("state")).isNotEmptyDirectory();
       assertThat(survivor.filesDir().resolve("repair")).doesNotExist();
@@ -90,7 +90,7 @@ final class GrownClusterRepairTest {
       try (KvServer empty = KvServer.start(firstFlags)) {
         empty.ready().get(30, TimeUnit.SECONDS);
         SelfRepair repair = SelfRepairTest.impatientRepair(grown.member(1).config());
-        assertThatThrownBy(() -> repair.repair(new DataCorruptionException("checksum mismatch")))
+        assertThatThrownBy(() -> repair.repairAfter(damage("checksum mismatch")))
             .hasMessageContaining("may hold the only copy");
       }
       assertThat(grown.member(1).filesDir().resolve("removed")).doesNotExist();

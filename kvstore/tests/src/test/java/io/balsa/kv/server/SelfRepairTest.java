@@ -214,7 +214,10 @@ final class SelfRepairTest {
   void logWithoutItsIdentityStaysRepairableWhileRepairsAreDisabled() throws Exception {
     Files.delete(data("log/identity"));
     assertThat(startupFailure("--balsa-self-repair=false"))
-        .hasMessageContaining("has lost its identity");
+        .hasMessageContainingAll(
+            "has lost its identity",
+            "start it without --balsa-self-repair=false",
+            "balsactl snapshot restore");
 
     cluster.member(DAMAGED).start();
     assertRepaired();
@@ -333,7 +336,7 @@ final class SelfRepairTest {
             .config(
                 "--data-dir=" + dir.resolve("copy"),
                 "--listen-peer-urls=http://127.0.0.1:" + FreePorts.take());
-    boolean unused = impatientRepair(copy).repair(new DataCorruptionException("no log"));
+    impatientRepair(copy).repairAfter(damage("no log"));
   }
 
   private void assertNotReplaced() {
@@ -345,12 +348,13 @@ final class SelfRepairTest {
   @Test
   void repairWithoutQuorumFailsWithInstructions() throws Exception {
     corruptLog();
-    String damage = String.valueOf(startupFailure("--balsa-self-repair=false").getMessage());
+    StartupException failure = startupFailure("--balsa-self-repair=false");
+    String damage = DataCorruptionException.findIn(failure).orElseThrow().getMessage();
     assertThat(damage).contains(data("log").toString()).containsPattern("offset \\d+");
     cluster.member(1).stop();
     cluster.member(2).stop();
     SelfRepair repair = impatientRepair(cluster.member(DAMAGED).config());
-    assertThatThrownBy(() -> repair.repair(new DataCorruptionException(damage)))
+    assertThatThrownBy(() -> repair.repairAfter(failure))
         .isInstanceOf(StartupException.class)
         .hasMessageContaining(damage)
         .hasMessageContaining("no response from a majority of the members")
@@ -358,6 +362,11 @@ final class SelfRepairTest {
         .hasMessageContaining("balsactl log verify");
     assertThat(identity().member()).isEqualTo(before);
     assertThat(data("log")).as("the damaged log").isDirectory();
+  }
+
+  /** Returns the failure of a start that has found damaged data. */
+  static StartupException damage(String message) {
+    return new StartupException(message, new DataCorruptionException(message));
   }
 
   /** Returns a repair that gives up soon. Its runtime never starts a thread. */
