@@ -93,11 +93,8 @@ final class SelfRepair {
     MemberIdentity self = owner().orElseThrow(() -> failure);
     if (!isAllowed()) {
       throw new StartupException(
-          "%s. To repair this member from the others, start it without %s. %s"
-              .formatted(
-                  failure.getMessage(),
-                  config.forceNewCluster() ? "--force-new-cluster" : "--balsa-self-repair=false",
-                  lastResort()),
+          "%s. To repair this member from the others, start it without --balsa-self-repair=false or --force-new-cluster. %s"
+              .formatted(failure.getMessage(), lastResort()),
           failure);
     }
     run(self, String.valueOf(damage.getMessage()));
