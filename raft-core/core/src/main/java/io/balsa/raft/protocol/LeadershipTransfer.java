@@ -22,6 +22,9 @@ final class LeadershipTransfer {
    */
   static final int WRITES = 4;
 
+  /** The age, in election timeouts, from which a transfer continues only while the leader's disk is still slow. */
+  private static final int RECHECK_TIMEOUTS = 4;
+
   private final CoreState state;
   private final RoleTransitions roles;
   private final PreferredLeader preferredLeader;
@@ -49,7 +52,7 @@ final class LeadershipTransfer {
       long timeout =
           Math.min(timeoutNanos(), state.config.electionTimeoutNanos() + WRITES * targetWriteNanos);
       long deadline = state.now + timeout - state.config.heartbeatIntervalNanos();
-      leader.transfer = Optional.of(new Transfer(target, pins, deadline, false));
+      leader.transfer = Optional.of(new Transfer(target, pins, state.now, deadline, false));
     }
   }
 
@@ -71,8 +74,7 @@ final class LeadershipTransfer {
       state.outbox.send(
           transfer.target(), new TimeoutNow(state.term(), state.log.lastIndex(), transfer.pins()));
       leader.lease.revoke();
-      leader.transfer =
-          Optional.of(new Transfer(transfer.target(), transfer.pins(), transfer.deadline(), true));
+      leader.transfer = Optional.of(transfer.withTimeoutNowSent());
       if (state.health.isLogHung(state.now)) {
         // Steps down at once: any voter is better than a leader whose log hangs (trap L16).
         roles.becomeFollower(state.term(), Optional.empty());
@@ -90,6 +92,7 @@ final class LeadershipTransfer {
     if (!(state.role instanceof LeaderState leader)) {
       return;
     }
+    leader.transfer.ifPresent(transfer -> recheckDisk(leader, transfer));
     Successors successors = new Successors(state, leader);
     if (state.isStalledIn(Stall.Kind.LOG_READ)) {
       Optional<NodeId> successor = successors.ofStalledLog();
@@ -99,6 +102,22 @@ final class LeadershipTransfer {
       }
     }
     dueTarget(leader, successors).ifPresent(voter -> onTransferLeadership(leader, voter, false));
+  }
+
+  /**
+   * Ends a long transfer if the slow disk that justified its deadline has recovered. The transfer holds up all proposals, so only an
+   * extra write can show this.
+   */
+  private void recheckDisk(LeaderState leader, Transfer transfer) {
+    long ageNanos = state.now - transfer.startedAt();
+    if (ageNanos < RECHECK_TIMEOUTS * state.config.electionTimeoutNanos()) {
+      return;
+    }
+    if (ageNanos >= timeoutNanos()) {
+      leader.transfer = Optional.empty();
+    } else {
+      state.measureDisk();
+    }
   }
 
   private Optional<NodeId> dueTarget(LeaderState leader, Successors successors) {

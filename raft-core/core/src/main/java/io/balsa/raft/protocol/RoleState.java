@@ -194,5 +194,10 @@ sealed interface RoleState {
   record Removal(long throughIndex, long deadline, boolean isWitness) {}
 
   /** A requested leadership transfer. */
-  record Transfer(NodeId target, boolean pins, long deadline, boolean timeoutNowSent) {}
+  record Transfer(
+      NodeId target, boolean pins, long startedAt, long deadline, boolean timeoutNowSent) {
+    Transfer withTimeoutNowSent() {
+      return new Transfer(target, pins, startedAt, deadline, true);
+    }
+  }
 }
