@@ -48,9 +48,6 @@ final class ElectionRules {
       state.measureDisk();
       return;
     }
-    if (state.role instanceof CandidateState candidate && !candidate.isPreVote) {
-      state.electionTimer.backOff();
-    }
     if (state.stickiness.blocksVoteFor(state.self(), state.now)) {
       state.electionTimer.postponeUntil(state.stickiness.expiresAt());
       return;
@@ -136,7 +133,7 @@ final class ElectionRules {
       if (candidate.tally.isWon()) {
         roles.becomeCandidate(false);
       } else if (candidate.tally.isLost()) {
-        roles.becomeFollower(state.term(), Optional.empty());
+        roles.endPreVote();
       }
     }
   }
@@ -174,6 +171,8 @@ final class ElectionRules {
     state.electionTimer.onResponse(from);
     if (state.role instanceof CandidateState candidate && !candidate.isPreVote) {
       countVote(candidate, from, response.granted());
+    } else {
+      roles.countLateVote(from, response.granted());
     }
   }
 

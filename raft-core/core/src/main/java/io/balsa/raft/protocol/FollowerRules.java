@@ -45,7 +45,6 @@ final class FollowerRules {
     follower.lastLeaderContactAt = state.now;
     state.stickiness.onLeaderContact(leader, state.now);
     state.electionTimer.restart(state.now);
-    state.electionTimer.resetBackoff();
     return follower;
   }
 

@@ -9,6 +9,7 @@ import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.protocol.RoleState.CandidateState;
 import io.balsa.raft.protocol.RoleState.FollowerState;
 import io.balsa.raft.protocol.RoleState.LeaderState;
+import io.balsa.raft.protocol.election.VoteTally;
 import io.balsa.raft.protocol.proposal.ProposalDeduplicator;
 import io.balsa.raft.protocol.read.ReadIndexRounds;
 import io.balsa.raft.protocol.replication.Progress;
@@ -24,9 +25,15 @@ import java.util.Optional;
  *      └────────────────────────┴────────────────────┴─────────────────────┘
  *                          or a higher term, or another leader in this term
  * </pre>
+ *
+ * <p>A candidate whose election times out starts a pre-vote, but still becomes the leader if the missing votes arrive. The term hasn't
+ * changed, so in terms of the paper, it is still a candidate.
  */
 final class RoleTransitions {
   private final CoreState state;
+
+  /** The votes of this node's election in the current term, after this election has timed out; empty once the node has given it up. */
+  private Optional<VoteTally> overdueElection = Optional.empty();
 
   RoleTransitions(CoreState state) {
     this.state = state;
@@ -39,6 +46,7 @@ final class RoleTransitions {
         "can't become a follower in term %d after term %d",
         term,
         state.term());
+    overdueElection = Optional.empty();
     boolean sameTerm = term == state.term();
     if (!sameTerm) {
       state.enterTerm(term);
@@ -80,6 +88,9 @@ final class RoleTransitions {
 
   /** Starts a pre-vote, so that a node that can't win doesn't disrupt the group with a higher term (thesis §9.6). */
   void becomePreCandidate() {
+    if (state.role instanceof CandidateState timedOut && !timedOut.isPreVote) {
+      overdueElection = Optional.of(timedOut.tally);
+    }
     leaveRole();
     CandidateState candidate = CandidateState.forPreVote(state.quorum(), state.now);
     discountFailedLeader(candidate);
@@ -95,6 +106,19 @@ final class RoleTransitions {
       return;
     }
     requestPreVotes();
+  }
+
+  /** Ends a pre-vote that has failed. An overdue election stays open, because voters refuse pre-votes while they write their votes. */
+  void endPreVote() {
+    state.role = new FollowerState(Optional.empty(), state.config, state.now);
+  }
+
+  /** Counts a vote that has arrived after the election has timed out, and becomes the leader if it completes a quorum. */
+  void countLateVote(NodeId voter, boolean granted) {
+    overdueElection.ifPresent(tally -> tally.record(voter, granted));
+    if (overdueElection.filter(VoteTally::isWon).isPresent() && state.mayCampaign()) {
+      becomeLeader();
+    }
   }
 
   void requestPreVotes() {
@@ -114,6 +138,7 @@ final class RoleTransitions {
    */
   void becomeCandidate(boolean leadershipTransfer) {
     leaveRole();
+    overdueElection = Optional.empty();
     state.enterTerm(state.term() + 1);
     state.voteFor(state.self());
     CandidateState candidate = CandidateState.forVote(state.quorum(), state.now);
@@ -136,6 +161,7 @@ final class RoleTransitions {
   /** "nextIndex[]: initialized to leader last log index + 1" (Figure 2). The leader appends a no-op (paper §8). */
   void becomeLeader() {
     leaveRole();
+    overdueElection = Optional.empty();
     EntryId noop = new EntryId(state.term(), state.log.lastIndex() + 1);
     LeaderState leader =
         new LeaderState(
@@ -144,7 +170,6 @@ final class RoleTransitions {
       leader.progress.put(peer, new Progress(noop.index(), state.inflightWindow(), state.now));
     }
     state.role = leader;
-    state.electionTimer.resetBackoff();
     state.deduplicator = new ProposalDeduplicator(state.term());
     state.appendFirstOfTerm(noop);
   }

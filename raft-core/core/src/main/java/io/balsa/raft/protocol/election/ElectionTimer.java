@@ -10,13 +10,10 @@ import java.util.SplittableRandom;
  * with a leader. An election takes only a few messages and flushes, so a random delay of up to half a timeout is enough
  * to prevent most split votes.
  *
- * <p>A candidate waits for 1 to 2 timeouts, plus the time that it expects the voters' flushes to take. Their disks may
- * be slower than its own, so it waits longer after each election that has timed out (exponential backoff). The time for flushes
- * is granted in steps, so that the wait ends early if disks become fast again.
+ * <p>A candidate waits for 1 to 2 timeouts, plus the time that it expects the voters' flushes to take. This time is granted in
+ * steps, so that the wait ends early if disks become fast again.
  */
 public final class ElectionTimer {
-  private static final int VOTE_TIMEOUTS_MAX = 8;
-
   /** The longest first step of the wait for flushes, in election timeouts. Each further step takes at most one timeout. */
   private static final int FIRST_STEP_TIMEOUTS_MAX = 4;
 
@@ -28,9 +25,6 @@ public final class ElectionTimer {
 
   /** The deadline without the time for the voters' flushes; empty unless the timer allows for them. */
   private OptionalLong deadlineWithoutFlushes = OptionalLong.empty();
-
-  /** The number of election timeouts for which a candidate waits at least. */
-  private int voteTimeouts = 1;
 
   /** Whether the timer was already restarted once because this process was suspended, since the last contact with a leader. */
   private boolean isProlonged;
@@ -105,7 +99,7 @@ public final class ElectionTimer {
 
   /** Schedules the next election after at least a full timeout, because voters write to disk before they respond. */
   public void restartForVote(long now) {
-    expireAt(now + voteTimeouts * timeoutNanos + random.nextLong(timeoutNanos));
+    expireAt(now + timeoutNanos + random.nextLong(timeoutNanos));
   }
 
   /** Extends a timer that was just restarted by the time that the voters' flushes should take, or by the first step of this time. */
@@ -130,16 +124,6 @@ public final class ElectionTimer {
     }
     deadline = now + Math.min(remainingNanos, timeoutNanos);
     return true;
-  }
-
-  /** Doubles the wait for votes, because an election has timed out. */
-  public void backOff() {
-    voteTimeouts = Math.min(2 * voteTimeouts, VOTE_TIMEOUTS_MAX);
-  }
-
-  /** Ends the backoff, because the group has a leader. */
-  public void resetBackoff() {
-    voteTimeouts = 1;
   }
 
   /** Schedules a retry soon after a lost election if the leader is known to have failed. */
