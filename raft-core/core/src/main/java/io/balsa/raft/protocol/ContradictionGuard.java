@@ -234,6 +234,7 @@ final class ContradictionGuard {
    */
   private void refuseLeader() {
     refusedTerm = state.term();
+    roles.abandonOverdueElection();
     if (state.role instanceof FollowerState follower) {
       roles.clearLeader(follower);
     }

@@ -57,7 +57,7 @@ final class ElectionRules {
       roles.becomePreCandidate();
       return;
     }
-    becomeLeaderless();
+    roles.pauseCampaign();
     if (!state.mayCampaign() && !state.isRemoved()) {
       roles.requestPreVotes();
     }
@@ -133,7 +133,7 @@ final class ElectionRules {
       if (candidate.tally.isWon()) {
         roles.becomeCandidate(false);
       } else if (candidate.tally.isLost()) {
-        roles.endPreVote();
+        roles.pauseCampaign();
       }
     }
   }

@@ -17,7 +17,6 @@ import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.SnapshotMeta;
-import io.balsa.raft.protocol.RoleState.CandidateState;
 import io.balsa.raft.protocol.RoleState.FollowerState;
 import io.balsa.raft.protocol.RoleState.LeaderState;
 import io.balsa.raft.protocol.proposal.ForwardedProposals.Range;
@@ -181,8 +180,8 @@ final class FollowerRules {
 
   /** Replaces the log. A candidate abandons its election, because its vote requests describe the old log. */
   private void install(SnapshotMeta meta) {
-    if (state.role instanceof CandidateState) {
-      roles.becomeFollower(state.term(), Optional.empty());
+    if (!(state.role instanceof LeaderState)) {
+      roles.becomeFollower(state.term(), Optional.empty()); // A follower keeps its leader.
     }
     state.install(meta);
   }

@@ -46,7 +46,7 @@ final class RoleTransitions {
         "can't become a follower in term %d after term %d",
         term,
         state.term());
-    overdueElection = Optional.empty();
+    abandonOverdueElection();
     boolean sameTerm = term == state.term();
     if (!sameTerm) {
       state.enterTerm(term);
@@ -88,9 +88,7 @@ final class RoleTransitions {
 
   /** Starts a pre-vote, so that a node that can't win doesn't disrupt the group with a higher term (thesis §9.6). */
   void becomePreCandidate() {
-    if (state.role instanceof CandidateState timedOut && !timedOut.isPreVote) {
-      overdueElection = Optional.of(timedOut.tally);
-    }
+    overdueElection = openElection();
     leaveRole();
     CandidateState candidate = CandidateState.forPreVote(state.quorum(), state.now);
     discountFailedLeader(candidate);
@@ -108,9 +106,25 @@ final class RoleTransitions {
     requestPreVotes();
   }
 
-  /** Ends a pre-vote that has failed. An overdue election stays open, because voters refuse pre-votes while they write their votes. */
-  void endPreVote() {
-    state.role = new FollowerState(Optional.empty(), state.config, state.now);
+  /**
+   * Becomes a follower without a leader until the next timeout. An election of this node stays open, because its voters may still be
+   * writing their votes.
+   */
+  void pauseCampaign() {
+    Optional<VoteTally> election = openElection();
+    clearLeader(becomeFollower(state.term(), Optional.empty()));
+    overdueElection = election;
+  }
+
+  private Optional<VoteTally> openElection() {
+    return state.role instanceof CandidateState candidate && !candidate.isPreVote
+        ? Optional.of(candidate.tally)
+        : overdueElection;
+  }
+
+  /** Stops counting the late votes of an election that has timed out. A running pre-vote continues. */
+  void abandonOverdueElection() {
+    overdueElection = Optional.empty();
   }
 
   /** Counts a vote that has arrived after the election has timed out, and becomes the leader if it completes a quorum. */
@@ -138,7 +152,7 @@ final class RoleTransitions {
    */
   void becomeCandidate(boolean leadershipTransfer) {
     leaveRole();
-    overdueElection = Optional.empty();
+    abandonOverdueElection();
     state.enterTerm(state.term() + 1);
     state.voteFor(state.self());
     CandidateState candidate = CandidateState.forVote(state.quorum(), state.now);
@@ -161,7 +175,7 @@ final class RoleTransitions {
   /** "nextIndex[]: initialized to leader last log index + 1" (Figure 2). The leader appends a no-op (paper §8). */
   void becomeLeader() {
     leaveRole();
-    overdueElection = Optional.empty();
+    abandonOverdueElection();
     EntryId noop = new EntryId(state.term(), state.log.lastIndex() + 1);
     LeaderState leader =
         new LeaderState(

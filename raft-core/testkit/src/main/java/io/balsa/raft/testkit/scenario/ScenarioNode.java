@@ -409,6 +409,10 @@ final class ScenarioNode implements NodeView {
     isStalled = true;
   }
 
+  void reportHungStateMachine() {
+    core.setStall(Optional.of(Role.Stall.Kind.APPLY));
+  }
+
   void resumeStateMachine() {
     isStalled = false;
     completions.addAll(stalledReports);

@@ -44,6 +44,7 @@ import java.util.function.Predicate;
  *     [other-kind]          a witness restarts as a data member, or the reverse
  * image n1, rollback n1     copies the disk; restarts a crashed node with this copy, and stops checking the invariants
  * stall n1, resume n1       the state machine stops applying entries and restoring snapshots; it continues
+ * hang n1                   tells the core that its state machine has made no progress for an election timeout
  * status [n1], log [n1], membership [n1], network
  * </pre>
  *
@@ -111,6 +112,7 @@ final class ScenarioRunner {
       case "rollback" -> node.rollBack();
       case "stall" -> node.stallStateMachine();
       case "resume" -> node.resumeStateMachine();
+      case "hang" -> node.reportHungStateMachine();
       default -> throw new IllegalArgumentException("unknown command: " + command.name());
     }
   }
