@@ -43,8 +43,7 @@ final class ElectionRules {
       return;
     }
     if (state.electionTimer.prolongForFlushes(state.now, flushesNanos())) {
-      // A node without a leader writes nothing else, so it wouldn't notice that its disk has
-      // recovered.
+      // Without a leader, no other write would show that the disk has recovered.
       state.measureDisk();
       return;
     }

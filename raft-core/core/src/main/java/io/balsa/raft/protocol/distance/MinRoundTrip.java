@@ -5,13 +5,19 @@ package io.balsa.raft.protocol.distance;
  * only lengthen a round trip, so the minimum shows the distance.
  *
  * <p>A link can be full for hours. So every sample can lower the minimum, but only those of a quiet link advance the window.
+ *
+ * <p>The window is a time and not a number of samples, because a long link has fewer samples. If several routes became longer at once,
+ * the longest would otherwise look short for the longest time, and the leader would move to its end.
  */
 final class MinRoundTrip {
-  private static final int WINDOW_SAMPLES = 15;
+  private static final int WINDOW_INTERVALS = 15;
 
+  private final long intervalNanos;
   private long previousNanos = Distances.UNKNOWN;
   private long currentNanos = Distances.UNKNOWN;
-  private int samples;
+
+  /** The time that the samples of the current window cover. */
+  private long coveredNanos;
 
   /**
    * Whether the previous window's minimum was measured before the peer restarted, perhaps at another location. It must then
@@ -19,13 +25,21 @@ final class MinRoundTrip {
    */
   private boolean mayHaveMoved;
 
+  /** @param intervalNanos the time between two pings, unless the response to the first takes longer */
+  MinRoundTrip(long intervalNanos) {
+    this.intervalNanos = intervalNanos;
+  }
+
   long nanos() {
     return Math.min(previousNanos, currentNanos);
   }
 
   void record(long nanos, boolean isQuiet) {
     currentNanos = Math.min(currentNanos, nanos);
-    if ((isQuiet || mayHaveMoved) && ++samples == WINDOW_SAMPLES) {
+    if (isQuiet || mayHaveMoved) {
+      coveredNanos += Math.max(nanos, intervalNanos);
+    }
+    if (coveredNanos >= WINDOW_INTERVALS * intervalNanos) {
       beginWindow(currentNanos);
       mayHaveMoved = false;
     }
@@ -43,6 +57,6 @@ final class MinRoundTrip {
   private void beginWindow(long keptNanos) {
     previousNanos = keptNanos;
     currentNanos = Distances.UNKNOWN;
-    samples = 0;
+    coveredNanos = 0;
   }
 }

@@ -22,7 +22,7 @@ public final class RoundTrips implements Distances {
   private static final int LOST_PINGS_MAX = 3;
 
   private static final class Peer {
-    final MinRoundTrip roundTrip = new MinRoundTrip();
+    final MinRoundTrip roundTrip;
 
     /** The round trips in the peer's latest response. */
     Map<NodeId, Long> reported = Collections.emptyMap();
@@ -34,6 +34,10 @@ public final class RoundTrips implements Distances {
     /** The pings since the latest response, including the one in flight. */
     long unanswered;
 
+    Peer(long intervalNanos) {
+      roundTrip = new MinRoundTrip(intervalNanos);
+    }
+
     boolean responds() {
       return unanswered <= LOST_PINGS_MAX && roundTrip.nanos() < UNKNOWN;
     }
@@ -42,6 +46,7 @@ public final class RoundTrips implements Distances {
   private final NodeId self;
   private final long startId;
   private final long timeoutNanos;
+  private final long intervalNanos;
   private final OwnTraffic traffic;
   private final Map<NodeId, Peer> peers = new TreeMap<>();
 
@@ -57,6 +62,7 @@ public final class RoundTrips implements Distances {
     this.self = self;
     this.startId = startId;
     this.timeoutNanos = electionTimeoutNanos;
+    this.intervalNanos = electionTimeoutNanos / 2;
     this.traffic = new OwnTraffic(trafficBytes, now);
     this.lastPingId = startId;
   }
@@ -65,9 +71,9 @@ public final class RoundTrips implements Distances {
   public Optional<Ping> takePing(NodeId to, long now) {
     Peer peer = peers.get(to);
     if (peer == null) {
-      peer = new Peer();
+      peer = new Peer(intervalNanos);
       peers.put(to, peer);
-    } else if (now - peer.pingedAt < (peer.unanswered > 0 ? timeoutNanos : timeoutNanos / 2)) {
+    } else if (now - peer.pingedAt < (peer.unanswered > 0 ? timeoutNanos : intervalNanos)) {
       return Optional.empty();
     }
     peer.pingId = ++lastPingId;
