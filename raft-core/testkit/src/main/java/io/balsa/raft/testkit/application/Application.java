@@ -122,9 +122,10 @@ public final class Application {
   /**
    * Runs the phases after the faults. All hosts must be healthy, and no late message may be in the network. Blocks.
    *
+   * @param flushNanos the mean duration of a flush
    * @param powerFailure crashes and restarts all hosts
    */
-  public void finish(Runnable powerFailure) {
+  public void finish(long flushNanos, Runnable powerFailure) {
     settle();
     if (hasGroups()) {
       stage.enter(Stage.Phase.HEALTHY_HOSTS);
@@ -132,7 +133,7 @@ public final class Application {
       stage.world.sleep(stage.elections(HEALTHY_ELECTIONS));
       pause();
       settle();
-      expectHintsOfIdleReplicas();
+      expectHintsOfIdleReplicas(flushNanos);
       powerFailure.run();
       settle();
       stage.enter(Stage.Phase.ENDED);
@@ -144,10 +145,14 @@ public final class Application {
     }
   }
 
-  private void expectHintsOfIdleReplicas() {
+  /**
+   * Demands that each replica stores its commit index once it has been idle for an election timeout and the time of ten writes. With
+   * the write of the index, these are eleven, and one that begins a segment takes seven flushes.
+   */
+  private void expectHintsOfIdleReplicas(long flushNanos) {
     Map<Replica<?>, Long> before = new LinkedHashMap<>();
     replicas().forEach(replica -> before.put(replica, replica.node().status().commitIndex()));
-    stage.world.sleep(stage.elections(2));
+    stage.world.sleep(stage.elections(2) + 11 * 7 * flushNanos);
     before.forEach(
         (replica, index) -> {
           if (replica.node().status().commitIndex() == index) {

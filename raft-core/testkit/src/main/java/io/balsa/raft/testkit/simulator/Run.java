@@ -130,6 +130,7 @@ final class Run<S extends StateMachine<?>> {
     simulation
         .application()
         .finish(
+            simulation.swarm().writeNanos,
             () -> {
               simulation.nodes().forEach(node -> node.crash("with all others"));
               simulation.nodes().forEach(SimNode::restart);
