@@ -30,6 +30,11 @@ record PeerLink(View from, View to, PeerObservation seen) {
     return !isUp() && seen.getFailure() != Failure.NONE;
   }
 
+  /** Returns whether the connection was lost, and the first attempt to reopen it hasn't ended yet. */
+  boolean isReconnecting() {
+    return !isUp() && !isDown() && !seen.getError().isEmpty();
+  }
+
   boolean failsWith(Failure failure) {
     return isDown() && seen.getFailure() == failure;
   }

@@ -76,14 +76,14 @@ record ReachabilityRules(Views views, Findings findings) {
 
   private void checkMissing(View member, List<PeerLink> incoming) {
     List<PeerLink> failed = incoming.stream().filter(PeerLink::isDown).toList();
+    // A lost connection doesn't show that the machine is unreachable, because members also close
+    // their connections to a paused process. Only the attempt to reopen it tells the two apart.
+    boolean wasReached = incoming.stream().anyMatch(link -> link.isUp() || link.isReconnecting());
     Cause cause =
         failed.stream()
             .map(link -> misconfiguration(link).orElseGet(() -> absence(link)))
             .min(Comparator.naturalOrder())
-            .orElse(
-                incoming.stream().anyMatch(PeerLink::isUp)
-                    ? Cause.MEMBER_HUNG
-                    : Cause.MEMBER_UNREACHABLE);
+            .orElse(wasReached ? Cause.MEMBER_HUNG : Cause.MEMBER_UNREACHABLE);
     if (!member.hasName() && (cause == Cause.MEMBER_DOWN || cause == Cause.MEMBER_UNREACHABLE)) {
       cause = Cause.MEMBER_NOT_STARTED;
     }

@@ -61,6 +61,7 @@ final class DiagnosisTest {
     row("0 member-unreachable n3", s -> s.gone(3, Failure.NONE));
     row("0 member-hung n3", s -> s.gone(3, Failure.SILENT));
     row("0 member-hung n3", s -> s.silent(3));
+    row("0 member-hung n3", s -> s.gone(3, Failure.NONE).linksTo(3, link -> link.setError("lost")));
     row("0 peer-port-closed n3", s -> s.silent(3).cut(3, TIMEOUT));
     row("0 peer-tls n3", s -> s.gone(3, Failure.TLS));
     row("0 peer-rejected n3", s -> s.gone(3, Failure.REJECTED));

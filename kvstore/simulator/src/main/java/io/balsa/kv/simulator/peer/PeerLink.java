@@ -68,6 +68,7 @@ final class PeerLink {
   private boolean isLossUnconfirmed;
 
   private long backoffNanos = BACKOFF_NANOS_MIN;
+  private boolean hasBeenOpen;
   private long readySinceNanos;
   private long downSinceNanos;
   private Failure lastFailure = Failure.NONE;
@@ -89,11 +90,13 @@ final class PeerLink {
 
   PeerObservation.Builder observe() {
     boolean isOpen = state == State.READY;
+    boolean isReconnecting = !isOpen && hasBeenOpen && lastFailure == Failure.NONE;
     return PeerObservation.newBuilder()
         .setOutbound(isOpen)
         .setOutboundAgeMs(
             (process.nanoTime() - (isOpen ? readySinceNanos : downSinceNanos)) / World.MILLI)
-        .setFailure(lastFailure);
+        .setFailure(lastFailure)
+        .setError(isReconnecting ? "connection lost" : "");
   }
 
   /** Sets whether the connection is reopened even if there is nothing to send. */
@@ -260,6 +263,7 @@ final class PeerLink {
     isLossUnconfirmed = false;
     if (answer instanceof PeerTransport.Accepted) {
       state = State.READY;
+      hasBeenOpen = true;
       lastFailure = Failure.NONE;
       readySinceNanos = process.nanoTime();
       silentTicks = 0;

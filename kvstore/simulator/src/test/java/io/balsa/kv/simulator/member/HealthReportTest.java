@@ -6,11 +6,13 @@ import io.balsa.kv.proto.admin.Finding;
 import io.balsa.kv.proto.admin.HealthReport;
 import io.balsa.raft.testkit.world.Link;
 import io.balsa.raft.testkit.world.World;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -23,11 +25,14 @@ final class HealthReportTest {
   private final SimMembers machines = new SimMembers(world);
   private final List<SimMember> members = Stream.of("a", "b", "c").map(machines::create).toList();
 
-  @Test
-  void viewTravelsThroughThirdMemberOrIsUnknown() {
+  @BeforeEach
+  void start() {
     members.forEach(member -> member.start(List.of(SimMembers.initialCluster(members))));
     assertThat(world.await(() -> members.stream().allMatch(SimMember::isReady), MINUTE)).isTrue();
+  }
 
+  @Test
+  void viewTravelsThroughThirdMemberOrIsUnknown() {
     machines.network().cut(List.of(new Link("a", "c"), new Link("c", "a")), MINUTE);
     assertThat(ask().getFindingsList())
         .map(Finding::getCause)
@@ -35,6 +40,23 @@ final class HealthReportTest {
 
     machines.network().cut(List.of(new Link("b", "c"), new Link("c", "b")), MINUTE);
     assertThat(ask().getFindings(0).getMembersList()).containsExactly("c");
+  }
+
+  /** The peers first keep their connections, then close them as silent, and then fail to open new ones. */
+  @Test
+  void pausedMemberIsHungInEveryReport() {
+    world.sleep(5 * World.SECOND);
+    members.get(2).process().orElseThrow().runtime().pause(MINUTE);
+
+    List<CompletableFuture<HealthReport>> reports = new ArrayList<>();
+    for (int i = 0; i < 20; i++) {
+      world.sleep(World.SECOND / 2);
+      reports.add(members.get(0).engine().orElseThrow().health());
+    }
+
+    assertThat(reports)
+        .map(report -> world.join(report).getFindings(0).getCause())
+        .containsOnly("member-hung");
   }
 
   private HealthReport ask() {
