@@ -174,6 +174,25 @@ final class SelfRepairTest {
     cluster.member(DAMAGED).start();
     assertRepaired();
     assertThat(data("log.damaged-1")).isDirectory();
+    assertThat(data("state.damaged-1")).doesNotExist();
+  }
+
+  /** The emptied members form a new cluster, which a member without its file {@code cluster} can't tell from its own. */
+  @Test
+  void repairKeepsTheStateIfTheQuorumMayBeOfAnotherCluster() throws Exception {
+    for (int other : List.of(1, 2)) {
+      cluster.member(other).stop();
+      Disk.ofSystem().deleteAll(cluster.member(other).dataDir());
+    }
+    cluster.member(1).launch("--balsa-bootstrap-quorum=majority");
+    cluster.member(2).start("--balsa-bootstrap-quorum=majority");
+    corruptLog();
+    Files.delete(data("cluster"));
+
+    cluster.member(DAMAGED).start();
+
+    assertThat(data("log.damaged-1")).isDirectory();
+    assertThat(data("state.damaged-1")).isDirectoryRecursivelyContaining("glob:**.sst");
   }
 
   @Test

@@ -43,7 +43,7 @@ public final class QuorumProbe implements Transport.Inbound {
   /**
    * Creates a probe, which the caller passes to {@link Transport#start}.
    *
-   * @param cluster the id of the node's cluster; 0 to believe any cluster, for a directory that has joined none
+   * @param cluster the id of the node's cluster; 0 to believe any cluster, for a directory that has recorded none
    * @param groups all groups whose data would be discarded; at least one
    */
   public QuorumProbe(

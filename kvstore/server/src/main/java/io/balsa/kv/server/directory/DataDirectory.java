@@ -534,14 +534,19 @@ public final class DataDirectory implements AutoCloseable {
     logLocation.forget(); // First, because a recorded log that is missing prevents the next start.
     repair().setAside(log());
     if (disk.exists(filesIn(dir).resolve(OUTVOTED))) {
-      repair().setAside(state());
+      setStateAside();
       disk.delete(filesIn(dir).resolve(OUTVOTED));
-      log.warn(
-          "kept {}.damaged-N, because it may have writes that the cluster has lost. Restore or delete it; see 'Older copies of disks' in docs/store/replace-member.md",
-          state());
     }
     repair().deleteFilesIn(state());
     repair().deleteFilesIn(snapshots());
+  }
+
+  /** Moves the state to {@code state.damaged-N}, where {@link #clear} keeps it, and warns the operator. Durable and idempotent. */
+  public void setStateAside() throws IOException {
+    repair().setAside(state());
+    log.warn(
+        "kept {}.damaged-N, because it may have writes that the cluster has lost. Restore or delete it; see 'Older copies of disks' in docs/store/replace-member.md",
+        state());
   }
 
   /** Empties the directory of a removed member, and gives it a new identity. A crash in between leaves it marked as removed. */

@@ -205,6 +205,18 @@ final class RepairTest {
   }
 
   @Test
+  void hostThatHasLostTheRecordOfItsClusterKeepsItsFiles() throws IOException {
+    Path snapshot = Path.of(takeSnapshot("a"));
+    damage("log/identity");
+    servers.disk("n3").files().remove(Servers.DATA.resolve("cluster"));
+
+    servers.start("n3");
+
+    assertVotesAgain();
+    assertThat(files("snapshots.damaged-1")).contains(String.valueOf(snapshot.getFileName()));
+  }
+
+  @Test
   void logAtAMountPointIsSetAsideOnItsVolume() throws IOException {
     servers.mounts = SeparateVolumes::new;
     damage("log/identity");
