@@ -83,7 +83,9 @@ func (r *recorder) expectEvent(key string, at time.Time) {
 func (r *recorder) receiveEvent(key string, at time.Time) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
-	if delay := at.Sub(r.awaited[key]); delay <= patience {
+	if began, isAwaited := r.awaited[key]; !isAwaited {
+		timeline.Printf("  further event of %s", key) // The staged incidents write a key more than once.
+	} else if delay := at.Sub(began); delay <= patience {
 		delete(r.awaited, key)
 	} else {
 		timeline.Printf("  late event of %s, after %.1f s", key, delay.Seconds())
