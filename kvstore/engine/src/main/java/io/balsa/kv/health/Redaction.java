@@ -96,7 +96,7 @@ public final class Redaction {
 
   /** @param settings the values of each flag so far. A value is replaced by its number, which keeps differences visible */
   private static void redact(Observations.Builder observed, Map<String, List<String>> settings) {
-    observed.getPeersBuilderList().forEach(PeerObservation.Builder::clearError);
+    observed.getPeersBuilderList().forEach(Redaction::hideError);
     observed.getVolumesBuilderList().forEach(VolumeObservation.Builder::clearPath);
     observed
         .getCertificatesBuilderList()
@@ -109,6 +109,11 @@ public final class Redaction {
       observed.putSettings(
           setting.getKey(), "hidden value " + (values.indexOf(setting.getValue()) + 1));
     }
+  }
+
+  /** Removes the text of a link's error. A lost connection has no kind of failure, so it keeps a placeholder for the rules. */
+  private static void hideError(PeerObservation.Builder link) {
+    link.setError(link.getFailure() == PeerObservation.Failure.NONE ? hide(link.getError()) : "");
   }
 
   private static void removeNames(LoadReport.Builder load) {

@@ -44,4 +44,14 @@ final class RedactionTest {
           .isEqualTo(full.stream().map(Finding::getSummary).toList());
     }
   }
+
+  @Test
+  void userLearnsThatAConnectionWasLostButNotWhy() {
+    Scene scene = new Scene().gone(3, Failure.NONE).linksTo(3, link -> link.setError(SECRET));
+
+    ClusterStatusResponse shown = Redaction.forUser(scene.status.build()).build();
+
+    assertThat(shown.getHealth().getFindings(0).getCause()).isEqualTo("member-hung");
+    assertThat(shown.toString()).doesNotContain(SECRET);
+  }
 }
