@@ -14,7 +14,6 @@ import io.balsa.raft.lifecycle.DirectoryRepair.State;
 import io.balsa.raft.lifecycle.QuorumProbe;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.GroupId;
-import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.spi.RaftRuntime;
@@ -222,10 +221,6 @@ final class SelfRepair {
       BootstrapInfo joined = BootstrapInfo.joined(directory.membersFile().list().members());
       directory.changeIdentity(
           new MemberIdentity(self.clusterId(), self.member(), self.name(), joined));
-      if (repair.cluster() == HostIdentity.NO_CLUSTER) {
-        // Keep the state, because the quorum may have been that of another cluster.
-        directory.setStateAside();
-      }
       directory.clear();
     }
   }

@@ -64,7 +64,7 @@ public final class DirectoryRepair {
 
     /**
      * Empties the directory: calls {@link #setAside} for the log, and {@link #deleteFilesIn} for the snapshots and states, whose
-     * disk space is needed for the new copy from the leader. If no {@linkplain #cluster cluster} is recorded, it sets the states
+     * disk space is needed for the new copy from the leader. If no {@linkplain #cluster cluster} is recorded, it sets these
      * aside too, because the quorum may have been that of another cluster.
      */
     void clear() throws IOException;

@@ -527,26 +527,32 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Empties the directory, but keeps the identity. Sets the Raft log aside, and also the state if it differed from the
-   * majority's. Deletes any other state and the snapshots. Durable and idempotent.
+   * Empties the directory, but keeps the identity. Sets the Raft log aside. Deletes the state and the snapshots, or sets them aside
+   * too if they may be the only copy of some writes. Durable and idempotent.
    */
   public void clear() throws IOException {
     logLocation.forget(); // First, because a recorded log that is missing prevents the next start.
     repair().setAside(log());
-    if (disk.exists(filesIn(dir).resolve(OUTVOTED))) {
-      setStateAside();
-      disk.delete(filesIn(dir).resolve(OUTVOTED));
+    if (mayHaveOnlyCopy()) {
+      repair().setAside(state());
+      repair().setAside(snapshots());
+      disk.deleteAll(filesIn(dir).resolve(OUTVOTED));
+      log.warn(
+          "kept any former data of this member in {}/*.damaged-N. If the cluster lacks writes, rescue them from there; otherwise delete"
+              + " these folders. See 'Rescue writes from the kept folders' in docs/store/replace-member.md",
+          filesIn(dir));
     }
     repair().deleteFilesIn(state());
     repair().deleteFilesIn(snapshots());
   }
 
-  /** Moves the state to {@code state.damaged-N}, where {@link #clear} keeps it, and warns the operator. Durable and idempotent. */
-  public void setStateAside() throws IOException {
-    repair().setAside(state());
-    log.warn(
-        "kept {}.damaged-N, because it may have writes that the cluster has lost. Restore or delete it; see 'Older copies of disks' in docs/store/replace-member.md",
-        state());
+  /**
+   * Returns whether the other members may lack writes of this directory. They do if they have outvoted its history. And without a
+   * recorded Raft cluster, nothing proves that they belong to the same one.
+   */
+  private boolean mayHaveOnlyCopy() throws IOException {
+    return disk.exists(filesIn(dir).resolve(OUTVOTED))
+        || repair().cluster() == HostIdentity.NO_CLUSTER;
   }
 
   /** Empties the directory of a removed member, and gives it a new identity. A crash in between leaves it marked as removed. */

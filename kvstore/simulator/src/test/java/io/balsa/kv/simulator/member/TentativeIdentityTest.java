@@ -8,7 +8,10 @@ import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.RestoredClusterId;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.MemberIdentity;
+import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.testkit.world.World;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -48,6 +51,30 @@ final class TentativeIdentityTest {
 
     awaitReady(members);
     assertThat(late.identity().orElseThrow().member()).isEqualTo(id);
+  }
+
+  /** Without these two files, a member with data looks like one that has never joined a cluster. */
+  @Test
+  void memberThatTakesOtherIdsKeepsItsFormerData() throws IOException {
+    members.forEach(member -> member.start(List.of(cluster)));
+    awaitReady(members);
+    late.stop(); // Flushes its state.
+    assertThat(world.await(() -> !late.isUp(), MINUTE)).isTrue();
+    others.forEach(SimMember::crash);
+    others.forEach(SimMember::wipe);
+    others.forEach(member -> member.start(List.of(cluster, TOKEN)));
+    awaitReady(others);
+    Disk disk = late.disk().files();
+    Path files = DataDirectory.filesIn(SimMember.DATA_DIR);
+    disk.delete(files.resolve("cluster"));
+    disk.delete(files.resolve("members"));
+    disk.replace(files.resolve("snapshots"), "received", new byte[1]);
+
+    late.start(List.of(cluster, REFILL));
+
+    awaitReady(members);
+    assertThat(disk.list(files))
+        .contains("log.damaged-1", "state.damaged-1", "snapshots.damaged-1");
   }
 
   /** As in {@code TestInPlaceRecovery} of etcd 3.7.4. */
