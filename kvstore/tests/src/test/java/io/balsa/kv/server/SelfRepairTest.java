@@ -174,7 +174,7 @@ final class SelfRepairTest {
     cluster.member(DAMAGED).start();
     assertRepaired();
     assertThat(data("log.damaged-1")).isDirectory();
-    assertThat(data("state.damaged-1")).doesNotExist();
+    assertThat(data("state.kept-1")).doesNotExist();
   }
 
   /** The emptied members form a new cluster, which a member without its file {@code cluster} can't tell from its own. */
@@ -191,8 +191,8 @@ final class SelfRepairTest {
 
     cluster.member(DAMAGED).start();
 
-    assertThat(data("log.damaged-1")).isDirectory();
-    assertThat(data("state.damaged-1")).isDirectoryRecursivelyContaining("glob:**.sst");
+    assertThat(data("log.kept-1")).isDirectory();
+    assertThat(data("state.kept-1")).isDirectoryRecursivelyContaining("glob:**.sst");
   }
 
   @Test

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
@@ -13,33 +14,33 @@ import java.util.regex.Pattern;
  * Each method is durable on return, and can be repeated after a crash.
  */
 record DamagedFiles(Disk disk, Path directory) {
-  private static final int RETAINED = 2;
+  private static final String DAMAGED = ".damaged-";
+  private static final String KEPT = ".kept-";
+  private static final int DAMAGED_MAX = 2;
 
   /** Moves the files to {@code NAME.damaged-N}, and retains only the latest two of these directories. */
   void setAside() throws IOException {
-    if (!disk.exists(directory)) {
-      return;
+    moveTo(prefix(DAMAGED) + (lastNumber(DAMAGED) + 1));
+    TreeMap<Integer, Path> copies = copies(DAMAGED);
+    while (copies.size() > DAMAGED_MAX) {
+      disk.deleteAll(copies.pollFirstEntry().getValue());
     }
-    Path collected = directory.resolve(prefix() + "tmp");
-    List<String> names = dataNames();
-    if (!names.isEmpty()) {
-      disk.createDirectories(collected);
-    }
-    for (String name : names) {
-      disk.rename(directory.resolve(name), collected.resolve(name));
-    }
-    TreeMap<Integer, Path> retained = retained();
-    if (disk.exists(collected)) {
-      disk.force(collected);
-      disk.force(directory);
-      int number = retained.isEmpty() ? 1 : retained.lastKey() + 1;
-      retained.put(number, moveWithinVolume(collected, prefix() + number));
-    }
-    disk.force(parent()); // An interrupted call may have moved the files.
-    disk.force(directory);
-    while (retained.size() > RETAINED) {
-      disk.deleteAll(retained.pollFirstEntry().getValue());
-    }
+  }
+
+  /** Moves the files to {@code NAME.kept-N}, which only an operator deletes. Returns that directory; empty if there were no files. */
+  Optional<Path> keep(int number) throws IOException {
+    moveTo(prefix(KEPT) + number);
+    return Optional.ofNullable(copies(KEPT).get(number));
+  }
+
+  /** Returns false if there are files to {@linkplain #keep keep}, but other files already have this number. */
+  boolean canKeep(int number) throws IOException {
+    return !copies(KEPT).containsKey(number) || dataNames().isEmpty();
+  }
+
+  /** Returns the highest number of a directory {@code NAME.kept-N}; 0 if there is none. */
+  int lastKeptNumber() throws IOException {
+    return lastNumber(KEPT);
   }
 
   void delete() throws IOException {
@@ -51,39 +52,70 @@ record DamagedFiles(Disk disk, Path directory) {
     }
   }
 
-  private Path moveWithinVolume(Path collected, String name) throws IOException {
+  /** Collects the files in a temporary directory, and then renames it. A directory with its final name is therefore complete. */
+  private void moveTo(String copy) throws IOException {
+    if (!disk.exists(directory)) {
+      return;
+    }
+    Path collected = directory.resolve(prefix(DAMAGED) + "tmp");
+    List<String> names = dataNames();
+    if (!names.isEmpty()) {
+      disk.createDirectories(collected);
+    }
+    for (String name : names) {
+      disk.rename(directory.resolve(name), collected.resolve(name));
+    }
+    if (disk.exists(collected)) {
+      disk.force(collected);
+      disk.force(directory);
+      renameWithinVolume(collected, copy);
+    }
+    disk.force(parent()); // An interrupted call may have moved the files.
+    disk.force(directory);
+  }
+
+  private void renameWithinVolume(Path collected, String name) throws IOException {
     try {
       disk.rename(collected, parent().resolve(name));
-      return parent().resolve(name);
     } catch (AtomicMoveNotSupportedException e) {
       disk.rename(collected, directory.resolve(name));
-      return directory.resolve(name);
     }
   }
 
   private List<String> dataNames() throws IOException {
-    return disk.list(directory).stream()
-        .filter(name -> !name.equals("lost+found") && !name.startsWith(prefix()))
+    return namesIn(directory).stream()
+        .filter(name -> !name.equals("lost+found"))
+        .filter(name -> !name.startsWith(prefix(DAMAGED)) && !name.startsWith(prefix(KEPT)))
         .toList();
   }
 
-  private TreeMap<Integer, Path> retained() throws IOException {
-    TreeMap<Integer, Path> retained = new TreeMap<>();
+  private int lastNumber(String kind) throws IOException {
+    TreeMap<Integer, Path> copies = copies(kind);
+    return copies.isEmpty() ? 0 : copies.lastKey();
+  }
+
+  private TreeMap<Integer, Path> copies(String kind) throws IOException {
+    String prefix = prefix(kind);
+    TreeMap<Integer, Path> copies = new TreeMap<>();
     for (Path place : List.of(parent(), directory)) {
-      for (String name : disk.list(place)) {
-        if (name.matches(Pattern.quote(prefix()) + "[0-9]{1,9}")) {
-          retained.put(Integer.parseInt(name.substring(prefix().length())), place.resolve(name));
+      for (String name : namesIn(place)) {
+        if (name.matches(Pattern.quote(prefix) + "[0-9]{1,9}")) {
+          copies.put(Integer.parseInt(name.substring(prefix.length())), place.resolve(name));
         }
       }
     }
-    return retained;
+    return copies;
+  }
+
+  private List<String> namesIn(Path place) throws IOException {
+    return disk.exists(place) ? disk.list(place) : List.of();
   }
 
   private Path parent() {
     return directory.resolveSibling("");
   }
 
-  private String prefix() {
-    return directory.getFileName() + ".damaged-";
+  private String prefix(String kind) {
+    return directory.getFileName() + kind;
   }
 }

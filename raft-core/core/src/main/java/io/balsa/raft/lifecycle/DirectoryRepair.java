@@ -30,10 +30,12 @@ public final class DirectoryRepair {
   /*
    *   repair          three lines: the state, the damage, and the times of the latest repairs
    *   cluster         a copy of the log's cluster id, which is needed when the log is unreadable
-   *   log.damaged-N   see setAside
+   *   keeping         the number N, while files are being moved to *.kept-N
+   *   log.damaged-N, *.kept-N   see clear
    */
   private static final String REPAIR = "repair";
   private static final String CLUSTER = "cluster";
+  private static final String KEEPING = "keeping";
   private static final Pattern TEXT =
       Pattern.compile("(USABLE|DAMAGED|CLEARING)\n([^\n]*)\nrepairs:((?: \\d{1,18})*)\n");
 
@@ -62,11 +64,7 @@ public final class DirectoryRepair {
      */
     void confirmQuorum(long cluster) throws IOException;
 
-    /**
-     * Empties the directory: calls {@link #setAside} for the log, and {@link #deleteFilesIn} for the snapshots and states, whose
-     * disk space is needed for the new copy from the leader. If no {@linkplain #cluster cluster} is recorded, it sets these
-     * aside too, because the quorum may have been that of another cluster.
-     */
+    /** Empties the directory: calls {@link DirectoryRepair#clear}, and deletes the program's other records of the data. */
     void clear() throws IOException;
   }
 
@@ -76,7 +74,7 @@ public final class DirectoryRepair {
   private final Disk disk;
   private final Path directory;
 
-  /** Creates an instance that stores its state in the files {@code repair} and {@code cluster} of this directory. */
+  /** Creates an instance that stores its state in small files in this directory. */
   public DirectoryRepair(Disk disk, Path directory) {
     this.disk = disk;
     this.directory = directory;
@@ -166,16 +164,64 @@ public final class DirectoryRepair {
   }
 
   /**
-   * Durably moves the files of a directory such as {@code log} to {@code log.damaged-N}, and keeps the latest two of these. They
-   * are beside the directory, or within it if it is a volume of its own.
+   * Durably empties the directories of the log, the snapshots and the states. Can be repeated after a crash.
+   *
+   * <p>Usually, it moves the log to {@code log.damaged-N}, retains the latest two of these, and deletes the other data, whose disk
+   * space is needed for the new copy from the leader. But if the data may be the only copy of some writes, it moves each
+   * directory's files to {@code NAME.kept-N}, all with the same number. No later repair deletes these. Moved files are beside their
+   * directory, or within it if it is a volume of its own.
+   *
+   * @param others the directories of the snapshots and states
+   * @param mayBeOnlyCopy whether the other hosts may lack some of the data. This is always assumed if no {@linkplain #cluster
+   *     cluster} is recorded, because they may then belong to another cluster
+   * @return the directories {@code NAME.kept-N}, of which the operator must learn; usually none
    */
-  public void setAside(Path part) throws IOException {
-    new DamagedFiles(disk, part).setAside();
+  public List<Path> clear(Path log, List<Path> others, boolean mayBeOnlyCopy) throws IOException {
+    if (mayBeOnlyCopy || cluster() == HostIdentity.NO_CLUSTER || interruptedNumber().isPresent()) {
+      return keep(
+          Stream.concat(Stream.of(log), others.stream())
+              .map(part -> new DamagedFiles(disk, part))
+              .toList());
+    }
+    new DamagedFiles(disk, log).setAside();
+    for (Path part : others) {
+      new DamagedFiles(disk, part).delete();
+    }
+    return List.of();
   }
 
-  /** Durably empties a directory, which may be a mount point. Keeps what was {@linkplain #setAside set aside}. */
-  public void deleteFilesIn(Path part) throws IOException {
-    new DamagedFiles(disk, part).delete();
+  private List<Path> keep(List<DamagedFiles> parts) throws IOException {
+    int number = chooseNumber(parts);
+    // Record the decision first, because the reason for it may be among the moved files.
+    disk.replace(directory, KEEPING, (number + "\n").getBytes(StandardCharsets.UTF_8));
+    List<Path> kept = new ArrayList<>();
+    for (DamagedFiles part : parts) {
+      part.keep(number).ifPresent(kept::add);
+    }
+    disk.delete(directory.resolve(KEEPING));
+    disk.force(directory);
+    return kept;
+  }
+
+  /**
+   * Returns the number of an interrupted call, or else a new one. A new one is also needed if an operator has cancelled the
+   * interrupted repair, and an emptied directory has files again.
+   */
+  private int chooseNumber(List<DamagedFiles> parts) throws IOException {
+    Optional<Integer> resumed = interruptedNumber();
+    int last = 0;
+    for (DamagedFiles part : parts) {
+      last = Math.max(last, part.lastKeptNumber());
+      if (resumed.isPresent() && !part.canKeep(resumed.get())) {
+        resumed = Optional.empty();
+      }
+    }
+    return resumed.orElse(last + 1);
+  }
+
+  private Optional<Integer> interruptedNumber() throws IOException {
+    return parse(KEEPING, Pattern.compile("(\\d{1,9})\n"))
+        .map(text -> Integer.valueOf(text.group(1)));
   }
 
   /** Returns the cluster id that {@link #recordCluster} has stored; 0 if there is none. */

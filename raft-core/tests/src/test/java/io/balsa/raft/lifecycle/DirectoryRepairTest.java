@@ -11,12 +11,17 @@ import io.balsa.raft.testkit.disk.RecoveryWorkload;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Tests that the repair of a data directory survives power failures. */
 final class DirectoryRepairTest {
   private static final Path DATA = Path.of("/data");
   private static final Path LOG = DATA.resolve("log");
+  private static final Path STATE = DATA.resolve("state");
+  private static final Path SNAPSHOTS = DATA.resolve("snapshots");
+  private static final List<Path> PARTS = List.of(LOG, STATE, SNAPSHOTS);
 
   private record Owner(Disk disk, boolean hasQuorum) implements DirectoryRepair.Steps {
     DirectoryRepair repair() {
@@ -24,8 +29,8 @@ final class DirectoryRepairTest {
     }
 
     void writeLog() throws IOException {
-      disk.createDirectories(LOG);
-      disk.replace(LOG, "segment", new byte[] {7});
+      fill(disk, List.of(LOG));
+      repair().recordCluster(42);
     }
 
     void repairAt(Duration time) throws IOException {
@@ -41,7 +46,7 @@ final class DirectoryRepairTest {
 
     @Override
     public void clear() throws IOException {
-      repair().setAside(LOG);
+      repair().clear(LOG, List.of(), false);
     }
   }
 
@@ -49,7 +54,6 @@ final class DirectoryRepairTest {
   void nothingChangesWithoutAQuorum() throws IOException {
     Owner owner = new Owner(new MemoryDisk(), false);
     owner.writeLog();
-    owner.repair().recordCluster(42);
 
     assertThatThrownBy(() -> owner.repairAt(Duration.ZERO)).hasMessage("no quorum of cluster 42");
 
@@ -70,7 +74,7 @@ final class DirectoryRepairTest {
     owner.repairAt(Duration.ofMinutes(11));
 
     assertThat(owner.disk().list(DATA))
-        .containsExactly("log", "log.damaged-2", "log.damaged-3", "repair");
+        .containsExactly("cluster", "log", "log.damaged-2", "log.damaged-3", "repair");
   }
 
   /**
@@ -107,5 +111,93 @@ final class DirectoryRepairTest {
   @Test
   void interruptedRepairIsCompletedOnce() {
     RecoveryWorkload.crashBeforeEachChange(TwoRepairs::new, RandomCases.of("crash", 10));
+  }
+
+  @Test
+  void possibleOnlyCopiesSurviveLaterRepairsAndShareANumber() throws IOException {
+    MemoryDisk disk = new MemoryDisk();
+    fill(disk, List.of(LOG));
+    assertThat(clear(disk, false))
+        .as("without a recorded cluster")
+        .containsExactly(DATA.resolve("log.kept-1"));
+    new DirectoryRepair(disk, DATA).recordCluster(42);
+
+    for (boolean mayBeOnlyCopy : List.of(true, false, true, false, false)) {
+      fill(disk, List.of(LOG, STATE));
+      clear(disk, mayBeOnlyCopy);
+    }
+
+    assertThat(foldersWithData(disk))
+        .containsExactly(
+            "log.damaged-2",
+            "log.damaged-3",
+            "log.kept-1",
+            "log.kept-2",
+            "log.kept-3",
+            "state.kept-2",
+            "state.kept-3");
+  }
+
+  @Test
+  void numberOfACancelledRepairIsNotUsedForNewFiles() throws IOException {
+    MemoryDisk disk = new MemoryDisk();
+    fill(disk, List.of(DATA.resolve("log.kept-1"), LOG, STATE));
+    disk.replace(DATA, "keeping", new byte[] {'1', '\n'});
+
+    clear(disk, false);
+
+    assertThat(foldersWithData(disk)).containsExactly("log.kept-1", "log.kept-2", "state.kept-2");
+  }
+
+  /** As in a server, the reason for keeping the data is a file in the state, which the interrupted call may have moved. */
+  private static final class KeptData extends RecoveryWorkload<List<String>> {
+    private boolean isFilled;
+
+    KeptData() {
+      super(DATA, List.of());
+    }
+
+    @Override
+    protected void run(Disk disk) throws Exception {
+      fill(disk, PARTS);
+      new DirectoryRepair(disk, DATA).recordCluster(42);
+      step(List.of("log.kept-1", "snapshots.kept-1", "state.kept-1"), () -> isFilled = true);
+      clear(disk, true);
+    }
+
+    @Override
+    protected List<String> recover(Disk disk) throws IOException {
+      if (!isFilled) {
+        return List.of();
+      }
+      clear(disk, disk.exists(STATE.resolve("data")));
+      return foldersWithData(disk);
+    }
+  }
+
+  @Test
+  void interruptedClearingKeepsAllPartsUnderOneNumber() {
+    RecoveryWorkload.crashBeforeEachChange(KeptData::new, RandomCases.of("crash", 10));
+  }
+
+  private static void fill(Disk disk, List<Path> folders) throws IOException {
+    for (Path folder : folders) {
+      disk.createDirectories(folder);
+      disk.replace(folder, "data", new byte[] {7});
+    }
+  }
+
+  private static List<Path> clear(Disk disk, boolean mayBeOnlyCopy) throws IOException {
+    return new DirectoryRepair(disk, DATA).clear(LOG, List.of(STATE, SNAPSHOTS), mayBeOnlyCopy);
+  }
+
+  private static List<String> foldersWithData(Disk disk) throws IOException {
+    List<String> folders = new ArrayList<>();
+    for (String name : disk.list(DATA)) {
+      if (disk.exists(DATA.resolve(name).resolve("data"))) {
+        folders.add(name);
+      }
+    }
+    return folders;
   }
 }

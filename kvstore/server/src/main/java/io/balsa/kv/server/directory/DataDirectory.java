@@ -15,6 +15,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,7 +39,7 @@ import org.slf4j.LoggerFactory;
  * state/       key-value state
  * snapshots/   snapshots received from a leader
  * converted, unchanged   exist if the data came from etcd's files, see EtcdFiles
- * cluster, repair, log.damaged-N   see DirectoryRepair
+ * cluster, repair, keeping, log.damaged-N, *.kept-N   see DirectoryRepair
  * </pre>
  */
 public final class DataDirectory implements AutoCloseable {
@@ -526,33 +527,18 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /**
-   * Empties the directory, but keeps the identity. Sets the Raft log aside. Deletes the state and the snapshots, or sets them aside
-   * too if they may be the only copy of some writes. Durable and idempotent.
-   */
+  /** Empties the directory with {@link DirectoryRepair#clear}, but keeps the identity. Durable and idempotent. */
   public void clear() throws IOException {
     logLocation.forget(); // First, because a recorded log that is missing prevents the next start.
-    repair().setAside(log());
-    if (mayHaveOnlyCopy()) {
-      repair().setAside(state());
-      repair().setAside(snapshots());
-      disk.deleteAll(filesIn(dir).resolve(OUTVOTED));
+    Path outvoted = filesIn(dir).resolve(OUTVOTED);
+    List<Path> kept = repair().clear(log(), List.of(state(), snapshots()), disk.exists(outvoted));
+    if (!kept.isEmpty()) {
       log.warn(
-          "kept any former data of this member in {}/*.damaged-N. If the cluster lacks writes, rescue them from there; otherwise delete"
+          "kept the former data of this member in {}. If the cluster lacks writes, rescue them from there; otherwise delete"
               + " these folders. See 'Rescue writes from the kept folders' in docs/store/replace-member.md",
-          filesIn(dir));
+          kept);
     }
-    repair().deleteFilesIn(state());
-    repair().deleteFilesIn(snapshots());
-  }
-
-  /**
-   * Returns whether the other members may lack writes of this directory. They do if they have outvoted its history. And without a
-   * recorded Raft cluster, nothing proves that they belong to the same one.
-   */
-  private boolean mayHaveOnlyCopy() throws IOException {
-    return disk.exists(filesIn(dir).resolve(OUTVOTED))
-        || repair().cluster() == HostIdentity.NO_CLUSTER;
+    disk.deleteAll(outvoted);
   }
 
   /** Empties the directory of a removed member, and gives it a new identity. A crash in between leaves it marked as removed. */

@@ -209,7 +209,7 @@ final class DataDirectoryTest {
     Path wal = parent.resolve("disk");
     InvocationHandler failsAfterMove =
         (proxy, method, arguments) -> {
-          if (Files.exists(wal.resolve("log.damaged-1"))) {
+          if (Files.exists(wal.resolve("log.kept-1"))) {
             throw new IOException("power failure");
           }
           return method.invoke(Disk.ofSystem(), arguments);
@@ -224,7 +224,7 @@ final class DataDirectoryTest {
         DataDirectory.open(Disk.ofSystem(), dir, SELF, Optional.of(wal))) {
       directory.clear();
     }
-    assertThat(namesIn(wal)).contains("log.damaged-1").doesNotContain("log.damaged-2");
+    assertThat(namesIn(wal)).contains("log.kept-1").doesNotContain("log.kept-2");
   }
 
   /** Opening the log must report the damage, so that the member repairs itself. */

@@ -27,7 +27,7 @@ final class OutvotedMemberTest {
   private final List<SimMember> others = members.subList(1, 3);
 
   @Test
-  void writesThatTheMajorityHasLostCanBeRestoredAfterTheRepair() throws IOException {
+  void writesThatTheMajorityHasLostCanBeRestoredAfterSeveralRepairs() throws IOException {
     members.forEach(
         member ->
             member.start(
@@ -51,6 +51,14 @@ final class OutvotedMemberTest {
     awaitReady(members);
     assertThat(context(newest).state().events().currentRevision()).isEqualTo(1);
 
+    for (int repair = 0; repair < 2; repair++) {
+      newest.crash();
+      assertThat(newest.disk().flipBit(file -> file.endsWith("log/identity"))).isPresent();
+      world.sleep(301 * World.SECOND);
+      newest.restart();
+      awaitReady(members);
+    }
+
     SimMember rescue = machines.create("rescue");
     assertThat(world.join(rescue.restore(filesSetAside(), List.of(rescue))).savedRevision())
         .isEqualTo(2);
@@ -60,7 +68,7 @@ final class OutvotedMemberTest {
     MemoryDisk all = newest.disk().copy();
     MemoryDisk kept = new MemoryDisk();
     for (Path file : all.files()) {
-      Path former = Path.of(file.toString().replace(".damaged-1", ""));
+      Path former = Path.of(file.toString().replace(".kept-1", ""));
       if (!former.equals(file)) {
         kept.createDirectories(former.resolveSibling(""));
         kept.replace(former, all.content(file));

@@ -73,8 +73,7 @@ final class TentativeIdentityTest {
     late.start(List.of(cluster, REFILL));
 
     awaitReady(members);
-    assertThat(disk.list(files))
-        .contains("log.damaged-1", "state.damaged-1", "snapshots.damaged-1");
+    assertThat(disk.list(files)).contains("log.kept-1", "state.kept-1", "snapshots.kept-1");
   }
 
   /** As in {@code TestInPlaceRecovery} of etcd 3.7.4. */

@@ -9,7 +9,6 @@ import io.balsa.raft.lifecycle.DirectoryRepair.State;
 import io.balsa.raft.lifecycle.QuorumProbe;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.GroupId;
-import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.RaftException;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.server.metadata.Metadata;
@@ -136,23 +135,20 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
     }
   }
 
-  /**
-   * Empties the directory for a repair: sets the log aside, and deletes the snapshots and states. These are set aside too if they
-   * may be the only copy. No leader confirms the repair of a group that is deleted or has lost its marker file. And without a
-   * recorded cluster id, the leaders that have confirmed it may belong to another cluster.
-   */
   @Override
   public void clear() throws IOException {
-    boolean keepsAll =
-        ReplicaFiles.hasUnlisted(disk, root) || repair.cluster() == HostIdentity.NO_CLUSTER;
-    for (Path part : List.of(snapshots(), root.resolve(ReplicaFiles.STATE))) {
-      if (keepsAll) {
-        repair.setAside(part);
-      } else {
-        repair.deleteFilesIn(part);
-      }
+    List<Path> kept =
+        repair.clear(
+            log(),
+            List.of(snapshots(), root.resolve(ReplicaFiles.STATE)),
+            ReplicaFiles.mayHaveOnlyCopy(disk, root));
+    if (!kept.isEmpty()) {
+      log.warn(
+          "{}: keeps its former data in {}, because it may be the only copy of some commands. Delete these folders if the cluster"
+              + " has all your data. See 'Where a repair keeps the former files' in docs/library/lost-data.md",
+          settings.self(),
+          kept);
     }
-    repair.setAside(log());
     ReplicaFiles.deleteMarks(disk, root);
   }
 

@@ -54,6 +54,9 @@ final class ReplicaFiles {
   private static final Duration SHORTAGE_PAUSE = Duration.ofMillis(250);
   private static final String ID = "\\d{1,18}";
 
+  /** Begins the file {@code damaged/ID} of a replica that has committed entries which its group has lost. */
+  private static final String OUTVOTED = "outvoted: ";
+
   private final Disk disk;
   private final Path root;
   private final RaftRuntime.Lane lane;
@@ -115,17 +118,28 @@ final class ReplicaFiles {
     return list(disk, root.resolve(RUNNING));
   }
 
+  /**
+   * Returns whether the other hosts may lack commands of this directory, although all running groups have confirmed its repair.
+   * They do if they have outvoted a replica's history. And no leader confirms for a group that is deleted or has lost its marker file.
+   */
+  static boolean mayHaveOnlyCopy(Disk disk, Path root) throws IOException {
+    return list(disk, root.resolve(DAMAGED)).values().stream().anyMatch(ReplicaFiles::isOutvoted)
+        || hasUnlisted(disk, root);
+  }
+
+  private static boolean isOutvoted(String damage) {
+    return damage.startsWith(OUTVOTED);
+  }
+
   /** Returns whether there is data of a group that {@link #listRunning} omits. Each replica with data has a directory for its state. */
-  static boolean hasUnlisted(Disk disk, Path root) throws IOException {
+  private static boolean hasUnlisted(Disk disk, Path root) throws IOException {
     List<String> running = listRunning(disk, root).keySet().stream().map(String::valueOf).toList();
     return !list(disk, root.resolve(DELETED)).isEmpty()
         || (disk.exists(root.resolve(STATE))
             && disk.list(root.resolve(STATE)).stream()
                 .anyMatch(
                     name ->
-                        (name.matches(ID)
-                                || name.endsWith(".damaged-tmp") // of an interrupted repair
-                                || name.startsWith(SupersededReplicas.STATE_PREFIX))
+                        (name.matches(ID) || name.startsWith(SupersededReplicas.STATE_PREFIX))
                             && !running.contains(name)));
   }
 
@@ -183,6 +197,12 @@ final class ReplicaFiles {
   /** Records a replica's damage in a marker file, because a restart may not find it again: a rolled-back replica looks intact. */
   void markDamaged(long group, String damage) {
     mark(DAMAGED, damaged, group, damage);
+  }
+
+  /** Like {@link #markDamaged(long, String)}, but also records whether the replica was outvoted. */
+  void markDamaged(long group, DataCorruptionException damage) {
+    String kind = damage instanceof DataCorruptionException.Outvoted ? OUTVOTED : "";
+    markDamaged(group, kind + damage.getMessage());
   }
 
   /** Returns the stored description of how the replica has diverged, or "". */
@@ -297,7 +317,8 @@ final class ReplicaFiles {
     delete(
         onDisk(
             () -> {
-              superseded.finish(GroupId.of(group), state, damaged.containsKey(group));
+              String damage = damaged.get(group);
+              superseded.finish(GroupId.of(group), state, damage != null && !isOutvoted(damage));
               return state;
             }));
     storeDivergence(group, "");

@@ -45,8 +45,7 @@ final class ReplicaRepairs {
     for (long group : damaged) {
       Optional.ofNullable(replicas.get(group))
           .flatMap(Replica::damage)
-          .ifPresent(
-              damage -> replicas.files.markDamaged(group, String.valueOf(damage.getMessage())));
+          .ifPresent(damage -> replicas.files.markDamaged(group, damage));
       QuorumProbe probe = probes.get(group);
       if (probe == null && mayRepair(group)) {
         log.warn(

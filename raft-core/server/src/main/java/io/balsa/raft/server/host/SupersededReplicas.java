@@ -46,8 +46,8 @@ final class SupersededReplicas {
   private static final long UNCOMPARED_BYTES_MAX = 64L << 20;
 
   /**
-   * The part of a directory's name that marks a copy from a repair. Unlike these, copies from recoveries always stay for the
-   * whole retention.
+   * The part of a directory's name that marks a copy from a repair. Unlike these, copies from recoveries and of outvoted replicas
+   * always stay for the whole retention.
    */
   private static final String REPAIRED = "-damaged-";
 
@@ -195,14 +195,16 @@ final class SupersededReplicas {
   /**
    * Completes the copy that {@link #begin} has started, if any, by moving the state machine's directory into it. This also works
    * after a crash.
+   *
+   * @param isRedundant whether the replica was merely damaged, and its group has all its commands. Later repairs delete such a copy
    */
-  void finish(GroupId group, Path state, boolean isRepair) throws IOException {
+  void finish(GroupId group, Path state, boolean isRedundant) throws IOException {
     Path copy = unfinished(group);
     if (!disk.exists(copy)) {
       return;
     }
     Path finished =
-        root.resolve(group + (isRepair ? REPAIRED : "-") + server.runtime().currentTimeMillis());
+        root.resolve(group + (isRedundant ? REPAIRED : "-") + server.runtime().currentTimeMillis());
     if (!disk.exists(copy.resolve("state"))) {
       disk.createDirectories(state);
       try {

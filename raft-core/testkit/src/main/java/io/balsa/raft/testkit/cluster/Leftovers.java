@@ -17,7 +17,7 @@ final class Leftovers {
   static void check(Datacenter center, Site site, ClusterStatus status) {
     for (ClusterStatus.Host listed : status.hosts()) {
       Host host = site.host(listed.name());
-      if (host.directory.has("log.damaged-1")) {
+      if (host.directory.has("log.damaged-1") || host.directory.has("log.kept-1")) {
         center.world.reached("DIRECTORY_REPAIRED");
       } else if (host.directory.has("superseded") && site.damage.recoveries == 0) {
         center.world.reached("REPLICA_REPAIRED");

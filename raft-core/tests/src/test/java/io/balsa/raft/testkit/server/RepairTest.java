@@ -1,5 +1,6 @@
 package io.balsa.raft.testkit.server;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -8,6 +9,7 @@ import io.balsa.raft.lifecycle.DirectoryRepair;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.testkit.disk.InterceptedDisk;
+import io.balsa.raft.testkit.disk.MemoryDisk;
 import io.balsa.raft.testkit.world.LinkSets;
 import io.balsa.raft.testkit.world.SimDisk;
 import io.balsa.raft.testkit.world.SimProcess;
@@ -176,7 +178,7 @@ final class RepairTest {
 
     servers.start("n3");
     assertVotesAgain();
-    assertThat(files("snapshots.damaged-1")).contains(String.valueOf(snapshot.getFileName()));
+    assertThat(files("snapshots.kept-1")).contains(String.valueOf(snapshot.getFileName()));
   }
 
   @Test
@@ -201,7 +203,7 @@ final class RepairTest {
 
     servers.start("n3");
 
-    assertThat(files("snapshots.damaged-1")).contains(String.valueOf(snapshot.getFileName()));
+    assertThat(files("snapshots.kept-1")).contains(String.valueOf(snapshot.getFileName()));
   }
 
   @Test
@@ -213,7 +215,7 @@ final class RepairTest {
     servers.start("n3");
 
     assertVotesAgain();
-    assertThat(files("snapshots.damaged-1")).contains(String.valueOf(snapshot.getFileName()));
+    assertThat(files("snapshots.kept-1")).contains(String.valueOf(snapshot.getFileName()));
   }
 
   @Test
@@ -318,14 +320,48 @@ final class RepairTest {
   }
 
   @Test
-  void repairFinishesSettingStatesAside() throws IOException {
+  void copyOfAnOutvotedReplicaSurvivesLaterRepairs() throws IOException {
+    Map<String, MemoryDisk> images =
+        Map.of("n1", servers.disk("n1").copy(), "n2", servers.disk("n2").copy());
+    servers.add("a", 0);
+    takeSnapshot("a");
+    List.of("n1", "n2", "n3").forEach(servers::crash);
+    for (String host : List.of("n1", "n2")) {
+      servers.disk(host).restore(Objects.requireNonNull(images.get(host)));
+      servers.start(host);
+    }
+    servers.add("a", 0);
+    servers.start("n3");
+    servers.awaitReady();
+    List<String> outvoted = files("superseded");
+    assertThat(outvoted).isNotEmpty();
+
+    for (int repair = 0; repair < 2; repair++) {
+      world.sleep(301 * World.SECOND);
+      damage(takeSnapshot("a"));
+      servers.start("n3");
+      servers.awaitReady();
+    }
+
+    assertThat(files("superseded")).containsAll(outvoted).hasSize(outvoted.size() + 2);
+  }
+
+  @Test
+  void repairOfTheLogKeepsTheFilesOfAnOutvotedReplica() throws IOException {
+    Path snapshot = Path.of(takeSnapshot("a"));
+    long group = Objects.requireNonNull(replicasOfN3.get("a")).status().group().value();
     damage("log/identity");
-    servers.disk("n3").files().createDirectories(Servers.DATA.resolve("state/state.damaged-tmp/5"));
+    servers
+        .disk("n3")
+        .files()
+        .replace(
+            Servers.DATA.resolve("damaged"),
+            Long.toString(group),
+            "outvoted: by n1".getBytes(UTF_8));
 
     servers.start("n3");
 
-    assertThat(files("state")).doesNotContain("state.damaged-tmp");
-    assertThat(files("state.damaged-1")).contains("5");
+    assertThat(files("snapshots.kept-1")).contains(String.valueOf(snapshot.getFileName()));
   }
 
   @Test

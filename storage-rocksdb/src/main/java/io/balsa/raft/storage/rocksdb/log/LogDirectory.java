@@ -20,7 +20,7 @@ final class LogDirectory {
 
   /** Files that may exist in a new directory: those in the root of a file system, an incomplete format file, and former logs that a repair has set aside. */
   private static final Pattern HARMLESS =
-      Pattern.compile("lost\\+found|store\\.new|.*\\.damaged-\\d+");
+      Pattern.compile("lost\\+found|store\\.new|.*\\.(damaged|kept)-\\d+");
 
   private final Path directory;
   private final StoreFormatFile formatFile;
