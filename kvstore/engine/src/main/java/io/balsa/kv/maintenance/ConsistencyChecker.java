@@ -94,7 +94,7 @@ public final class ConsistencyChecker {
       case CONFIRMED -> CompletableFuture.completedFuture(null);
       case OUTVOTED -> {
         outvoted.completeExceptionally(
-            new DataCorruptionException(
+            new DataCorruptionException.Outvoted(
                 "this member's state at entry "
                     + index
                     + " differs from the majority's. It is corrupt, or disks were restored from older copies"));

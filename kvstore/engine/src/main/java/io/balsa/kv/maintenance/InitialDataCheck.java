@@ -91,7 +91,7 @@ public final class InitialDataCheck {
       case CONFIRMED, UNDECIDED ->
           log.info("the comparison found no damage to this member's data; starting: {}", details);
       case OUTVOTED ->
-          throw new DataCorruptionException(
+          throw new DataCorruptionException.Outvoted(
               "this member's data differs from the majority's (" + details + ")");
       case NO_MAJORITY ->
           throw new StartupException(

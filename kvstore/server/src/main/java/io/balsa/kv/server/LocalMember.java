@@ -177,6 +177,7 @@ public final class LocalMember {
       new TentativeIdentity(config, directory.identity(), peerPort)
           .correct(directory, environment, runtime);
     }
+    directory.warnOfKeptData();
     this.addresses = new MemberLocation(config, directory, runtime, peerPort).arrive();
     pod.ifPresent(start -> start.claim(directory));
     this.engine = createEngine(peerPort, etcd);

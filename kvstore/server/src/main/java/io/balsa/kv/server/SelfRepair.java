@@ -69,7 +69,7 @@ final class SelfRepair {
             "an interrupted repair has begun to delete this member's data. Use --force-new-cluster on another member");
       }
       if (state == State.CLEARING || (state == State.DAMAGED && isAllowed())) {
-        run(owner.orElseThrow(), repair.damage());
+        run(owner.orElseThrow(), new DataCorruptionException(repair.damage()));
       } else if (state == State.DAMAGED) {
         log.warn(
             "this member's data is damaged; starting without a repair, as the flags demand: {}",
@@ -97,7 +97,7 @@ final class SelfRepair {
               .formatted(failure.getMessage(), lastResort()),
           failure);
     }
-    run(self, String.valueOf(damage.getMessage()));
+    run(self, damage);
   }
 
   private String lastResort() {
@@ -116,11 +116,13 @@ final class SelfRepair {
         .filter(identity -> !etcd.areNewer());
   }
 
-  private void run(MemberIdentity self, String damage) {
+  private void run(MemberIdentity self, DataCorruptionException cause) {
+    String damage = String.valueOf(cause.getMessage());
     try (DataDirectory directory =
         DataDirectory.open(environment.disk(), config.dataDir(), self, config.storage().walDir())) {
       Steps steps = new Steps(directory);
       log.error("the data of member {} is damaged; starting a repair: {}", config.name(), damage);
+      directory.keepDataIfOutvoted(cause);
       repair.run(damage, runtime.currentTimeMillis(), steps);
       log.warn(
           "member {} has set its log aside, and copies the data of the other members",

@@ -190,10 +190,8 @@ public final class StoppedMemberState implements StateSource {
   private void copy(Path from, Path to) throws IOException {
     if (disk.isDirectory(from)) {
       disk.createDirectories(to);
-      for (String name : disk.list(from)) {
-        if (!name.equals("lost+found")) {
-          copy(from.resolve(name), to.resolve(name));
-        }
+      for (String name : DirectoryRepair.listData(disk, from)) {
+        copy(from.resolve(name), to.resolve(name));
       }
     } else if (disk.exists(from)) {
       // Copy the bytes, because a file copy would also copy read-only permissions.

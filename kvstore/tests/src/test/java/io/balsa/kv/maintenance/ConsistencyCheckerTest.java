@@ -12,6 +12,7 @@ import io.balsa.kv.server.KvServer;
 import io.balsa.kv.server.MemberClient;
 import io.balsa.kv.server.MemberEnvironment;
 import io.balsa.kv.server.TestClusters;
+import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.state.HiddenKeyBug;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.store.OrderedStore;
@@ -72,6 +73,10 @@ final class ConsistencyCheckerTest {
       assertThat(third.stopped()).isNotDone();
 
       cluster.member(0).start();
+      assertThat(
+              DataDirectory.filesIn(cluster.member(0).config().dataDir()).resolve("state.kept-1"))
+          .as("the majority may run on older copies")
+          .isNotEmptyDirectory();
       try (MemberClient client = new MemberClient(cluster, 0)) {
         assertThat(client.get(COUNTER)).isEqualTo("value" + (COMMANDS - 1));
         assertThat(client.version(COUNTER)).isEqualTo(COMMANDS);

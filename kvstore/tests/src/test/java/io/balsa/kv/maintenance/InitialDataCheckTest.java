@@ -37,7 +37,9 @@ final class InitialDataCheckTest {
       ServerConfig config = cluster.member(0).config();
       changeLastByte(config, Tables.log(revision, 0));
       cluster.member(0).start("--feature-gates=InitialCorruptCheck=true");
-      assertThat(DataDirectory.filesIn(config.dataDir()).resolve("log.damaged-1")).exists();
+      assertThat(DataDirectory.filesIn(config.dataDir()).resolve("state.kept-1"))
+          .as("the majority may run on older copies")
+          .isNotEmptyDirectory();
       assertThat(client.get("key")).isEqualTo("right");
     }
   }

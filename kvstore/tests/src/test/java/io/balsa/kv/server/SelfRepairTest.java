@@ -3,6 +3,10 @@ package io.balsa.kv.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.ctl.Ctl;
 import io.balsa.kv.members.BootstrapInfo;
@@ -40,6 +44,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** The repair of a member whose data was damaged while it was stopped. */
 @Timeout(180)
@@ -193,6 +198,26 @@ final class SelfRepairTest {
 
     assertThat(data("log.kept-1")).isDirectory();
     assertThat(data("state.kept-1")).isDirectoryRecursivelyContaining("glob:**.sst");
+    assertThat(directoryWarningsOfARestart())
+        .singleElement()
+        .asString()
+        .contains(data("log.kept-1").toString(), data("state.kept-1").toString());
+  }
+
+  private List<String> directoryWarningsOfARestart() throws Exception {
+    Logger logger = (Logger) LoggerFactory.getLogger(DataDirectory.class);
+    ListAppender<ILoggingEvent> lines = new ListAppender<>();
+    lines.start();
+    logger.setLevel(Level.WARN);
+    logger.addAppender(lines);
+    try {
+      cluster.member(DAMAGED).stop();
+      cluster.member(DAMAGED).start();
+    } finally {
+      logger.detachAppender(lines);
+      logger.setLevel(null);
+    }
+    return lines.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
   }
 
   @Test

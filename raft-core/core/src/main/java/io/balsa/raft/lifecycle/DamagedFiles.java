@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
@@ -27,10 +26,14 @@ record DamagedFiles(Disk disk, Path directory) {
     }
   }
 
-  /** Moves the files to {@code NAME.kept-N}, which only an operator deletes. Returns that directory; empty if there were no files. */
-  Optional<Path> keep(int number) throws IOException {
+  /** Moves the files to {@code NAME.kept-N}, which only an operator deletes. */
+  void keep(int number) throws IOException {
     moveTo(prefix(KEPT) + number);
-    return Optional.ofNullable(copies(KEPT).get(number));
+  }
+
+  /** Returns the directories {@code NAME.kept-N}. */
+  List<Path> kept() throws IOException {
+    return List.copyOf(copies(KEPT).values());
   }
 
   /** Returns false if there are files to {@linkplain #keep keep}, but other files already have this number. */
@@ -82,7 +85,8 @@ record DamagedFiles(Disk disk, Path directory) {
     }
   }
 
-  private List<String> dataNames() throws IOException {
+  /** Returns the names in the directory, without the folders of earlier repairs and of the file system. */
+  List<String> dataNames() throws IOException {
     return namesIn(directory).stream()
         .filter(name -> !name.equals("lost+found"))
         .filter(name -> !name.startsWith(prefix(DAMAGED)) && !name.startsWith(prefix(KEPT)))

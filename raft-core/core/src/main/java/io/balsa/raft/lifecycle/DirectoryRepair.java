@@ -174,33 +174,30 @@ public final class DirectoryRepair {
    * @param others the directories of the snapshots and states
    * @param mayBeOnlyCopy whether the other hosts may lack some of the data. This is always assumed if no {@linkplain #cluster
    *     cluster} is recorded, because they may then belong to another cluster
-   * @return the directories {@code NAME.kept-N}, of which the operator must learn; usually none
    */
-  public List<Path> clear(Path log, List<Path> others, boolean mayBeOnlyCopy) throws IOException {
+  public void clear(Path log, List<Path> others, boolean mayBeOnlyCopy) throws IOException {
     if (mayBeOnlyCopy || cluster() == HostIdentity.NO_CLUSTER || interruptedNumber().isPresent()) {
-      return keep(
+      keep(
           Stream.concat(Stream.of(log), others.stream())
               .map(part -> new DamagedFiles(disk, part))
               .toList());
+      return;
     }
     new DamagedFiles(disk, log).setAside();
     for (Path part : others) {
       new DamagedFiles(disk, part).delete();
     }
-    return List.of();
   }
 
-  private List<Path> keep(List<DamagedFiles> parts) throws IOException {
+  private void keep(List<DamagedFiles> parts) throws IOException {
     int number = chooseNumber(parts);
     // Record the decision first, because the reason for it may be among the moved files.
     disk.replace(directory, KEEPING, (number + "\n").getBytes(StandardCharsets.UTF_8));
-    List<Path> kept = new ArrayList<>();
     for (DamagedFiles part : parts) {
-      part.keep(number).ifPresent(kept::add);
+      part.keep(number);
     }
     disk.delete(directory.resolve(KEEPING));
     disk.force(directory);
-    return kept;
   }
 
   /**
@@ -222,6 +219,23 @@ public final class DirectoryRepair {
   private Optional<Integer> interruptedNumber() throws IOException {
     return parse(KEEPING, Pattern.compile("(\\d{1,9})\n"))
         .map(text -> Integer.valueOf(text.group(1)));
+  }
+
+  /** Returns the folders {@code NAME.kept-N} of these directories. A program warns of them at each start, until they are deleted. */
+  public List<Path> listKept(List<Path> parts) throws IOException {
+    List<Path> kept = new ArrayList<>();
+    for (Path part : parts) {
+      kept.addAll(new DamagedFiles(disk, part).kept());
+    }
+    return kept;
+  }
+
+  /**
+   * Returns the names of the current data in a directory such as {@code log}. Omits what a volume of its own contains besides:
+   * {@code lost+found}, and the folders of earlier repairs.
+   */
+  public static List<String> listData(Disk disk, Path part) throws IOException {
+    return new DamagedFiles(disk, part).dataNames();
   }
 
   /** Returns the cluster id that {@link #recordCluster} has stored; 0 if there is none. */

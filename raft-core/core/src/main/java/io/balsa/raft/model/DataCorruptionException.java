@@ -27,7 +27,7 @@ public sealed class DataCorruptionException extends StorageException {
   }
 
   /**
-   * Reports that a majority continues with a log that contradicts this node's. This node's files are intact, and may be the only
+   * Reports that a majority continues with a log or a state that contradicts this node's. This node's files are readable, and may be the only
    * copy of its version of the history.
    */
   @Internal

@@ -198,7 +198,7 @@ final class ContradictionGuard {
   /** @throws DataCorruptionException if this node has committed another history while the snapshot's last chunk was written */
   void checkStored(SnapshotMeta snapshot) {
     if (contradicts(snapshot)) {
-      throw new DataCorruptionException(finding("the snapshot that it has stored"));
+      throw new DataCorruptionException.Outvoted(finding("the snapshot that it has stored"));
     }
   }
 

@@ -117,7 +117,8 @@ final class DirectoryRepairTest {
   void possibleOnlyCopiesSurviveLaterRepairsAndShareANumber() throws IOException {
     MemoryDisk disk = new MemoryDisk();
     fill(disk, List.of(LOG));
-    assertThat(clear(disk, false))
+    clear(disk, false);
+    assertThat(new DirectoryRepair(disk, DATA).listKept(PARTS))
         .as("without a recorded cluster")
         .containsExactly(DATA.resolve("log.kept-1"));
     new DirectoryRepair(disk, DATA).recordCluster(42);
@@ -187,8 +188,8 @@ final class DirectoryRepairTest {
     }
   }
 
-  private static List<Path> clear(Disk disk, boolean mayBeOnlyCopy) throws IOException {
-    return new DirectoryRepair(disk, DATA).clear(LOG, List.of(STATE, SNAPSHOTS), mayBeOnlyCopy);
+  private static void clear(Disk disk, boolean mayBeOnlyCopy) throws IOException {
+    new DirectoryRepair(disk, DATA).clear(LOG, List.of(STATE, SNAPSHOTS), mayBeOnlyCopy);
   }
 
   private static List<String> foldersWithData(Disk disk) throws IOException {

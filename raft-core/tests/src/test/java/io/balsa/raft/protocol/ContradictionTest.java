@@ -4,8 +4,11 @@ import static io.balsa.raft.protocol.CoreUnderTest.B;
 import static io.balsa.raft.protocol.CoreUnderTest.C;
 import static io.balsa.raft.protocol.CoreUnderTest.id;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.message.Message.AppendRequest;
+import io.balsa.raft.model.DataCorruptionException;
+import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.protocol.log.Lineage;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -34,6 +37,17 @@ final class ContradictionTest {
     assertThat(node.receive(C, new AppendRequest(3, id(2, 2), 8, List.of(), 2)))
         .anyMatch(line -> line.endsWith("send c Contradiction t3"));
     assertThat(node.commitIndex()).isZero();
+  }
+
+  /** This type of exception makes the repair keep the node's files. */
+  @Test
+  void storedSnapshotThatContradictsCommittedEntriesOutvotesTheNode() {
+    CoreUnderTest node = CoreUnderTest.follower(2, 1, 1, 1);
+    node.receive(B, CoreUnderTest.append(2, id(3, 1), 3));
+    SnapshotMeta other = new SnapshotMeta(id(3, 2), SnapshotMeta.NONE.membership());
+
+    assertThatThrownBy(() -> node.step(new Input.SnapshotReceived(C, other)))
+        .isInstanceOf(DataCorruptionException.Outvoted.class);
   }
 
   @Test

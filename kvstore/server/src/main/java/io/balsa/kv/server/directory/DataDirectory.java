@@ -407,13 +407,18 @@ public final class DataDirectory implements AutoCloseable {
   /** Durably records that data is damaged, so that the next start repairs it. */
   public void recordDamage(DataCorruptionException damage) {
     try {
-      if (damage instanceof DataCorruptionException.Outvoted) {
-        disk.replace(filesIn(dir), OUTVOTED, new byte[0]);
-      }
+      keepDataIfOutvoted(damage);
       repair().recordDamage(String.valueOf(damage.getMessage()));
     } catch (IOException e) {
       // Not fatal: the member stops anyway, and finds the damage again.
       log.warn("can't record in {} that the data is damaged: {}", dir, e.toString());
+    }
+  }
+
+  /** If a majority has outvoted this member's data, durably records that the next {@link #clear} must keep it. */
+  public void keepDataIfOutvoted(DataCorruptionException damage) throws IOException {
+    if (damage instanceof DataCorruptionException.Outvoted) {
+      disk.replace(filesIn(dir), OUTVOTED, new byte[0]);
     }
   }
 
@@ -531,14 +536,24 @@ public final class DataDirectory implements AutoCloseable {
   public void clear() throws IOException {
     logLocation.forget(); // First, because a recorded log that is missing prevents the next start.
     Path outvoted = filesIn(dir).resolve(OUTVOTED);
-    List<Path> kept = repair().clear(log(), List.of(state(), snapshots()), disk.exists(outvoted));
-    if (!kept.isEmpty()) {
-      log.warn(
-          "kept the former data of this member in {}. If the cluster lacks writes, rescue them from there; otherwise delete"
-              + " these folders. See 'Rescue writes from the kept folders' in docs/store/replace-member.md",
-          kept);
-    }
+    repair().clear(log(), List.of(state(), snapshots()), disk.exists(outvoted));
     disk.deleteAll(outvoted);
+    disk.force(filesIn(dir));
+  }
+
+  /** Logs a warning if {@link #clear} has kept data that the operator hasn't deleted yet. */
+  public void warnOfKeptData() {
+    try {
+      List<Path> kept = repair().listKept(List.of(log(), state(), snapshots()));
+      if (!kept.isEmpty()) {
+        log.warn(
+            "a repair has kept former data in {}. If the cluster lacks writes, rescue them from there; otherwise delete"
+                + " these folders. See 'Rescue writes from the kept folders' in docs/store/replace-member.md",
+            kept);
+      }
+    } catch (IOException e) {
+      log.warn("can't look for data that a repair has kept in {}: {}", dir, e.toString());
+    }
   }
 
   /** Empties the directory of a removed member, and gives it a new identity. A crash in between leaves it marked as removed. */

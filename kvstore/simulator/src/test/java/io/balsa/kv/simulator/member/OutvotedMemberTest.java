@@ -59,9 +59,35 @@ final class OutvotedMemberTest {
       awaitReady(members);
     }
 
+    assertThat(filesSetAside().files()).anyMatch(file -> file.endsWith("log/identity"));
     SimMember rescue = machines.create("rescue");
     assertThat(world.join(rescue.restore(filesSetAside(), List.of(rescue))).savedRevision())
         .isEqualTo(2);
+  }
+
+  /** A repair leaves its folders inside {@code state} if that is a mount point. */
+  @Test
+  void restoreDoesNotCopyTheFoldersOfEarlierRepairs() throws IOException {
+    newest.start(List.of(SimMembers.initialCluster(List.of(newest))));
+    awaitReady(List.of(newest));
+    newest.crash();
+    MemoryDisk source = newest.disk().copy();
+    Path identity =
+        source.files().stream()
+            .filter(file -> file.endsWith("balsa/identity"))
+            .findAny()
+            .orElseThrow();
+    Path kept = identity.resolveSibling("state/state.kept-1");
+    source.createDirectories(kept);
+    source.replace(kept, "former", new byte[1]);
+
+    SimMember restored = machines.create("restored");
+    world.join(restored.restore(source, List.of(restored)));
+
+    assertThat(restored.disk().copy().files())
+        .filteredOn(file -> file.startsWith("/data"))
+        .isNotEmpty()
+        .noneMatch(file -> file.endsWith("former"));
   }
 
   private MemoryDisk filesSetAside() throws IOException {

@@ -64,6 +64,10 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
     return root.resolve("snapshots");
   }
 
+  private Path states() {
+    return root.resolve(ReplicaFiles.STATE);
+  }
+
   /** Returns the result of the opener, after a repair if one is necessary. The opener must close everything if it fails. */
   <T> T openRepaired(Supplier<T> opener) {
     repairRecordedDamage();
@@ -75,6 +79,8 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
       }
       repair(String.valueOf(e.getMessage()));
       return opener.get();
+    } finally {
+      warnOfKeptData();
     }
   }
 
@@ -137,19 +143,28 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
 
   @Override
   public void clear() throws IOException {
-    List<Path> kept =
-        repair.clear(
-            log(),
-            List.of(snapshots(), root.resolve(ReplicaFiles.STATE)),
-            ReplicaFiles.mayHaveOnlyCopy(disk, root));
-    if (!kept.isEmpty()) {
-      log.warn(
-          "{}: keeps its former data in {}, because it may be the only copy of some commands. Delete these folders if the cluster"
-              + " has all your data. See 'Where a repair keeps the former files' in docs/library/lost-data.md",
-          settings.self(),
-          kept);
-    }
+    repair.clear(log(), List.of(snapshots(), states()), ReplicaFiles.mayHaveOnlyCopy(disk, root));
+    SupersededReplicas.keepUnfinished(disk, root, runtime.currentTimeMillis());
     ReplicaFiles.deleteMarks(disk, root);
+  }
+
+  private void warnOfKeptData() {
+    try {
+      List<Path> kept = repair.listKept(List.of(log(), snapshots(), states()));
+      if (!kept.isEmpty()) {
+        log.warn(
+            "{}: a repair has kept former data in {}, which may be the only copy of some commands. Delete these folders if the"
+                + " cluster has all your data. See 'Where a repair keeps the former files' in docs/library/lost-data.md",
+            settings.self(),
+            kept);
+      }
+    } catch (IOException e) {
+      log.warn(
+          "{}: can't look for data that a repair has kept in {}: {}",
+          settings.self(),
+          root,
+          e.toString());
+    }
   }
 
   /**

@@ -7,6 +7,7 @@ import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.server.divergence.DivergenceChecks;
+import io.balsa.raft.server.host.SupersededReplicas.Cause;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.spi.RaftRuntime;
 import java.io.IOException;
@@ -317,12 +318,19 @@ final class ReplicaFiles {
     delete(
         onDisk(
             () -> {
-              String damage = damaged.get(group);
-              superseded.finish(GroupId.of(group), state, damage != null && !isOutvoted(damage));
+              superseded.finish(GroupId.of(group), state, causeOfReplacement(group));
               return state;
             }));
     storeDivergence(group, "");
     unmark(DAMAGED, damaged, group);
+  }
+
+  private Cause causeOfReplacement(long group) {
+    String damage = damaged.get(group);
+    if (damage == null) {
+      return Cause.RECOVERY;
+    }
+    return isOutvoted(damage) ? Cause.OUTVOTED : Cause.DAMAGE;
   }
 
   private void mark(String directory, Map<Long, String> copy, long group, String name) {

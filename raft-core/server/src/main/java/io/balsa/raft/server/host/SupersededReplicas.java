@@ -45,11 +45,22 @@ final class SupersededReplicas {
    */
   private static final long UNCOMPARED_BYTES_MAX = 64L << 20;
 
-  /**
-   * The part of a directory's name that marks a copy from a repair. Unlike these, copies from recoveries and of outvoted replicas
-   * always stay for the whole retention.
-   */
-  private static final String REPAIRED = "-damaged-";
+  private static final String DIRECTORY = "superseded";
+
+  /** Why a replica was replaced. The name of its copy consists of the group, the cause's infix and the time. */
+  enum Cause {
+    RECOVERY("-"),
+    /** The group has all the replica's commands. Only such a copy may be deleted before the end of its retention. */
+    DAMAGE("-damaged-"),
+    /** A majority continues without some of the replica's commands. */
+    OUTVOTED("-outvoted-");
+
+    private final String infix;
+
+    Cause(String infix) {
+      this.infix = infix;
+    }
+  }
 
   /**
    * If the state machines have a volume of their own, a copy's state stays on that volume, in a directory named by this prefix
@@ -71,7 +82,7 @@ final class SupersededReplicas {
     this.lane = lane;
     this.isHealthy = isHealthy;
     this.disk = server.settings().disk();
-    this.root = server.settings().directory().resolve("superseded");
+    this.root = server.settings().directory().resolve(DIRECTORY);
     this.states = server.settings().directory().resolve(ReplicaFiles.STATE);
   }
 
@@ -181,6 +192,26 @@ final class SupersededReplicas {
     deleteQuietly(unfinished(group));
   }
 
+  /**
+   * Gives the copies that a crash has interrupted a final name, when the host's log is repaired. Only that log knew whether a
+   * replica was already deleted, so the next start would {@link #abandon} what may be its only copy.
+   *
+   * @param directory the directory of the host, which must not be running
+   */
+  static void keepUnfinished(Disk disk, Path directory, long nowMillis) throws IOException {
+    Path root = directory.resolve(DIRECTORY);
+    if (!disk.exists(root)) {
+      return;
+    }
+    for (String name : disk.list(root)) {
+      if (name.matches("g\\d+\\.tmp")) {
+        disk.rename(
+            root.resolve(name), root.resolve(name.replace(".tmp", "-unfinished-" + nowMillis)));
+      }
+    }
+    disk.force(root);
+  }
+
   private void deleteQuietly(Path copy) {
     try {
       if (disk.exists(copy)) {
@@ -195,16 +226,13 @@ final class SupersededReplicas {
   /**
    * Completes the copy that {@link #begin} has started, if any, by moving the state machine's directory into it. This also works
    * after a crash.
-   *
-   * @param isRedundant whether the replica was merely damaged, and its group has all its commands. Later repairs delete such a copy
    */
-  void finish(GroupId group, Path state, boolean isRedundant) throws IOException {
+  void finish(GroupId group, Path state, Cause cause) throws IOException {
     Path copy = unfinished(group);
     if (!disk.exists(copy)) {
       return;
     }
-    Path finished =
-        root.resolve(group + (isRedundant ? REPAIRED : "-") + server.runtime().currentTimeMillis());
+    Path finished = root.resolve(group + cause.infix + server.runtime().currentTimeMillis());
     if (!disk.exists(copy.resolve("state"))) {
       disk.createDirectories(state);
       try {
@@ -227,14 +255,14 @@ final class SupersededReplicas {
   }
 
   /**
-   * Deletes all copies from a group's repairs except the latest. With the copy of the next repair, a failing disk then keeps two
+   * Deletes all copies of a group's damaged replicas except the latest. With the copy of the next repair, a failing disk then keeps two
    * for each group, as it does for its log.
    */
   void keepOnlyLatest(GroupId group) {
-    List<Long> times = timesOf(group);
+    List<Long> times = timesOf(group, Cause.DAMAGE);
     try {
       for (int i = 0; i < times.size() - 1; i++) {
-        delete(root.resolve(group + REPAIRED + times.get(i)));
+        delete(root.resolve(group + Cause.DAMAGE.infix + times.get(i)));
       }
     } catch (IOException e) {
       throw new StorageException("can't use " + root + ": " + e, e);
@@ -243,9 +271,16 @@ final class SupersededReplicas {
 
   /** Returns when the repairs of a group were finished, in milliseconds since 1970 and in rising order. */
   List<Long> timesOf(GroupId group) {
+    return Stream.of(Cause.DAMAGE, Cause.OUTVOTED)
+        .flatMap(cause -> timesOf(group, cause).stream())
+        .sorted()
+        .toList();
+  }
+
+  private List<Long> timesOf(GroupId group, Cause cause) {
     try {
       return disk.list(root).stream()
-          .filter(name -> name.matches(group + REPAIRED + "\\d{1,18}"))
+          .filter(name -> name.matches(group + cause.infix + "\\d{1,18}"))
           .map(name -> Long.valueOf(name.substring(name.lastIndexOf('-') + 1)))
           .sorted()
           .toList();

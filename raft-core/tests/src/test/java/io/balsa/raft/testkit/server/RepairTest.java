@@ -337,11 +337,13 @@ final class RepairTest {
     assertThat(outvoted).isNotEmpty();
 
     for (int repair = 0; repair < 2; repair++) {
-      world.sleep(301 * World.SECOND);
       damage(takeSnapshot("a"));
       servers.start("n3");
-      servers.awaitReady();
+      world.sleep(30 * World.SECOND);
     }
+    assertThat(files("superseded")).as("the third repair waits").hasSize(outvoted.size() + 1);
+    world.sleep(600 * World.SECOND);
+    servers.awaitReady();
 
     assertThat(files("superseded")).containsAll(outvoted).hasSize(outvoted.size() + 2);
   }
@@ -362,6 +364,22 @@ final class RepairTest {
     servers.start("n3");
 
     assertThat(files("snapshots.kept-1")).contains(String.valueOf(snapshot.getFileName()));
+  }
+
+  @Test
+  void repairOfTheLogKeepsAnUnfinishedCopyOfAReplica() throws IOException {
+    Path copy =
+        Servers.DATA.resolve(
+            "superseded/"
+                + Objects.requireNonNull(replicasOfN3.get("a")).status().group()
+                + ".tmp");
+    damage("log/identity");
+    servers.disk("n3").files().createDirectories(copy.resolve("log"));
+
+    servers.start("n3");
+    servers.awaitReady();
+
+    assertThat(files("superseded")).singleElement().asString().contains("-unfinished-");
   }
 
   @Test
