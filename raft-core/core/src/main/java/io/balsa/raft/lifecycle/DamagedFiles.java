@@ -4,6 +4,7 @@ import io.balsa.raft.file.disk.Disk;
 import java.io.IOException;
 import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -62,6 +63,12 @@ record DamagedFiles(Disk disk, Path directory) {
     }
     Path collected = directory.resolve(prefix(DAMAGED) + "tmp");
     List<String> names = dataNames();
+    if (!Collections.disjoint(names, namesIn(collected))) {
+      // An operator has cancelled an interrupted repair, and the host has created new files since.
+      throw new IOException(
+          collected
+              + " has the files of a cancelled repair, which this one would overwrite. Move that folder elsewhere, and start again");
+    }
     if (!names.isEmpty()) {
       disk.createDirectories(collected);
     }

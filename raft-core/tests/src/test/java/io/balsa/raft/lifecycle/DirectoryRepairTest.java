@@ -150,6 +150,18 @@ final class DirectoryRepairTest {
     assertThat(foldersWithData(disk)).containsExactly("log.kept-1", "log.kept-2", "state.kept-2");
   }
 
+  @Test
+  void filesThatACancelledRepairHasCollectedAreNotOverwritten() throws IOException {
+    MemoryDisk disk = new MemoryDisk();
+    Path collected = LOG.resolve("log.damaged-tmp");
+    fill(disk, List.of(collected));
+    disk.replace(LOG, "data", new byte[] {8});
+
+    assertThatThrownBy(() -> clear(disk, true)).hasMessageContaining(collected.toString());
+
+    assertThat(disk.read(collected.resolve("data"))).containsExactly(7);
+  }
+
   /** As in a server, the reason for keeping the data is a file in the state, which the interrupted call may have moved. */
   private static final class KeptData extends RecoveryWorkload<List<String>> {
     private boolean isFilled;
