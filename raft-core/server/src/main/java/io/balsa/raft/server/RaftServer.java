@@ -454,7 +454,10 @@ public final class RaftServer implements RaftService {
       return this;
     }
 
-    /** Sets how long deleted groups, and replicas that a recovery has replaced, are kept. Default: one day. */
+    /**
+     * Sets how long deleted groups, and replicas that a recovery or a repair has replaced, are kept. Default: one day. The copy of a
+     * replica with commands that its group has lost by a rollback of disks stays until you delete it.
+     */
     public Builder retention(Duration value) {
       retention = value;
       return this;

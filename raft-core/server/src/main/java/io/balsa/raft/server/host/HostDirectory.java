@@ -152,11 +152,7 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
     try {
       List<Path> kept = repair.listKept(List.of(log(), snapshots(), states()));
       if (!kept.isEmpty()) {
-        log.warn(
-            "{}: a repair has kept former data in {}, which may be the only copy of some commands. Delete these folders if the"
-                + " cluster has all your data. See 'Where a repair keeps the former files' in docs/library/lost-data.md",
-            settings.self(),
-            kept);
+        SupersededReplicas.warnOfKeptData(settings.self(), kept);
       }
     } catch (IOException e) {
       log.warn(

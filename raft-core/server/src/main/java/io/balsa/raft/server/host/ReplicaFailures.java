@@ -1,5 +1,6 @@
 package io.balsa.raft.server.host;
 
+import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.util.Map;
@@ -16,7 +17,19 @@ final class ReplicaFailures {
   private static final int MEMORY_PAUSE_SECONDS_MIN = 10;
   private static final int MEMORY_PAUSE_SECONDS_MAX = 600;
 
-  private record Failure(String reason, boolean isDamage) {}
+  /**
+   * The pause after a failed attempt to keep a copy of a replaced replica. A copy that doesn't fit fills the disk for a moment,
+   * which delays all groups.
+   */
+  private static final Duration COPY_RETRY_PAUSE = Duration.ofMinutes(1);
+
+  private enum Kind {
+    DAMAGE,
+    NO_COPY,
+    OTHER
+  }
+
+  private record Failure(String reason, Kind kind) {}
 
   private final RaftRuntime.Lane timers;
   private final Map<Long, Failure> byGroup = new ConcurrentSkipListMap<>();
@@ -30,17 +43,20 @@ final class ReplicaFailures {
 
   /** Records a failure that stays until it is {@linkplain #clear cleared}. */
   void addLasting(long group, String reason) {
-    byGroup.put(group, new Failure(reason, false));
+    byGroup.put(group, new Failure(reason, Kind.OTHER));
   }
 
   /** Like {@link #addLasting}, for damaged files. {@link ReplicaRepairs} then replaces the replica. */
   void addDamage(long group, String reason) {
-    byGroup.put(group, new Failure(reason, true));
+    byGroup.put(group, new Failure(reason, Kind.DAMAGE));
   }
 
   /** Records a failure that expires after the pause, so that the host tries again. */
   void addTemporary(long group, String reason, Duration pause) {
-    Failure failure = new Failure(reason, false);
+    addTemporary(group, new Failure(reason, Kind.OTHER), pause);
+  }
+
+  private void addTemporary(long group, Failure failure, Duration pause) {
     byGroup.put(group, failure);
     timers.schedule(pause, () -> byGroup.remove(group, failure));
   }
@@ -61,6 +77,16 @@ final class ReplicaFailures {
         Duration.ofSeconds(seconds));
   }
 
+  /** Records for a minute that a replica can't be deleted, because its copy has failed. Returns the reason for the operator. */
+  String addFailedCopy(long group, StorageException cause) {
+    String reason =
+        "it must be replaced, but the host "
+            + cause.getMessage()
+            + ". Make room for its log and snapshot; the host tries again every minute";
+    addTemporary(group, new Failure(reason, Kind.NO_COPY), COPY_RETRY_PAUSE);
+    return reason;
+  }
+
   void clear(long group) {
     byGroup.remove(group);
   }
@@ -74,7 +100,16 @@ final class ReplicaFailures {
   }
 
   boolean isDamaged(long group) {
-    return Optional.ofNullable(byGroup.get(group)).filter(Failure::isDamage).isPresent();
+    return has(group, Kind.DAMAGE);
+  }
+
+  /** Returns whether the pause after {@link #addFailedCopy} still lasts. */
+  boolean hasFailedCopy(long group) {
+    return has(group, Kind.NO_COPY);
+  }
+
+  private boolean has(long group, Kind kind) {
+    return Optional.ofNullable(byGroup.get(group)).filter(it -> it.kind() == kind).isPresent();
   }
 
   SortedSet<Long> damaged() {

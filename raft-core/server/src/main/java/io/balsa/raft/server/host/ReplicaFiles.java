@@ -121,14 +121,17 @@ final class ReplicaFiles {
 
   /**
    * Returns whether the other hosts may lack commands of this directory, although all running groups have confirmed its repair.
-   * They do if they have outvoted a replica's history. And no leader confirms for a group that is deleted or has lost its marker file.
+   * They do if they have outvoted a replica's history, or if a recovery was replacing a replica. And no leader confirms for a group
+   * that is deleted or has lost its marker file.
    */
   static boolean mayHaveOnlyCopy(Disk disk, Path root) throws IOException {
-    return list(disk, root.resolve(DAMAGED)).values().stream().anyMatch(ReplicaFiles::isOutvoted)
+    return list(disk, root.resolve(DAMAGED)).values().stream()
+            .anyMatch(ReplicaFiles::describesOutvoting)
+        || !SupersededReplicas.listUnfinished(disk, root).isEmpty()
         || hasUnlisted(disk, root);
   }
 
-  private static boolean isOutvoted(String damage) {
+  private static boolean describesOutvoting(String damage) {
     return damage.startsWith(OUTVOTED);
   }
 
@@ -204,6 +207,11 @@ final class ReplicaFiles {
   void markDamaged(long group, DataCorruptionException damage) {
     String kind = damage instanceof DataCorruptionException.Outvoted ? OUTVOTED : "";
     markDamaged(group, kind + damage.getMessage());
+  }
+
+  /** Returns whether the replica is marked as outvoted, so that it may have the only copy of some commands. */
+  boolean isOutvoted(long group) {
+    return describesOutvoting(damaged.getOrDefault(group, ""));
   }
 
   /** Returns the stored description of how the replica has diverged, or "". */
@@ -326,11 +334,10 @@ final class ReplicaFiles {
   }
 
   private Cause causeOfReplacement(long group) {
-    String damage = damaged.get(group);
-    if (damage == null) {
-      return Cause.RECOVERY;
+    if (isOutvoted(group)) {
+      return Cause.OUTVOTED;
     }
-    return isOutvoted(damage) ? Cause.OUTVOTED : Cause.DAMAGE;
+    return damaged.containsKey(group) ? Cause.DAMAGE : Cause.RECOVERY;
   }
 
   private void mark(String directory, Map<Long, String> copy, long group, String name) {

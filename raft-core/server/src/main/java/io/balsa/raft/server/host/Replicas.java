@@ -70,12 +70,6 @@ final class Replicas {
 
   private static final Duration RESTORE_RETRY_PAUSE = Duration.ofSeconds(10);
 
-  /**
-   * The pause after a failed attempt to keep a copy of a replaced replica. A copy that doesn't fit fills the disk for a moment,
-   * which delays all groups.
-   */
-  private static final Duration COPY_RETRY_PAUSE = Duration.ofMinutes(1);
-
   final ReplicaFiles files;
   final Machines machines;
   final Rehearsals rehearsals;
@@ -620,7 +614,7 @@ final class Replicas {
     return Optional.of(() -> lastOpened.values().remove(group));
   }
 
-  /** Deletes a replica that is damaged, or whose history a recovery has replaced, and keeps a copy for a while. */
+  /** Deletes a replica that is damaged, or whose history a recovery has replaced, and keeps a copy. */
   void setAside(long group) {
     deleteIf(group, () -> tryCopy(GroupId.of(group)));
   }
@@ -630,38 +624,41 @@ final class Replicas {
       host.useStores(id, (store, snapshots) -> files.superseded.begin(id, store, snapshots));
       return true;
     } catch (StorageException e) {
-      String failure =
-          "it must be replaced, but the host "
-              + e.getMessage()
-              + ". Make room for its log and snapshot; the host tries again every minute";
+      String failure = failures.addFailedCopy(id.value(), e);
       log.error("{}: its replica of {} has stopped: {}", server.name(), id, failure);
-      failures.addTemporary(id.value(), failure, COPY_RETRY_PAUSE);
       return false;
     }
   }
 
   /**
    * Deletes a replica that has moved away, unless its log shows that it was added again in a later generation. It is closed
-   * first, so that it can't become a voter after the check.
+   * first, so that it can't become a voter after the check. Keeps a copy if the replica was outvoted.
    */
   void deleteIfNotAfter(GroupRecord group) {
     Predicate<Membership> isAfter =
         members -> GroupTags.of(members).getGeneration() > group.getSettled();
     Replica replica = open.get(group.getId());
+    long id = group.getId();
     if (replica != null && isAfter.test(replica.status().membership())) {
       return;
     }
-    long id = group.getId();
+    // A full disk can delay the mark of an outvoted replica, and its copy.
+    if ((replica != null && replica.isOutvoted() && !files.isOutvoted(id))
+        || failures.hasFailedCopy(id)) {
+      return;
+    }
     Optional<Runnable> reopening =
         replica == null ? Optional.empty() : Optional.of(() -> openSoon(group, Membership.NONE));
-    closeThen(
-        id,
-        () ->
-            tasks.start(
-                id,
-                Kind.DELETE,
-                () ->
-                    isAfter.test(storedMembership(GroupId.of(id))) ? reopening : deleteClosed(id)));
+    Supplier<Optional<Runnable>> deletion =
+        () -> isAfter.test(storedMembership(GroupId.of(id))) ? reopening : deleteMoved(id);
+    closeThen(id, () -> tasks.start(id, Kind.DELETE, deletion));
+  }
+
+  private Optional<Runnable> deleteMoved(long group) {
+    GroupId id = GroupId.of(group);
+    // After an interrupted deletion, a second copy would replace the first with an empty one.
+    boolean needsCopy = files.isOutvoted(group) && !host.deletedGroups().contains(id);
+    return !needsCopy || tryCopy(id) ? deleteClosed(group) : Optional.empty();
   }
 
   /** Returns the newest membership in the log of a closed replica. */

@@ -8,6 +8,7 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
@@ -32,8 +33,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the replicas that a recovery, a repair or a doubtful snapshot has replaced for a while, because they may have the only copy of lost
- * commands. Each becomes a directory with {@code log}, {@code snapshots} and {@code state}. Calls for the same group must not overlap.
+ * Keeps the replicas that a recovery, a repair or a doubtful snapshot has replaced, because they may have the only copy of lost
+ * commands. Each becomes a directory with {@code log}, {@code snapshots} and {@code state}. Most copies are deleted after the
+ * retention, but only an operator deletes that of an outvoted replica (decision 85). Calls for the same group must not overlap.
  */
 final class SupersededReplicas {
   private static final Logger log = LoggerFactory.getLogger(SupersededReplicas.class);
@@ -53,7 +55,9 @@ final class SupersededReplicas {
     /** The group has all the replica's commands. Only such a copy may be deleted before the end of its retention. */
     DAMAGE("-damaged-"),
     /** A majority continues without some of the replica's commands. */
-    OUTVOTED("-outvoted-");
+    OUTVOTED("-outvoted-"),
+    /** A crash has interrupted the copy, and the record of its cause is lost. The replica may have been outvoted. */
+    UNKNOWN("-unfinished-");
 
     private final String infix;
 
@@ -86,7 +90,10 @@ final class SupersededReplicas {
     this.states = server.settings().directory().resolve(ReplicaFiles.STATE);
   }
 
-  /** Starts the retention of the existing copies again. A wrong wall clock therefore can't shorten it. */
+  /**
+   * Starts the retention of the existing copies again, so that a wrong wall clock can't shorten it. Warns of the copies that await
+   * the operator.
+   */
   static SupersededReplicas open(
       ServerContext server, RaftRuntime.Lane lane, Predicate<GroupRecord> isHealthy)
       throws IOException {
@@ -97,10 +104,10 @@ final class SupersededReplicas {
         copies.disk.list(copies.states).stream()
             .filter(name -> name.startsWith(STATE_PREFIX))
             .map(name -> name.substring(STATE_PREFIX.length()));
-    Stream.concat(copies.disk.list(copies.root).stream(), ofStates)
-        .distinct()
-        .map(copies.root::resolve)
-        .forEach(copies::deleteLater);
+    for (String name :
+        Stream.concat(copies.disk.list(copies.root).stream(), ofStates).distinct().toList()) {
+      copies.retain(copies.root.resolve(name));
+    }
     return copies;
   }
 
@@ -200,16 +207,21 @@ final class SupersededReplicas {
    */
   static void keepUnfinished(Disk disk, Path directory, long nowMillis) throws IOException {
     Path root = directory.resolve(DIRECTORY);
-    if (!disk.exists(root)) {
-      return;
+    for (String name : listUnfinished(disk, directory)) {
+      disk.rename(
+          root.resolve(name), root.resolve(name.replace(".tmp", Cause.UNKNOWN.infix + nowMillis)));
     }
-    for (String name : disk.list(root)) {
-      if (name.matches("g\\d+\\.tmp")) {
-        disk.rename(
-            root.resolve(name), root.resolve(name.replace(".tmp", "-unfinished-" + nowMillis)));
-      }
+    if (disk.exists(root)) {
+      disk.force(root);
     }
-    disk.force(root);
+  }
+
+  /** Returns the names of the copies that have begun, but aren't finished. Their states may still be in the host's {@code state}. */
+  static List<String> listUnfinished(Disk disk, Path directory) throws IOException {
+    Path root = directory.resolve(DIRECTORY);
+    return disk.exists(root)
+        ? disk.list(root).stream().filter(name -> name.matches("g\\d+\\.tmp")).toList()
+        : List.of();
   }
 
   private void deleteQuietly(Path copy) {
@@ -245,13 +257,41 @@ final class SupersededReplicas {
     }
     disk.rename(copy, finished);
     disk.force(root);
+    if (!awaitsOperator(finished)) {
+      log.warn(
+          "{}: keeps its former replica of {} in {} for {}",
+          server.name(),
+          group,
+          finished,
+          server.settings().retention());
+    }
+    retain(finished);
+  }
+
+  /** Returns whether a copy may have commands that its group has lost without an operator's consent. */
+  private static boolean awaitsOperator(Path copy) {
+    String name = String.valueOf(copy.getFileName());
+    return name.contains(Cause.OUTVOTED.infix) || name.contains(Cause.UNKNOWN.infix);
+  }
+
+  /** Schedules the deletion of a copy, or asks the operator to decide about it. */
+  private void retain(Path copy) throws IOException {
+    if (awaitsOperator(copy)) {
+      Path state = separateState(copy);
+      warnOfKeptData(
+          server.settings().self(), disk.exists(state) ? List.of(copy, state) : List.of(copy));
+    } else {
+      deleteLater(copy);
+    }
+  }
+
+  /** Logs the warning about folders that only an operator deletes. */
+  static void warnOfKeptData(NodeId host, List<Path> folders) {
     log.warn(
-        "{}: keeps its former replica of {} in {} for {}",
-        server.name(),
-        group,
-        finished,
-        server.settings().retention());
-    deleteLater(finished);
+        "{}: a repair has kept former data in {}, which may be the only copy of some commands. Delete these folders if the"
+            + " cluster has all your data. See 'Where a repair keeps the former files' in docs/library/lost-data.md",
+        host,
+        folders);
   }
 
   /**

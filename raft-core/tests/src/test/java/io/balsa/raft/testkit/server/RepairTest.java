@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.RaftNode;
+import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.lifecycle.DirectoryRepair;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.RaftConfig;
@@ -23,6 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -267,21 +269,31 @@ final class RepairTest {
     assertThat(files("superseded")).hasSize(1);
   }
 
-  @Test
-  void copyThatDoesNotFitIsDeletedAndRepeatedLater() throws IOException {
-    damage(takeSnapshot("a"));
+  /** Makes the disk of n3 too full for a copy of its replica of the group, until the returned flag is set. */
+  private AtomicBoolean refuseCopiesOf(String group) {
+    String copy = Objects.requireNonNull(replicasOfN3.get(group)).status().group() + ".tmp";
     AtomicBoolean hasRoom = new AtomicBoolean();
+    UnaryOperator<Disk> former = servers.mounts;
     servers.mounts =
         disk ->
-            new InterceptedDisk(disk) {
+            new InterceptedDisk(former.apply(disk)) {
               @Override
               protected boolean intercept(Call call) throws IOException {
-                if (call == Call.EXTEND && !hasRoom.get() && !files("superseded").isEmpty()) {
+                if (call == Call.EXTEND
+                    && !hasRoom.get()
+                    && disk.exists(Servers.DATA.resolve("superseded").resolve(copy))) {
                   throw new IOException("No space left on device");
                 }
                 return false;
               }
             };
+    return hasRoom;
+  }
+
+  @Test
+  void copyThatDoesNotFitIsDeletedAndRepeatedLater() throws IOException {
+    damage(takeSnapshot("a"));
+    AtomicBoolean hasRoom = refuseCopiesOf("a");
     servers.start("n3");
     world.sleep(10 * World.SECOND);
 
@@ -292,9 +304,9 @@ final class RepairTest {
     assertVotesAgain();
   }
 
-  @Test
-  void damageThatCannotBeRecordedDelaysNoOtherGroup() {
-    damage(takeSnapshot("a"));
+  /** Makes disks too full for a rename to a path with this part, until the returned flag is set. */
+  private AtomicBoolean refuseNewNames(String part) {
+    AtomicBoolean hasRoom = new AtomicBoolean();
     servers.mounts =
         disk ->
             new InterceptedDisk(disk) {
@@ -305,12 +317,19 @@ final class RepairTest {
 
               @Override
               public void rename(Path from, Path to) throws IOException {
-                if (to.startsWith(Servers.DATA.resolve("damaged"))) {
+                if (to.toString().contains(part) && !hasRoom.get()) {
                   throw new IOException("No space left on device");
                 }
                 super.rename(from, to);
               }
             };
+    return hasRoom;
+  }
+
+  @Test
+  void damageThatCannotBeRecordedDelaysNoOtherGroup() {
+    damage(takeSnapshot("a"));
+    refuseNewNames("/damaged/");
     servers.start("n3");
     world.sleep(10 * World.SECOND);
 
@@ -319,11 +338,11 @@ final class RepairTest {
     assertThat(world.await(() -> replicasOfN3.containsKey("later"), 30 * World.SECOND)).isTrue();
   }
 
-  @Test
-  void copyOfAnOutvotedReplicaSurvivesLaterRepairs() throws IOException {
+  /** Rolls n1 and n2 back, and starts n3, whose replica of the group "a" they then outvote. */
+  private void outvoteN3() {
     Map<String, MemoryDisk> images =
         Map.of("n1", servers.disk("n1").copy(), "n2", servers.disk("n2").copy());
-    servers.add("a", 0);
+    servers.add("a", 7);
     takeSnapshot("a");
     List.of("n1", "n2", "n3").forEach(servers::crash);
     for (String host : List.of("n1", "n2")) {
@@ -332,9 +351,69 @@ final class RepairTest {
     }
     servers.add("a", 0);
     servers.start("n3");
+  }
+
+  /** Returns the names of the copies that n3 keeps once it has repaired its outvoted replicas. */
+  private List<String> outvoteAndRepairN3() throws IOException {
+    outvoteN3();
     servers.awaitReady();
-    List<String> outvoted = files("superseded");
-    assertThat(outvoted).isNotEmpty();
+    assertThat(files("superseded")).isNotEmpty();
+    return files("superseded");
+  }
+
+  @Test
+  void outvotedReplicaThatMovesAwayIsCopiedBeforeItIsDeleted() throws IOException {
+    assertMoveKeepsOutvotedReplica(refuseCopiesOf("a"));
+  }
+
+  @Test
+  void moveWaitsUntilAnOutvotedReplicaIsMarked() throws IOException {
+    assertMoveKeepsOutvotedReplica(refuseNewNames("/damaged/"));
+  }
+
+  @Test
+  void repeatedDeletionAfterAMoveKeepsTheFirstCopy() throws IOException {
+    AtomicBoolean hasRoom = refuseNewNames("-outvoted-");
+    AtomicBoolean hasRoomForCopy = refuseCopiesOf("a");
+    world.after(60 * World.SECOND, () -> hasRoomForCopy.set(true));
+
+    assertMoveKeepsOutvotedReplica(hasRoom);
+  }
+
+  /** Moves a group away from n3 while a full disk holds up the repair of its outvoted replica, and then makes room. */
+  private void assertMoveKeepsOutvotedReplica(AtomicBoolean hasRoom) throws IOException {
+    int stored = servers.stored("n3");
+    outvoteN3();
+    world.sleep(10 * World.SECOND);
+    servers.admin().transferLeadership("a", "n1");
+    servers.admin().setReplicas("a", 1);
+    world.sleep(150 * World.SECOND);
+
+    hasRoom.set(true);
+
+    assertThat(world.await(() -> servers.stored("n3") < stored, 120 * World.SECOND)).isTrue();
+    servers.crash("n3");
+    assertThat(servers.supersededSums("n3")).containsExactly(1007L);
+  }
+
+  @Test
+  void copyOfAnOutvotedReplicaOutlastsTheRetention() throws IOException {
+    servers.settings =
+        servers.settings.andThen((host, builder) -> builder.retention(Duration.ofSeconds(20)));
+    List<String> outvoted = outvoteAndRepairN3();
+
+    world.sleep(60 * World.SECOND);
+    assertThat(files("superseded")).isEqualTo(outvoted);
+
+    servers.crash("n3");
+    servers.start("n3");
+    world.sleep(60 * World.SECOND);
+    assertThat(files("superseded")).as("after a restart").isEqualTo(outvoted);
+  }
+
+  @Test
+  void copyOfAnOutvotedReplicaSurvivesLaterRepairs() throws IOException {
+    List<String> outvoted = outvoteAndRepairN3();
 
     for (int repair = 0; repair < 2; repair++) {
       damage(takeSnapshot("a"));
@@ -375,11 +454,14 @@ final class RepairTest {
                 + ".tmp");
     damage("log/identity");
     servers.disk("n3").files().createDirectories(copy.resolve("log"));
+    servers.settings = (host, builder) -> builder.retention(Duration.ofSeconds(20));
 
     servers.start("n3");
     servers.awaitReady();
+    world.sleep(60 * World.SECOND);
 
     assertThat(files("superseded")).singleElement().asString().contains("-unfinished-");
+    assertThat(files("state.kept-1")).as("the copy has no state yet").isNotEmpty();
   }
 
   @Test
