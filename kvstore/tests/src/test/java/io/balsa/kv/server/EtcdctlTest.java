@@ -52,15 +52,23 @@ final class EtcdctlTest {
     List<Step> steps = read(script);
     List<String> etcdFlags = concat(STABLE_LEADER, EtcdctlScript.flags(">", steps));
     List<String> balsaFlags = concat(etcdFlags, EtcdctlScript.flags(">>", steps));
-    FutureTask<List<List<String>>> etcdOutput = new FutureTask<>(() -> runOnEtcd(etcdFlags, steps));
-    CompletableFuture<Void> etcdRun = EtcdctlProcess.inBackground(etcdOutput);
-    List<List<String>> balsaOutput;
-    try {
-      balsaOutput = runOnBalsa(balsaFlags, steps);
-    } finally {
-      etcdRun.get(120, TimeUnit.SECONDS); // leave no process running
+    // Start both clusters before any script. A process that another thread is launching briefly
+    // inherits all sockets, so it could
+    // keep a port in use that was just found free.
+    try (Cluster balsa =
+            TestClusters.start(dir.resolve("ours"), 3, balsaFlags.toArray(String[]::new));
+        Cluster etcd = TestClusters.etcd(dir.resolve("etcd"), 3, etcdFlags)) {
+      FutureTask<List<List<String>>> etcdOutput =
+          new FutureTask<>(() -> runOn(etcd, "ctl-etcd", steps));
+      CompletableFuture<Void> etcdRun = EtcdctlProcess.inBackground(etcdOutput);
+      List<List<String>> balsaOutput;
+      try {
+        balsaOutput = runOn(balsa, "ctl-ours", steps);
+      } finally {
+        etcdRun.get(120, TimeUnit.SECONDS); // leave no process running
+      }
+      compare(script, steps, etcdOutput.get(), balsaOutput);
     }
-    compare(script, steps, etcdOutput.get(), balsaOutput);
   }
 
   static List<Step> read(Path script) {
@@ -94,20 +102,10 @@ final class EtcdctlTest {
     return String.join("\n", EtcdctlScript.print(List.of(step)));
   }
 
-  private List<List<String>> runOnBalsa(List<String> flags, List<Step> steps) throws Exception {
-    try (Cluster cluster =
-            TestClusters.start(dir.resolve("ours"), 3, flags.toArray(String[]::new));
-        EtcdctlRunner side =
-            new EtcdctlRunner(
-                directory("ctl-ours"), 3, "127.0.0.1:" + cluster.member(0).clientPort())) {
-      return runAll(side, steps);
-    }
-  }
-
-  private List<List<String>> runOnEtcd(List<String> flags, List<Step> steps) throws Exception {
-    try (Cluster cluster = TestClusters.etcd(dir.resolve("etcd"), 3, flags);
-        EtcdctlRunner side =
-            new EtcdctlRunner(directory("ctl-etcd"), 3, cluster.member(0).endpoint())) {
+  private List<List<String>> runOn(Cluster cluster, String folder, List<Step> steps)
+      throws Exception {
+    try (EtcdctlRunner side =
+        new EtcdctlRunner(directory(folder), 3, cluster.member(0).endpoint())) {
       return runAll(side, steps);
     }
   }
