@@ -52,9 +52,6 @@ final class EtcdctlTest {
     List<Step> steps = read(script);
     List<String> etcdFlags = concat(STABLE_LEADER, EtcdctlScript.flags(">", steps));
     List<String> balsaFlags = concat(etcdFlags, EtcdctlScript.flags(">>", steps));
-    // Start both clusters before any script. A process that another thread is launching briefly
-    // inherits all sockets, so it could
-    // keep a port in use that was just found free.
     try (Cluster balsa =
             TestClusters.start(dir.resolve("ours"), 3, balsaFlags.toArray(String[]::new));
         Cluster etcd = TestClusters.etcd(dir.resolve("etcd"), 3, etcdFlags)) {

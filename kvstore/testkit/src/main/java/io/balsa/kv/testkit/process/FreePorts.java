@@ -2,9 +2,9 @@ package io.balsa.kv.testkit.process;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
+import java.net.BindException;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
+import java.net.Socket;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.IntStream;
@@ -55,12 +55,16 @@ public final class FreePorts {
     }
   }
 
-  /** Returns whether the port is free on the loopback interface. */
+  /**
+   * Returns whether a server could listen on this port of the loopback interface. The probe itself doesn't listen: a process that
+   * another thread is launching inherits the socket for a moment, and would keep the port in use.
+   */
   public static boolean isFree(int port) {
-    InetAddress loopback = new InetSocketAddress(HOST, port).getAddress();
-    try (ServerSocket socket = new ServerSocket(port, 1, loopback)) {
-      return socket.isBound();
-    } catch (java.net.BindException e) {
+    try (Socket socket = new Socket()) {
+      socket.setReuseAddress(true);
+      socket.bind(new InetSocketAddress(HOST, port));
+      return true;
+    } catch (BindException e) {
       return false;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
