@@ -195,7 +195,12 @@ final class ContradictionGuard {
     return Lineage.differ(state.lineage.nonceOfTerm(term), nonce);
   }
 
-  /** @throws DataCorruptionException if this node has committed another history while the snapshot's last chunk was written */
+  /**
+   * Checks a received snapshot again, after it has replaced this node's own. The replaced one had no command that the new one lacks:
+   * both were compared when the last chunk arrived, and no local snapshot is taken during a transfer.
+   *
+   * @throws DataCorruptionException if this node has committed another history while the snapshot's last chunk was written
+   */
   void checkStored(SnapshotMeta snapshot) {
     if (contradicts(snapshot)) {
       throw new DataCorruptionException.Outvoted(finding("the snapshot that it has stored"));
