@@ -284,7 +284,7 @@ final class HostAgent {
     boolean isStored = replicas.files.isStored(id);
     Replica replica = replicas.get(id);
     if (group.getState() == State.PURGED && isStored && replica == null) {
-      replicas.delete(id);
+      replicas.deletions.delete(id);
     } else if (group.getState() != State.LIVE && isStored) {
       replicas.closeThen(id, () -> {});
       // Marks the replica as deleted without waiting for it to close. Even if its state machine
@@ -296,11 +296,11 @@ final class HostAgent {
             "{}: replacing its replica of {}, because the group was recovered without it",
             server.name(),
             group.getName());
-        replicas.setAside(id);
+        replicas.deletions.setAside(id);
       } else if (group.getHoldersList().contains(server.name())) {
         replicas.ensureOpen(group);
       } else if (isStored && Metadata.isSettled(group)) {
-        replicas.deleteIfNotAfter(group);
+        replicas.deletions.deleteIfNotAfter(group);
       }
     }
   }
@@ -415,7 +415,7 @@ final class HostAgent {
             GroupMove.adopt(forgotten(metadata, group.getKey(), group.getValue()), members));
         return true;
       }
-      replicas.delete(group.getKey()); // It has received nothing yet.
+      replicas.deletions.delete(group.getKey()); // It has received nothing yet.
     }
     return !stored.isEmpty();
   }

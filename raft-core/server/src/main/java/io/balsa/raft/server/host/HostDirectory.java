@@ -150,10 +150,10 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
 
   private void warnOfKeptData() {
     try {
-      List<Path> kept = repair.listKept(List.of(log(), snapshots(), states()));
-      if (!kept.isEmpty()) {
-        SupersededReplicas.warnOfKeptData(settings.self(), kept);
-      }
+      SupersededReplicas.warnOfKeptData(
+          settings.self(),
+          repair.listKept(List.of(log(), snapshots(), states())),
+          "'Where a repair keeps the former files' in docs/library/lost-data.md");
     } catch (IOException e) {
       log.warn(
           "{}: can't look for data that a repair has kept in {}: {}",

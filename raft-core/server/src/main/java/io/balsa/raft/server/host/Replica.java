@@ -56,11 +56,6 @@ record Replica(
         : Optional.empty();
   }
 
-  /** Returns whether the replica has stopped because a majority continues without some of its commands. */
-  boolean isOutvoted() {
-    return damage().filter(DataCorruptionException.Outvoted.class::isInstance).isPresent();
-  }
-
   boolean hasRunOutOfMemory() {
     return stopped.isCompletedExceptionally()
         && stopped.handle((done, failure) -> isOutOfMemory(failure)).join();

@@ -7,6 +7,7 @@ import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.server.divergence.DivergenceChecks;
+import io.balsa.raft.server.host.MarkerFiles.Flag;
 import io.balsa.raft.server.host.SupersededReplicas.Cause;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.spi.RaftRuntime;
@@ -14,15 +15,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
+import java.util.Optional;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 
 /**
@@ -35,6 +35,7 @@ final class ReplicaFiles {
    *   state/ID/          the directory of a state machine
    *   groups/ID          contains the name of a group, whose replica runs even while the metadata is unavailable
    *   groups/ID.diverged the same file, renamed because a full disk had no room for diverged/ID
+   *   groups/ID.outvoted the same, for the damaged/ID of an outvoted replica
    *   deleted/ID         the same for a deleted group, whose data is kept for a while, and during a restore
    *   damaged/ID         describes the damage of a replica, which must not run again
    *   diverged/ID        describes how a replica differs from its group
@@ -50,7 +51,6 @@ final class ReplicaFiles {
   private static final String DELETED = "deleted";
   private static final String DAMAGED = "damaged";
   private static final String DIVERGED = "diverged";
-  private static final String FLAG = ".diverged";
   private static final String KIND = "kind";
   private static final Duration SHORTAGE_PAUSE = Duration.ofMillis(250);
   private static final String ID = "\\d{1,18}";
@@ -58,24 +58,30 @@ final class ReplicaFiles {
   /** Begins the file {@code damaged/ID} of a replica that has committed entries which its group has lost. */
   private static final String OUTVOTED = "outvoted: ";
 
+  /** Replaces the description of an outvoted replica if only its flag has survived a restart. */
+  private static final String LOST_OUTVOTING =
+      OUTVOTED + "a majority continues without some of its commands";
+
   private final Disk disk;
   private final Path root;
   private final RaftRuntime.Lane lane;
 
-  /** This map and the next three cache the contents of the marker files, by group id. */
+  /** The names of the groups whose replicas run, and of the deleted ones that are still stored. Live views, by group id. */
   final SortedMap<Long, String> running;
 
   final SortedMap<Long, String> deleted;
 
-  private final SortedMap<Long, String> damaged;
-  private final SortedMap<Long, String> diverged;
+  private final MarkerFiles runningMarks;
+  private final MarkerFiles deletedMarks;
+  private final MarkerFiles damagedMarks;
+  private final MarkerFiles divergedMarks;
   final SupersededReplicas superseded;
 
   /** The descriptions of divergence that still have to be stored, by group id. Used only on the lane. */
   private final Map<Long, Finding> unwrittenFindings = new HashMap<>();
 
-  /** The groups whose file in {@code groups/} has the suffix {@link #FLAG}. */
-  private final Set<Long> flagged = new ConcurrentSkipListSet<>();
+  /** The descriptions of outvoted replicas that still have to be stored in {@code damaged/}, by group id. */
+  private final Map<Long, String> unwrittenOutvotings = new ConcurrentHashMap<>();
 
   private record Finding(String text, CompletableFuture<Void> stopped) {}
 
@@ -88,11 +94,18 @@ final class ReplicaFiles {
     this.disk = server.settings().disk();
     this.root = server.settings().directory();
     this.superseded = onDisk(() -> SupersededReplicas.open(server, lane, isHealthy));
-    this.running = onDisk(() -> list(disk, root.resolve(RUNNING), flagged));
-    this.deleted = onDisk(() -> list(disk, root.resolve(DELETED)));
-    this.damaged = onDisk(() -> list(disk, root.resolve(DAMAGED)));
-    this.diverged = onDisk(() -> list(disk, root.resolve(DIVERGED)));
-    running.keySet().forEach(group -> unmark(DELETED, deleted, group)); // A crash can leave both.
+    this.runningMarks = onDisk(() -> marks(disk, root, RUNNING));
+    this.deletedMarks = onDisk(() -> marks(disk, root, DELETED));
+    this.damagedMarks = onDisk(() -> marks(disk, root, DAMAGED));
+    this.divergedMarks = onDisk(() -> marks(disk, root, DIVERGED));
+    this.running = runningMarks.contents();
+    this.deleted = deletedMarks.contents();
+    for (long group : running.keySet()) {
+      deletedMarks.remove(group); // A crash can leave both.
+      if (runningMarks.hasFlag(group, Flag.OUTVOTED)) {
+        unwrittenOutvotings.put(group, LOST_OUTVOTING);
+      }
+    }
     String kind = server.settings().isWitness() ? "witness" : "data host";
     String stored = onDisk(() -> storedKind(kind));
     // Refuses to switch between data host and witness. A witness that its groups take for a data
@@ -116,7 +129,7 @@ final class ReplicaFiles {
   }
 
   static SortedMap<Long, String> listRunning(Disk disk, Path root) throws IOException {
-    return list(disk, root.resolve(RUNNING));
+    return new TreeMap<>(marks(disk, root, RUNNING).contents());
   }
 
   /**
@@ -125,8 +138,10 @@ final class ReplicaFiles {
    * that is deleted or has lost its marker file.
    */
   static boolean mayHaveOnlyCopy(Disk disk, Path root) throws IOException {
-    return list(disk, root.resolve(DAMAGED)).values().stream()
+    MarkerFiles running = marks(disk, root, RUNNING);
+    return marks(disk, root, DAMAGED).contents().values().stream()
             .anyMatch(ReplicaFiles::describesOutvoting)
+        || running.contents().keySet().stream().anyMatch(id -> running.hasFlag(id, Flag.OUTVOTED))
         || !SupersededReplicas.listUnfinished(disk, root).isEmpty()
         || hasUnlisted(disk, root);
   }
@@ -138,7 +153,7 @@ final class ReplicaFiles {
   /** Returns whether there is data of a group that {@link #listRunning} omits. Each replica with data has a directory for its state. */
   private static boolean hasUnlisted(Disk disk, Path root) throws IOException {
     List<String> running = listRunning(disk, root).keySet().stream().map(String::valueOf).toList();
-    return !list(disk, root.resolve(DELETED)).isEmpty()
+    return !marks(disk, root, DELETED).contents().isEmpty()
         || (disk.exists(root.resolve(STATE))
             && disk.list(root.resolve(STATE)).stream()
                 .anyMatch(
@@ -156,25 +171,8 @@ final class ReplicaFiles {
     disk.force(root);
   }
 
-  private static SortedMap<Long, String> list(Disk disk, Path directory) throws IOException {
-    return list(disk, directory, new HashSet<>());
-  }
-
-  /** @param flagged receives the ids of the files with the suffix {@link #FLAG} */
-  private static SortedMap<Long, String> list(Disk disk, Path directory, Set<Long> flagged)
-      throws IOException {
-    disk.createDirectories(directory);
-    SortedMap<Long, String> names = new ConcurrentSkipListMap<>();
-    for (String file : disk.list(directory)) {
-      String id = file.replace(FLAG, "");
-      if (id.matches(ID)) {
-        names.put(Long.parseLong(id), Bytes.wrap(disk.read(directory.resolve(file))).toUtf8());
-        if (file.endsWith(FLAG)) {
-          flagged.add(Long.parseLong(id));
-        }
-      }
-    }
-    return names;
+  private static MarkerFiles marks(Disk disk, Path root, String directory) throws IOException {
+    return new MarkerFiles(disk, root.resolve(directory));
   }
 
   /**
@@ -186,38 +184,64 @@ final class ReplicaFiles {
   }
 
   void markRunning(long group, String name) {
-    mark(RUNNING, running, group, name);
-    unmark(DELETED, deleted, group);
+    runningMarks.putIfAbsent(group, name);
+    deletedMarks.remove(group);
   }
 
   void markDeleted(long group, String name) {
-    if (flagged.contains(group)) {
-      storeDivergence(group, divergence(group)); // The flag would be deleted with its file.
+    // The flags are deleted with their file, so first store what they stand for.
+    storeOutvoting(group);
+    if (runningMarks.hasFlag(group, Flag.DIVERGED)) {
+      storeDivergence(group, divergence(group));
     }
-    mark(DELETED, deleted, group, name);
-    unmark(RUNNING, running, group);
+    deletedMarks.putIfAbsent(group, name);
+    runningMarks.remove(group);
   }
 
   /** Records a replica's damage in a marker file, because a restart may not find it again: a rolled-back replica looks intact. */
   void markDamaged(long group, String damage) {
-    mark(DAMAGED, damaged, group, damage);
+    storeOutvoting(group);
+    damagedMarks.putIfAbsent(group, damage);
   }
 
   /** Like {@link #markDamaged(long, String)}, but also records whether the replica was outvoted. */
   void markDamaged(long group, DataCorruptionException damage) {
-    String kind = damage instanceof DataCorruptionException.Outvoted ? OUTVOTED : "";
-    markDamaged(group, kind + damage.getMessage());
+    rememberIfOutvoted(group, damage);
+    markDamaged(group, String.valueOf(damage.getMessage()));
   }
 
-  /** Returns whether the replica is marked as outvoted, so that it may have the only copy of some commands. */
+  /** Remembers if this damage says that the replica was outvoted, until {@link #storeOutvoting} succeeds. Doesn't use the disk. */
+  void rememberIfOutvoted(long group, DataCorruptionException damage) {
+    if (damage instanceof DataCorruptionException.Outvoted && !isOutvoted(group)) {
+      unwrittenOutvotings.put(group, OUTVOTED + damage.getMessage());
+    }
+  }
+
+  /** Marks the replica as outvoted, if that is known but not stored yet. */
+  void storeOutvoting(long group) {
+    String description = unwrittenOutvotings.get(group);
+    if (description != null) {
+      markOrFlag(group, Flag.OUTVOTED, () -> damagedMarks.put(group, description));
+      unwrittenOutvotings.remove(group);
+    }
+  }
+
+  /** Returns whether the replica was outvoted, so that it may have the only copy of some commands. */
   boolean isOutvoted(long group) {
-    return describesOutvoting(damaged.getOrDefault(group, ""));
+    return damage(group).filter(ReplicaFiles::describesOutvoting).isPresent();
+  }
+
+  private Optional<String> damage(long group) {
+    return Optional.ofNullable(unwrittenOutvotings.get(group))
+        .or(() -> Optional.ofNullable(damagedMarks.contents().get(group)));
   }
 
   /** Returns the stored description of how the replica has diverged, or "". */
   String divergence(long group) {
-    return diverged.getOrDefault(
-        group, flagged.contains(group) ? DivergenceChecks.LOST_FINDING : "");
+    boolean isFlagged = runningMarks.hasFlag(group, Flag.DIVERGED);
+    return divergedMarks
+        .contents()
+        .getOrDefault(group, isFlagged ? DivergenceChecks.LOST_FINDING : "");
   }
 
   /**
@@ -251,64 +275,43 @@ final class ReplicaFiles {
     }
   }
 
-  /**
-   * Stores a finding, or deletes it if it is empty. If the disk is full, flags the replica before it throws, so that the quarantine
-   * survives a crash.
-   */
+  /** Stores a finding, or deletes it if it is empty. */
   private void storeDivergence(long group, String finding) {
     if (finding.isEmpty()) {
-      unmark(DIVERGED, diverged, group);
+      divergedMarks.remove(group);
+      runningMarks.setFlag(group, Flag.DIVERGED, false);
     } else {
-      try {
-        mark(DIVERGED, diverged, group, finding);
-      } catch (StorageException e) {
-        if (StorageException.isShortage(e)) {
-          setFlag(group, true);
-        }
-        throw e;
-      }
+      markOrFlag(group, Flag.DIVERGED, () -> divergedMarks.putIfAbsent(group, finding));
     }
-    setFlag(group, false);
   }
 
-  /** Renames the replica's file in {@code groups/}. Unlike a new file, a new name usually needs no free space. */
-  private void setFlag(long group, boolean isSet) {
-    if (flagged.contains(group) == isSet || !running.containsKey(group)) {
-      return;
+  /** Writes a marker file. If the disk is full, sets the flag before it throws, so that the fact survives a crash. */
+  private void markOrFlag(long group, Flag flag, Runnable write) {
+    try {
+      write.run();
+    } catch (StorageException e) {
+      if (StorageException.isShortage(e)) {
+        runningMarks.setFlag(group, flag, true);
+      }
+      throw e;
     }
-    Path directory = root.resolve(RUNNING);
-    Path plain = directory.resolve(Long.toString(group));
-    Path withFlag = directory.resolve(group + FLAG);
-    var unused =
-        onDisk(
-            () -> {
-              if (isSet) {
-                disk.rename(plain, withFlag);
-                flagged.add(group);
-              } else {
-                disk.rename(withFlag, plain);
-                flagged.remove(group);
-              }
-              disk.force(directory);
-              return directory;
-            });
+    runningMarks.setFlag(group, flag, false);
   }
 
   void requireUndamaged(long group) {
-    if (damaged.containsKey(group)) {
+    Optional<String> damage = damage(group);
+    if (damage.isPresent()) {
       throw new DataCorruptionException(
-          damaged.get(group)
-              + ". To accept its state, delete "
-              + root.resolve(DAMAGED).resolve(Long.toString(group))
-              + " and restart the host");
+          "%s. To accept its state, delete %s and restart the host"
+              .formatted(damage.get(), damagedMarks.path(group)));
     }
   }
 
   /** Deletes a replica's state, and then its marker files. In this order, a crash leaves no state without a marker. */
   void forget(long group) {
     deleteState(group);
-    unmark(RUNNING, running, group);
-    unmark(DELETED, deleted, group);
+    runningMarks.remove(group);
+    deletedMarks.remove(group);
   }
 
   /** Returns the directory of a state machine, and creates it if necessary. */
@@ -330,34 +333,16 @@ final class ReplicaFiles {
               return state;
             }));
     storeDivergence(group, "");
-    unmark(DAMAGED, damaged, group);
+    runningMarks.setFlag(group, Flag.OUTVOTED, false);
+    damagedMarks.remove(group);
+    unwrittenOutvotings.remove(group);
   }
 
   private Cause causeOfReplacement(long group) {
     if (isOutvoted(group)) {
       return Cause.OUTVOTED;
     }
-    return damaged.containsKey(group) ? Cause.DAMAGE : Cause.RECOVERY;
-  }
-
-  private void mark(String directory, Map<Long, String> copy, long group, String name) {
-    if (!copy.containsKey(group)) {
-      copy.put(
-          group,
-          onDisk(
-              () -> {
-                disk.replace(
-                    root.resolve(directory), Long.toString(group), Bytes.utf8(name).toByteArray());
-                return name;
-              }));
-    }
-  }
-
-  private void unmark(String directory, Map<Long, String> copy, long group) {
-    if (copy.containsKey(group)) {
-      delete(root.resolve(directory).resolve(Long.toString(group)));
-      copy.remove(group);
-    }
+    return damagedMarks.contains(group) ? Cause.DAMAGE : Cause.RECOVERY;
   }
 
   private void delete(Path path) {

@@ -14,7 +14,6 @@ import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.NodeStoppedException;
-import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.Role.Stall;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.server.divergence.DivergenceCheck;
@@ -52,16 +51,14 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Opens, closes, deletes and recovers the replicas of a host. Used on the lane of the {@link HostAgent}, and by its {@link ReplicaTasks}. */
+/** Opens, closes and recovers the replicas of a host. Used on the lane of the {@link HostAgent}, and by its {@link ReplicaTasks}. */
 final class Replicas {
   private static final Logger log = LoggerFactory.getLogger(Replicas.class);
 
@@ -75,6 +72,7 @@ final class Replicas {
   final Rehearsals rehearsals;
   final ReplicaTasks tasks;
   final ReplicaFailures failures;
+  final ReplicaDeletions deletions;
 
   private final Map<Long, Replica> open = new ConcurrentSkipListMap<>();
 
@@ -127,6 +125,7 @@ final class Replicas {
     this.eventMemory = new EventMemory(server.settings().eventBytesMax());
     this.tasks = new ReplicaTasks(server.runtime(), listener::onStatusChange);
     this.files = new ReplicaFiles(server, lane, this::isHealthy);
+    this.deletions = new ReplicaDeletions(server, this);
   }
 
   /** Returns this host's replica of the metadata group; empty until the host belongs to a cluster. Thread-safe. */
@@ -567,6 +566,9 @@ final class Replicas {
   }
 
   private void forgetClosed(long group) {
+    Optional.ofNullable(open.get(group))
+        .flatMap(Replica::damage)
+        .ifPresent(damage -> files.rememberIfOutvoted(group, damage));
     unregister(group);
     failures.clear(group);
   }
@@ -591,82 +593,15 @@ final class Replicas {
     closeThen(group, () -> {});
   }
 
-  /** Deletes a replica that its group no longer needs. */
-  void delete(long group) {
-    deleteIf(group, () -> true);
-  }
-
-  /** Closes a replica. Then tests the condition, and deletes the replica, in the background. */
-  private void deleteIf(long group, BooleanSupplier condition) {
-    closeThen(
-        group,
-        () ->
-            tasks.start(
-                group,
-                Kind.DELETE,
-                () -> condition.getAsBoolean() ? deleteClosed(group) : Optional.empty()));
-  }
-
-  private Optional<Runnable> deleteClosed(long group) {
-    host.deleteGroup(GroupId.of(group));
-    files.forget(group);
+  /** Drops what this process remembers of a replica that has been deleted. */
+  void forgetDeleted(long group) {
     hadCaughtUp.remove(group);
-    return Optional.of(() -> lastOpened.values().remove(group));
+    lastOpened.values().remove(group);
   }
 
-  /** Deletes a replica that is damaged, or whose history a recovery has replaced, and keeps a copy. */
-  void setAside(long group) {
-    deleteIf(group, () -> tryCopy(GroupId.of(group)));
-  }
-
-  private boolean tryCopy(GroupId id) {
-    try {
-      host.useStores(id, (store, snapshots) -> files.superseded.begin(id, store, snapshots));
-      return true;
-    } catch (StorageException e) {
-      String failure = failures.addFailedCopy(id.value(), e);
-      log.error("{}: its replica of {} has stopped: {}", server.name(), id, failure);
-      return false;
-    }
-  }
-
-  /**
-   * Deletes a replica that has moved away, unless its log shows that it was added again in a later generation. It is closed
-   * first, so that it can't become a voter after the check. Keeps a copy if the replica was outvoted.
-   */
-  void deleteIfNotAfter(GroupRecord group) {
-    Predicate<Membership> isAfter =
-        members -> GroupTags.of(members).getGeneration() > group.getSettled();
-    Replica replica = open.get(group.getId());
-    long id = group.getId();
-    if (replica != null && isAfter.test(replica.status().membership())) {
-      return;
-    }
-    // A full disk can delay the mark of an outvoted replica, and its copy.
-    if ((replica != null && replica.isOutvoted() && !files.isOutvoted(id))
-        || failures.hasFailedCopy(id)) {
-      return;
-    }
-    Optional<Runnable> reopening =
-        replica == null ? Optional.empty() : Optional.of(() -> openSoon(group, Membership.NONE));
-    Supplier<Optional<Runnable>> deletion =
-        () -> isAfter.test(storedMembership(GroupId.of(id))) ? reopening : deleteMoved(id);
-    closeThen(id, () -> tasks.start(id, Kind.DELETE, deletion));
-  }
-
-  private Optional<Runnable> deleteMoved(long group) {
-    GroupId id = GroupId.of(group);
-    // After an interrupted deletion, a second copy would replace the first with an empty one.
-    boolean needsCopy = files.isOutvoted(group) && !host.deletedGroups().contains(id);
-    return !needsCopy || tryCopy(id) ? deleteClosed(group) : Optional.empty();
-  }
-
-  /** Returns the newest membership in the log of a closed replica. */
-  private Membership storedMembership(GroupId group) {
-    AtomicReference<RestoredState> read = new AtomicReference<>();
-    host.useStores(group, (store, snapshots) -> read.set(store.open(group)));
-    RestoredState stored = Objects.requireNonNull(read.get());
-    return stored.membershipAt(stored.lastIndex()).membership();
+  /** Starts to open a stored replica again that {@link #closeThen} has closed. */
+  void reopen(GroupRecord group) {
+    openSoon(group, Membership.NONE);
   }
 
   /**

@@ -23,6 +23,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
@@ -104,10 +105,11 @@ final class SupersededReplicas {
         copies.disk.list(copies.states).stream()
             .filter(name -> name.startsWith(STATE_PREFIX))
             .map(name -> name.substring(STATE_PREFIX.length()));
-    for (String name :
-        Stream.concat(copies.disk.list(copies.root).stream(), ofStates).distinct().toList()) {
-      copies.retain(copies.root.resolve(name));
-    }
+    copies.retain(
+        Stream.concat(copies.disk.list(copies.root).stream(), ofStates)
+            .distinct()
+            .map(copies.root::resolve)
+            .toList());
     return copies;
   }
 
@@ -265,7 +267,7 @@ final class SupersededReplicas {
           finished,
           server.settings().retention());
     }
-    retain(finished);
+    retain(List.of(finished));
   }
 
   /** Returns whether a copy may have commands that its group has lost without an operator's consent. */
@@ -274,24 +276,35 @@ final class SupersededReplicas {
     return name.contains(Cause.OUTVOTED.infix) || name.contains(Cause.UNKNOWN.infix);
   }
 
-  /** Schedules the deletion of a copy, or asks the operator to decide about it. */
-  private void retain(Path copy) throws IOException {
-    if (awaitsOperator(copy)) {
-      Path state = separateState(copy);
-      warnOfKeptData(
-          server.settings().self(), disk.exists(state) ? List.of(copy, state) : List.of(copy));
-    } else {
-      deleteLater(copy);
+  /** Schedules the deletion of the copies that expire, and asks the operator to decide about the others. */
+  private void retain(List<Path> copies) throws IOException {
+    List<Path> kept = new ArrayList<>();
+    for (Path copy : copies) {
+      if (!awaitsOperator(copy)) {
+        deleteLater(copy);
+      } else if (disk.exists(separateState(copy))) {
+        kept.addAll(List.of(copy, separateState(copy)));
+      } else {
+        kept.add(copy);
+      }
     }
+    warnOfKeptData(server.settings().self(), kept, "docs/library/former-replica.md");
   }
 
-  /** Logs the warning about folders that only an operator deletes. */
-  static void warnOfKeptData(NodeId host, List<Path> folders) {
-    log.warn(
-        "{}: a repair has kept former data in {}, which may be the only copy of some commands. Delete these folders if the"
-            + " cluster has all your data. See 'Where a repair keeps the former files' in docs/library/lost-data.md",
-        host,
-        folders);
+  /**
+   * Logs the warning about folders that only an operator deletes, unless there are none.
+   *
+   * @param guide where the operator can read about these folders
+   */
+  static void warnOfKeptData(NodeId host, List<Path> folders, String guide) {
+    if (!folders.isEmpty()) {
+      log.warn(
+          "{}: a repair has kept former data in {}, which may be the only copy of some commands. Delete these folders if the"
+              + " cluster has all your data. See {}",
+          host,
+          folders,
+          guide);
+    }
   }
 
   /**

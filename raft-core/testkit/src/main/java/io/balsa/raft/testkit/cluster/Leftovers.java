@@ -65,7 +65,7 @@ final class Leftovers {
     try {
       for (String id : list(host, directory)) {
         names.put(
-            id.replace(".diverged", ""),
+            id.replaceFirst("\\..*", ""), // without flags such as ".diverged"
             Bytes.wrap(
                     host.directory.disk.files().read(Directory.ROOT.resolve(directory).resolve(id)))
                 .toUtf8());

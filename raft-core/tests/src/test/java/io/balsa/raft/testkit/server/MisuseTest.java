@@ -6,10 +6,6 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.ReadMode;
 import io.balsa.raft.model.Bytes;
@@ -34,7 +30,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
-import org.slf4j.LoggerFactory;
 
 /** Clients that break the protocol, and operators who do something unusual. In virtual time. */
 final class MisuseTest {
@@ -133,19 +128,12 @@ final class MisuseTest {
 
   /** Returns what a class of the server logs within 20 seconds. */
   private List<String> warnings(String source, Runnable action) {
-    Logger logger = (Logger) LoggerFactory.getLogger("io.balsa.raft.server." + source);
-    ListAppender<ILoggingEvent> lines = new ListAppender<>();
-    lines.start();
-    logger.setLevel(Level.WARN);
-    logger.addAppender(lines);
-    try {
-      action.run();
-      runtime.advance(ofSeconds(20));
-    } finally {
-      logger.detachAppender(lines);
-      logger.setLevel(null);
-    }
-    return lines.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
+    return Warnings.of(
+        source,
+        () -> {
+          action.run();
+          runtime.advance(ofSeconds(20));
+        });
   }
 
   @Test

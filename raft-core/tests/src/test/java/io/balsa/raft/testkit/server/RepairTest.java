@@ -26,6 +26,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -305,7 +306,7 @@ final class RepairTest {
   }
 
   /** Makes disks too full for a rename to a path with this part, until the returned flag is set. */
-  private AtomicBoolean refuseNewNames(String part) {
+  private AtomicBoolean refuseNewNames(String... parts) {
     AtomicBoolean hasRoom = new AtomicBoolean();
     servers.mounts =
         disk ->
@@ -317,7 +318,7 @@ final class RepairTest {
 
               @Override
               public void rename(Path from, Path to) throws IOException {
-                if (to.toString().contains(part) && !hasRoom.get()) {
+                if (Stream.of(parts).anyMatch(to.toString()::contains) && !hasRoom.get()) {
                   throw new IOException("No space left on device");
                 }
                 super.rename(from, to);
@@ -340,16 +341,20 @@ final class RepairTest {
 
   /** Rolls n1 and n2 back, and starts n3, whose replica of the group "a" they then outvote. */
   private void outvoteN3() {
+    outvoteN3(List.of("a"));
+  }
+
+  private void outvoteN3(List<String> groups) {
     Map<String, MemoryDisk> images =
         Map.of("n1", servers.disk("n1").copy(), "n2", servers.disk("n2").copy());
-    servers.add("a", 7);
-    takeSnapshot("a");
+    groups.forEach(group -> servers.add(group, 7));
+    groups.forEach(this::takeSnapshot);
     List.of("n1", "n2", "n3").forEach(servers::crash);
     for (String host : List.of("n1", "n2")) {
       servers.disk(host).restore(Objects.requireNonNull(images.get(host)));
       servers.start(host);
     }
-    servers.add("a", 0);
+    groups.forEach(group -> servers.add(group, 0));
     servers.start("n3");
   }
 
@@ -394,6 +399,75 @@ final class RepairTest {
     assertThat(world.await(() -> servers.stored("n3") < stored, 120 * World.SECOND)).isTrue();
     servers.crash("n3");
     assertThat(servers.supersededSums("n3")).containsExactly(1007L);
+  }
+
+  @Test
+  void outvotedReplicasThatCouldNotBeMarkedAreCopiedAfterAMoveAndARestart() throws IOException {
+    AtomicBoolean hasRoom = refuseNewNames("/damaged/");
+    outvoteN3(Servers.GROUPS);
+    world.sleep(10 * World.SECOND);
+    servers.crash("n3");
+    for (String group : Servers.GROUPS) {
+      servers.admin().transferLeadership(group, "n1");
+      servers.admin().setReplicas(group, 1);
+    }
+    world.sleep(30 * World.SECOND);
+
+    hasRoom.set(true);
+    servers.start("n3");
+
+    assertKeepsOutvotedReplicas(Servers.GROUPS.size());
+  }
+
+  @Test
+  void outvotedReplicaIsCopiedBeforeItsDeletedGroupIsPurged() throws IOException {
+    servers.settings =
+        servers.settings.andThen((host, builder) -> builder.retention(Duration.ofSeconds(20)));
+    AtomicBoolean hasRoom = refuseNewNames("outvoted", "/damaged/");
+    outvoteN3();
+    world.sleep(10 * World.SECOND);
+    servers.admin().deleteGroup("a");
+    world.sleep(10 * World.SECOND);
+
+    hasRoom.set(true);
+
+    assertKeepsOutvotedReplicas(1);
+  }
+
+  private void assertKeepsOutvotedReplicas(int count) throws IOException {
+    world.sleep(120 * World.SECOND);
+    servers.crash("n3");
+    assertThat(files("superseded")).filteredOn(name -> name.contains("-outvoted-")).hasSize(count);
+    assertThat(servers.supersededSums("n3")).containsOnly(1007L);
+    assertThat(files("damaged")).isEmpty();
+  }
+
+  @Test
+  void repairOfTheLogKeepsAnOutvotedReplicaThatCouldNotBeMarked() throws IOException {
+    refuseNewNames("/damaged/");
+    outvoteN3();
+    world.sleep(10 * World.SECOND);
+    damage("log/identity");
+
+    servers.start("n3");
+
+    assertThat(files("")).contains("snapshots.kept-1");
+  }
+
+  @Test
+  void startWarnsOnceOfAllOutvotedReplicas() throws IOException {
+    outvoteN3(Servers.GROUPS);
+    servers.awaitReady();
+    servers.crash("n3");
+
+    List<String> warnings = Warnings.of("host.SupersededReplicas", () -> servers.start("n3"));
+
+    assertThat(warnings)
+        .filteredOn(line -> line.contains("a repair has kept former data"))
+        .singleElement()
+        .asString()
+        .contains(files("superseded"))
+        .contains("docs/library/former-replica.md");
   }
 
   @Test
