@@ -349,14 +349,23 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     }
   }
 
+  /** Passes the completion of an internal operation to the core. */
+  void onCompleted(Input input, long now) {
+    if (input instanceof Input.SnapshotReceived) {
+      stepUnlessDamaged(input, now);
+    } else {
+      step(input, now);
+    }
+  }
+
   /**
-   * Passes a message to the core. If the message reveals that this replica's disk was rolled back or has another history, stops
-   * only this group, because the host's other groups may be intact.
+   * Passes a peer's message or snapshot to the core. If it reveals that this replica's disk was rolled back or has another history,
+   * stops only this group, because the host's other groups may be intact.
    */
-  private void stepUnlessDamaged(Input.Received message, long now) {
+  private void stepUnlessDamaged(Input fromPeer, long now) {
     try {
       if (!isDamaged) {
-        step(message, now);
+        step(fromPeer, now);
       }
     } catch (DataCorruptionException e) {
       isDamaged = true;

@@ -46,7 +46,7 @@ final class InboxItems {
       GroupEventHandler<?> group = loop.group(id);
       if (group != null) {
         loop.touch(group);
-        group.step(input, loop.now());
+        group.onCompleted(input, loop.now());
       }
     }
   }

@@ -196,8 +196,8 @@ final class ContradictionGuard {
   }
 
   /**
-   * Checks a received snapshot again, after it has replaced this node's own. The replaced one had no command that the new one lacks:
-   * both were compared when the last chunk arrived, and no local snapshot is taken during a transfer.
+   * Checks a received snapshot again, after it has replaced this node's own. As far as the lineages reach, the replaced one had
+   * no command that the new one lacks: both were compared when the last chunk arrived, and no local snapshot is taken during a transfer.
    *
    * @throws DataCorruptionException if this node has committed another history while the snapshot's last chunk was written
    */

@@ -14,6 +14,8 @@ import io.balsa.raft.memory.MemorySnapshotStore;
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.message.Message;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.DataCorruptionException;
+import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HostIdentity;
@@ -179,6 +181,35 @@ final class RareCallsTest {
         .endsWith(
             new Message.InstallSnapshotResponse(
                 term + 1, 7, 8, Bytes.EMPTY, RaftConfig.DEFAULT.inflightBytesMax()));
+  }
+
+  @Test
+  void snapshotThatIsContradictedWhileItIsStoredStopsOnlyItsGroup() {
+    RaftHost host = new TestHost("a", runtime, network).host;
+    RaftNode<?> a = host.openGroup(GroupId.DEFAULT, new RegisterMap(), List.of(A)).bootstrap();
+    RaftNode<?> other = host.openGroup(GroupId.of(2), new RegisterMap(), List.of(A));
+    a.awaitLeader(MINUTE);
+    runtime.advance(MINUTE);
+    EntryId last = new EntryId(a.status().lastTerm(), a.status().lastIndex());
+    EntryId ofSnapshot = new EntryId(last.term() + 1, last.index() + 1);
+    EntryId committed = new EntryId(last.term() + 2, last.index() + 1);
+    SnapshotMeta meta =
+        new SnapshotMeta(ofSnapshot, new MembershipEntry(EntryId.ZERO, a.status().membership()));
+    Peer leader = new Peer(B, a);
+    leader.send(probe(ofSnapshot.term()));
+
+    leader.send(
+        new Message.InstallSnapshotRequest(
+            ofSnapshot.term(), meta, 1, 0, Bytes.ofLong(1), true, 0, 0),
+        new Message.AppendRequest(
+            committed.term(), last, 0, List.of(Entry.noop(committed)), committed.index()));
+    runtime.advance(MINUTE);
+
+    assertThat(a.stopped()).isCompletedExceptionally();
+    assertThatThrownBy(a.stopped()::join)
+        .hasRootCauseInstanceOf(DataCorruptionException.Outvoted.class)
+        .hasMessageContaining("the snapshot that it has stored");
+    assertThat(other.stopped()).isNotDone();
   }
 
   @Test
