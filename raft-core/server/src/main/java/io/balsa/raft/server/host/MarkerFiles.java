@@ -6,6 +6,7 @@ import io.balsa.raft.model.StorageException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -100,6 +101,11 @@ final class MarkerFiles {
 
   boolean hasFlag(long group, Flag flag) {
     return name(group).contains(flag.suffix);
+  }
+
+  /** Returns the groups that have this flag. */
+  List<Long> flagged(Flag flag) {
+    return contents.keySet().stream().filter(group -> hasFlag(group, flag)).toList();
   }
 
   /** Sets or clears a flag. Has no effect if the group has no file. */

@@ -22,7 +22,8 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 
 /**
@@ -34,9 +35,9 @@ final class ReplicaFiles {
    *   log/, snapshots/   the stores
    *   state/ID/          the directory of a state machine
    *   groups/ID          contains the name of a group, whose replica runs even while the metadata is unavailable
-   *   groups/ID.diverged the same file, renamed because a full disk had no room for diverged/ID
-   *   groups/ID.outvoted the same, for the damaged/ID of an outvoted replica
    *   deleted/ID         the same for a deleted group, whose data is kept for a while, and during a restore
+   *   ID.diverged        one of these two files, renamed because a full disk had no room for diverged/ID
+   *   ID.outvoted        the same for the damaged/ID of an outvoted replica. The metadata group has no file to rename
    *   damaged/ID         describes the damage of a replica, which must not run again
    *   diverged/ID        describes how a replica differs from its group
    *   kind               whether the replicas are those of a data host or of a witness
@@ -81,7 +82,7 @@ final class ReplicaFiles {
   private final Map<Long, Finding> unwrittenFindings = new HashMap<>();
 
   /** The descriptions of outvoted replicas that still have to be stored in {@code damaged/}, by group id. */
-  private final Map<Long, String> unwrittenOutvotings = new ConcurrentHashMap<>();
+  private final Map<Long, String> unwrittenOutvotings = new ConcurrentSkipListMap<>();
 
   private record Finding(String text, CompletableFuture<Void> stopped) {}
 
@@ -100,10 +101,11 @@ final class ReplicaFiles {
     this.divergedMarks = onDisk(() -> marks(disk, root, DIVERGED));
     this.running = runningMarks.contents();
     this.deleted = deletedMarks.contents();
-    for (long group : running.keySet()) {
-      deletedMarks.remove(group); // A crash can leave both.
-      if (runningMarks.hasFlag(group, Flag.OUTVOTED)) {
-        unwrittenOutvotings.put(group, LOST_OUTVOTING);
+    running.keySet().forEach(deletedMarks::remove); // A crash can leave both.
+    for (MarkerFiles marks : List.of(runningMarks, deletedMarks)) {
+      for (long group : marks.flagged(Flag.OUTVOTED)) {
+        unwrittenOutvotings.put(
+            group, damage(group).filter(ReplicaFiles::describesOutvoting).orElse(LOST_OUTVOTING));
       }
     }
     String kind = server.settings().isWitness() ? "witness" : "data host";
@@ -138,10 +140,9 @@ final class ReplicaFiles {
    * that is deleted or has lost its marker file.
    */
   static boolean mayHaveOnlyCopy(Disk disk, Path root) throws IOException {
-    MarkerFiles running = marks(disk, root, RUNNING);
     return marks(disk, root, DAMAGED).contents().values().stream()
             .anyMatch(ReplicaFiles::describesOutvoting)
-        || running.contents().keySet().stream().anyMatch(id -> running.hasFlag(id, Flag.OUTVOTED))
+        || !marks(disk, root, RUNNING).flagged(Flag.OUTVOTED).isEmpty()
         || !SupersededReplicas.listUnfinished(disk, root).isEmpty()
         || hasUnlisted(disk, root);
   }
@@ -184,36 +185,53 @@ final class ReplicaFiles {
   }
 
   void markRunning(long group, String name) {
-    runningMarks.putIfAbsent(group, name);
-    deletedMarks.remove(group);
+    moveMark(group, name, deletedMarks, runningMarks);
   }
 
   void markDeleted(long group, String name) {
-    // The flags are deleted with their file, so first store what they stand for.
-    storeOutvoting(group);
-    if (runningMarks.hasFlag(group, Flag.DIVERGED)) {
+    moveMark(group, name, runningMarks, deletedMarks);
+  }
+
+  /** Replaces a replica's marker file. Its flags are deleted with it, so first stores what they stand for. */
+  private void moveMark(long group, String name, MarkerFiles from, MarkerFiles to) {
+    if (from.hasFlag(group, Flag.OUTVOTED)) {
+      storeOutvoting(group);
+    }
+    if (from.hasFlag(group, Flag.DIVERGED)) {
       storeDivergence(group, divergence(group));
     }
-    deletedMarks.putIfAbsent(group, name);
-    runningMarks.remove(group);
+    to.putIfAbsent(group, name);
+    from.remove(group);
   }
 
   /** Records a replica's damage in a marker file, because a restart may not find it again: a rolled-back replica looks intact. */
   void markDamaged(long group, String damage) {
-    storeOutvoting(group);
     damagedMarks.putIfAbsent(group, damage);
   }
 
-  /** Like {@link #markDamaged(long, String)}, but also records whether the replica was outvoted. */
-  void markDamaged(long group, DataCorruptionException damage) {
-    rememberIfOutvoted(group, damage);
-    markDamaged(group, String.valueOf(damage.getMessage()));
+  /** Remembers if a replica has stopped because it was outvoted, until {@link #storeOutvoting} succeeds. Doesn't use the disk. */
+  void rememberIfOutvoted(Replica replica) {
+    long group = replica.id().value();
+    replica
+        .damage()
+        .filter(damage -> damage instanceof DataCorruptionException.Outvoted && !isOutvoted(group))
+        .ifPresent(damage -> unwrittenOutvotings.put(group, OUTVOTED + damage.getMessage()));
   }
 
-  /** Remembers if this damage says that the replica was outvoted, until {@link #storeOutvoting} succeeds. Doesn't use the disk. */
-  void rememberIfOutvoted(long group, DataCorruptionException damage) {
-    if (damage instanceof DataCorruptionException.Outvoted && !isOutvoted(group)) {
-      unwrittenOutvotings.put(group, OUTVOTED + damage.getMessage());
+  /** Calls {@link #storeOutvoting} for the selected groups. Tries all before it throws, so that each gets its flag on a full disk. */
+  void storeOutvotings(LongPredicate isSelected) {
+    StorageException failure = null;
+    for (long group : unwrittenOutvotings.keySet()) {
+      try {
+        if (isSelected.test(group)) {
+          storeOutvoting(group);
+        }
+      } catch (StorageException e) {
+        failure = e;
+      }
+    }
+    if (failure != null) {
+      throw failure;
     }
   }
 
@@ -238,7 +256,7 @@ final class ReplicaFiles {
 
   /** Returns the stored description of how the replica has diverged, or "". */
   String divergence(long group) {
-    boolean isFlagged = runningMarks.hasFlag(group, Flag.DIVERGED);
+    boolean isFlagged = marksOf(group).hasFlag(group, Flag.DIVERGED);
     return divergedMarks
         .contents()
         .getOrDefault(group, isFlagged ? DivergenceChecks.LOST_FINDING : "");
@@ -279,7 +297,7 @@ final class ReplicaFiles {
   private void storeDivergence(long group, String finding) {
     if (finding.isEmpty()) {
       divergedMarks.remove(group);
-      runningMarks.setFlag(group, Flag.DIVERGED, false);
+      marksOf(group).setFlag(group, Flag.DIVERGED, false);
     } else {
       markOrFlag(group, Flag.DIVERGED, () -> divergedMarks.putIfAbsent(group, finding));
     }
@@ -291,11 +309,16 @@ final class ReplicaFiles {
       write.run();
     } catch (StorageException e) {
       if (StorageException.isShortage(e)) {
-        runningMarks.setFlag(group, flag, true);
+        marksOf(group).setFlag(group, flag, true);
       }
       throw e;
     }
-    runningMarks.setFlag(group, flag, false);
+    marksOf(group).setFlag(group, flag, false);
+  }
+
+  /** Returns the directory with the file that carries a replica's flags. */
+  private MarkerFiles marksOf(long group) {
+    return runningMarks.contains(group) ? runningMarks : deletedMarks;
   }
 
   void requireUndamaged(long group) {
@@ -333,7 +356,7 @@ final class ReplicaFiles {
               return state;
             }));
     storeDivergence(group, "");
-    runningMarks.setFlag(group, Flag.OUTVOTED, false);
+    marksOf(group).setFlag(group, Flag.OUTVOTED, false);
     damagedMarks.remove(group);
     unwrittenOutvotings.remove(group);
   }

@@ -3,7 +3,6 @@ package io.balsa.raft.server.host;
 import io.balsa.raft.lifecycle.DirectoryRepair;
 import io.balsa.raft.lifecycle.QuorumProbe;
 import io.balsa.raft.model.GroupId;
-import io.balsa.raft.model.StorageException;
 import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
 import java.util.List;
@@ -43,42 +42,32 @@ final class ReplicaRepairs {
     Set<Long> damaged = replicas.damaged();
     probes.keySet().retainAll(damaged);
     refusals.keySet().retainAll(damaged);
-    StorageException failure = null;
+    // Must follow the listing, so that no outvoted replica is marked as merely damaged.
+    replicas.markOutvoted();
     for (long group : damaged) {
-      try {
-        advance(group, probes);
-      } catch (StorageException e) {
-        failure = e; // On a full disk, the other replicas must still get their flags.
+      Optional.ofNullable(replicas.get(group))
+          .flatMap(Replica::damage)
+          .ifPresent(
+              damage -> replicas.files.markDamaged(group, String.valueOf(damage.getMessage())));
+      QuorumProbe probe = probes.get(group);
+      if (probe == null && mayRepair(group)) {
+        log.warn(
+            "{}: its replica of g{} is damaged. Waiting until the group confirms a quorum without it",
+            server.name(),
+            group);
+        probes.put(
+            group,
+            new QuorumProbe(
+                server.transport(),
+                server.runtime(),
+                server.host().identity().cluster(),
+                List.of(GroupId.of(group))));
+      } else if (probe != null && probe.confirmed().isDone()) {
+        replicas.files.markDamaged(group, replicas.failures.reasonOf(group).orElse(""));
+        probes.remove(group);
+        replicas.files.superseded.keepOnlyLatest(GroupId.of(group));
+        replicas.deletions.setAside(group);
       }
-    }
-    if (failure != null) {
-      throw failure;
-    }
-  }
-
-  private void advance(long group, Map<Long, QuorumProbe> probes) {
-    Optional.ofNullable(replicas.get(group))
-        .flatMap(Replica::damage)
-        .ifPresent(damage -> replicas.files.markDamaged(group, damage));
-    replicas.files.storeOutvoting(group); // After a restart, only its flag may exist.
-    QuorumProbe probe = probes.get(group);
-    if (probe == null && mayRepair(group)) {
-      log.warn(
-          "{}: its replica of g{} is damaged. Waiting until the group confirms a quorum without it",
-          server.name(),
-          group);
-      probes.put(
-          group,
-          new QuorumProbe(
-              server.transport(),
-              server.runtime(),
-              server.host().identity().cluster(),
-              List.of(GroupId.of(group))));
-    } else if (probe != null && probe.confirmed().isDone()) {
-      replicas.files.markDamaged(group, replicas.failures.reasonOf(group).orElse(""));
-      probes.remove(group);
-      replicas.files.superseded.keepOnlyLatest(GroupId.of(group));
-      replicas.deletions.setAside(group);
     }
   }
 

@@ -566,9 +566,7 @@ final class Replicas {
   }
 
   private void forgetClosed(long group) {
-    Optional.ofNullable(open.get(group))
-        .flatMap(Replica::damage)
-        .ifPresent(damage -> files.rememberIfOutvoted(group, damage));
+    Optional.ofNullable(open.get(group)).ifPresent(files::rememberIfOutvoted);
     unregister(group);
     failures.clear(group);
   }
@@ -585,6 +583,17 @@ final class Replicas {
     machines.awaitProbes();
     unstarted.values().forEach(Runnable::run);
     List.copyOf(open.keySet()).forEach(this::close);
+    try {
+      files.storeOutvotings(group -> true);
+    } catch (StorageException e) {
+      log.warn("{}: can't record that a replica was outvoted", server.name(), e);
+    }
+  }
+
+  /** Durably marks the replicas that were outvoted, including those that were closed while the disk was full. */
+  void markOutvoted() {
+    open.values().forEach(files::rememberIfOutvoted);
+    files.storeOutvotings(group -> !isInTransition(group));
   }
 
   /** Stops a running replica for good. The next attempt to open it finds it damaged, which begins its repair. */

@@ -108,6 +108,7 @@ final class SupersededReplicas {
     copies.retain(
         Stream.concat(copies.disk.list(copies.root).stream(), ofStates)
             .distinct()
+            .filter(name -> !isUnfinished(name)) // Its replica will finish or abandon it.
             .map(copies.root::resolve)
             .toList());
     return copies;
@@ -222,8 +223,12 @@ final class SupersededReplicas {
   static List<String> listUnfinished(Disk disk, Path directory) throws IOException {
     Path root = directory.resolve(DIRECTORY);
     return disk.exists(root)
-        ? disk.list(root).stream().filter(name -> name.matches("g\\d+\\.tmp")).toList()
+        ? disk.list(root).stream().filter(SupersededReplicas::isUnfinished).toList()
         : List.of();
+  }
+
+  private static boolean isUnfinished(String name) {
+    return name.matches("g\\d+\\.tmp");
   }
 
   private void deleteQuietly(Path copy) {
@@ -391,7 +396,7 @@ final class SupersededReplicas {
   }
 
   private static boolean isCopyOf(GroupRecord group, Path copy) {
-    return String.valueOf(copy.getFileName()).matches(GroupId.of(group.getId()) + "[-.].*");
+    return String.valueOf(copy.getFileName()).matches(GroupId.of(group.getId()) + "-.*");
   }
 
   /**

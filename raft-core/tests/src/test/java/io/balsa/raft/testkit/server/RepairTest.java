@@ -308,9 +308,10 @@ final class RepairTest {
   /** Makes disks too full for a rename to a path with this part, until the returned flag is set. */
   private AtomicBoolean refuseNewNames(String... parts) {
     AtomicBoolean hasRoom = new AtomicBoolean();
+    UnaryOperator<Disk> former = servers.mounts;
     servers.mounts =
         disk ->
-            new InterceptedDisk(disk) {
+            new InterceptedDisk(former.apply(disk)) {
               @Override
               protected boolean intercept(Call call) {
                 return false;
@@ -420,18 +421,68 @@ final class RepairTest {
   }
 
   @Test
-  void outvotedReplicaIsCopiedBeforeItsDeletedGroupIsPurged() throws IOException {
-    servers.settings =
-        servers.settings.andThen((host, builder) -> builder.retention(Duration.ofSeconds(20)));
-    AtomicBoolean hasRoom = refuseNewNames("outvoted", "/damaged/");
+  void cleanStopMarksAnOutvotedReplicaThatIsAlreadyClosed() throws IOException {
+    AtomicBoolean hasRoom = refuseNewNames(".outvoted", "/damaged/");
     outvoteN3();
     world.sleep(10 * World.SECOND);
-    servers.admin().deleteGroup("a");
-    world.sleep(10 * World.SECOND);
+    servers.admin().transferLeadership("a", "n1");
+    servers.admin().setReplicas("a", 1);
+    world.sleep(30 * World.SECOND);
+
+    hasRoom.set(true);
+    servers.server("n3").close();
+    servers.restart("n3");
+
+    assertKeepsOutvotedReplicas(1);
+  }
+
+  @Test
+  void outvotedReplicaIsCopiedBeforeItsDeletedGroupIsPurged() throws IOException {
+    AtomicBoolean hasRoom = refuseNewNames(".outvoted", "/damaged/");
+    outvoteN3AndDeleteItsGroup();
 
     hasRoom.set(true);
 
     assertKeepsOutvotedReplicas(1);
+  }
+
+  @Test
+  void replicaOfADeletedGroupIsFlaggedAsOutvotedToo() throws IOException {
+    AtomicBoolean canFlag = refuseNewNames(".outvoted");
+    AtomicBoolean hasRoom = refuseNewNames("/damaged/");
+    outvoteN3AndDeleteItsGroup();
+    canFlag.set(true);
+    world.sleep(2 * World.SECOND);
+    servers.crash("n3");
+
+    hasRoom.set(true);
+    servers.start("n3");
+
+    assertKeepsOutvotedReplicas(1);
+  }
+
+  @Test
+  void unfinishedCopyOfAnOutvotedReplicaDoesNotExpire() throws IOException {
+    AtomicBoolean hasRoom = refuseNewNames("-outvoted-");
+    outvoteN3AndDeleteItsGroup();
+    servers.crash("n3");
+    assertThat(files("superseded")).singleElement().asString().endsWith(".tmp");
+    servers.start("n3");
+    world.sleep(90 * World.SECOND);
+
+    hasRoom.set(true);
+
+    assertKeepsOutvotedReplicas(1);
+  }
+
+  /** Deletes the group "a" after its replica on n3 was outvoted. It is purged ten seconds after this method returns. */
+  private void outvoteN3AndDeleteItsGroup() {
+    servers.settings =
+        servers.settings.andThen((host, builder) -> builder.retention(Duration.ofSeconds(20)));
+    outvoteN3();
+    world.sleep(10 * World.SECOND);
+    servers.admin().deleteGroup("a");
+    world.sleep(10 * World.SECOND);
   }
 
   private void assertKeepsOutvotedReplicas(int count) throws IOException {
