@@ -284,6 +284,9 @@ final class HostAgent {
     boolean isStored = replicas.files.isStored(id);
     Replica replica = replicas.get(id);
     if (group.getState() == State.PURGED && isStored && replica == null) {
+      if (replicas.failures.hasFailedCopy(id)) {
+        replicas.files.markDeleted(id, group.getName()); // A new group may need the name meanwhile.
+      }
       replicas.deletions.delete(id);
     } else if (group.getState() != State.LIVE && isStored) {
       replicas.closeThen(id, () -> {});

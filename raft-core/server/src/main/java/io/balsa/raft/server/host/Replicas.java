@@ -592,7 +592,10 @@ final class Replicas {
 
   /** Durably marks the replicas that were outvoted, including those that were closed while the disk was full. */
   void markOutvoted() {
-    open.values().forEach(files::rememberIfOutvoted);
+    // A task either closes its replica, which is then remembered, or replaces its history.
+    open.values().stream()
+        .filter(replica -> !tasks.isBusy(replica.id().value()))
+        .forEach(files::rememberIfOutvoted);
     files.storeOutvotings(group -> !isInTransition(group));
   }
 

@@ -475,6 +475,26 @@ final class RepairTest {
     assertKeepsOutvotedReplicas(1);
   }
 
+  @Test
+  void purgeThatWaitsForItsCopyFreesTheNameOfTheGroup() {
+    servers.settings =
+        servers.settings.andThen((host, builder) -> builder.retention(Duration.ofSeconds(20)));
+    RaftNode<?> former = Objects.requireNonNull(replicasOfN3.get("a"));
+    refuseCopiesOf("a");
+    outvoteN3();
+    world.sleep(10 * World.SECOND);
+    servers.crash("n3");
+    servers.admin().deleteGroup("a");
+    world.sleep(60 * World.SECOND);
+    servers.start("n3");
+
+    servers.admin().createGroup("a");
+    world.sleep(30 * World.SECOND);
+
+    assertThat(Objects.requireNonNull(replicasOfN3.get("a")).status().group())
+        .isNotEqualTo(former.status().group());
+  }
+
   /** Deletes the group "a" after its replica on n3 was outvoted. It is purged ten seconds after this method returns. */
   private void outvoteN3AndDeleteItsGroup() {
     servers.settings =
