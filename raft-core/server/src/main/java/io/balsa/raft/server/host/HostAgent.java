@@ -22,6 +22,7 @@ import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -214,12 +215,18 @@ final class HostAgent {
     }
     MetadataChange.Builder change = metadata.change();
     moves.values().removeIf(CompletableFuture::isDone);
+    List<StorageException> problems = new ArrayList<>();
     for (GroupRecord group : metadata.groups().values()) {
       if (group.equals(followed.get(group.getId()))) {
         continue;
       }
       if (group.getId() != Metadata.GROUP && !replicas.isInTransition(group.getId())) {
-        follow(group);
+        try {
+          follow(group);
+        } catch (StorageException e) {
+          problems.add(e); // The other groups continue. On a full disk, their deletion makes room.
+          continue;
+        }
       }
       if (group.getState() == State.LIVE && !replicas.isInTransition(group.getId())) {
         GroupRecord report = snapshots.answer(health.report(lead(metadata, group)));
@@ -231,11 +238,12 @@ final class HostAgent {
         }
       }
     }
+    problems.stream().findFirst().ifPresent(this::logProblem);
     if (!proposal.isDone() && metadata.version() == proposedVersion) {
       return;
     }
-    // Reports the deleted groups that this host has stopped. A host with a new data directory can't
-    // confirm that for its former directory.
+    // Reports the deleted groups that this host has stopped, and that a restart won't open. A host
+    // with a new data directory can't confirm that for its former directory.
     HolderRelease release =
         isReplaced(metadata) ? HolderRelease.UNCONFIRMED : HolderRelease.CONFIRMED;
     List<GroupRecord> stopped =
@@ -243,6 +251,7 @@ final class HostAgent {
             .filter(group -> group.getState() != State.LIVE)
             .filter(group -> replicas.get(group.getId()) == null)
             .filter(group -> !replicas.tasks.isBusy(group.getId()))
+            .filter(group -> !replicas.files.running.containsKey(group.getId()))
             .toList();
     change.addAllGroups(release.apply(stopped, server.name()::equals));
     NodeStatus status = node.status();

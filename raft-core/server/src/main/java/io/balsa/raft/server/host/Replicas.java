@@ -590,12 +590,12 @@ final class Replicas {
     }
   }
 
-  /** Durably marks the replicas that were outvoted, including those that were closed while the disk was full. */
+  /**
+   * Durably marks the replicas that were outvoted. Includes those that were closed while the disk was full, and those that are being
+   * closed, which may never end.
+   */
   void markOutvoted() {
-    // A task either closes its replica, which is then remembered, or replaces its history.
-    open.values().stream()
-        .filter(replica -> !tasks.isBusy(replica.id().value()))
-        .forEach(files::rememberIfOutvoted);
+    open.values().forEach(files::rememberIfOutvoted);
     files.storeOutvotings(group -> !isInTransition(group));
   }
 
@@ -665,7 +665,7 @@ final class Replicas {
 
   /**
    * Closes, changes and reopens a replica in the background. It stays in the host's reports meanwhile, so that the administrator
-   * doesn't recover another replica instead.
+   * doesn't recover another replica instead. If it is found damaged or outvoted before it has stopped, it is left to the repair.
    */
   private CompletableFuture<Void> rewrite(Replica replica, String name, Runnable change) {
     long group = replica.id().value();
@@ -676,6 +676,13 @@ final class Replicas {
         Kind.RECOVER,
         () -> {
           replica.closer().run();
+          if (replica.damage().isPresent()) {
+            IllegalStateException refusal =
+                new IllegalStateException(
+                    "the replica of %s on %s wasn't recovered, because it has failed meanwhile: %s"
+                        .formatted(name, server.name(), replica.failure().orElseThrow()));
+            return Optional.of(() -> reopened.completeExceptionally(refusal));
+          }
           runInto(change, changed);
           Optional<Runnable> start = tryLoad(group, name, Membership.NONE);
           return Optional.of(

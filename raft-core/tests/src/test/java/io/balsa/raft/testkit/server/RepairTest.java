@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
@@ -346,17 +347,26 @@ final class RepairTest {
   }
 
   private void outvoteN3(List<String> groups) {
+    Runnable rollBack = prepareRollback(groups);
+    List.of("n1", "n2", "n3").forEach(servers::crash);
+    rollBack.run();
+    servers.start("n3");
+  }
+
+  /** Adds 7 in each group. Returns the step that starts the crashed hosts n1 and n2 without these commands, and lets them commit others. */
+  private Runnable prepareRollback(List<String> groups) {
     Map<String, MemoryDisk> images =
         Map.of("n1", servers.disk("n1").copy(), "n2", servers.disk("n2").copy());
     groups.forEach(group -> servers.add(group, 7));
     groups.forEach(this::takeSnapshot);
-    List.of("n1", "n2", "n3").forEach(servers::crash);
-    for (String host : List.of("n1", "n2")) {
-      servers.disk(host).restore(Objects.requireNonNull(images.get(host)));
-      servers.start(host);
-    }
-    groups.forEach(group -> servers.add(group, 0));
-    servers.start("n3");
+    return () -> {
+      for (String host : List.of("n1", "n2")) {
+        servers.disk(host).restore(Objects.requireNonNull(images.get(host)));
+        servers.start(host);
+      }
+      groups.forEach(
+          group -> world.join(servers.server("n1").group(group).propose(Bytes.ofLong(0))));
+    };
   }
 
   /** Returns the names of the copies that n3 keeps once it has repaired its outvoted replicas. */
@@ -493,6 +503,71 @@ final class RepairTest {
 
     assertThat(Objects.requireNonNull(replicasOfN3.get("a")).status().group())
         .isNotEqualTo(former.status().group());
+  }
+
+  @Test
+  void replicaThatIsOutvotedWhileItsCloseHangsIsMarked() throws IOException {
+    RaftNode<?> node = Objects.requireNonNull(replicasOfN3.get("a"));
+    node.beforeClose(() -> world.join(new CompletableFuture<Void>()));
+    Runnable rollBack = prepareRollback(List.of("a"));
+    servers.admin().deleteGroup("a");
+    world.sleep(World.SECOND);
+    servers.crash("n1", "n2");
+
+    outvoteRunningN3(rollBack, node);
+
+    servers.crash("n3");
+    assertThat(files("damaged")).contains(Long.toString(node.status().group().value()));
+  }
+
+  @Test
+  void recoveryLeavesAReplicaThatIsOutvotedBeforeItStops() throws IOException {
+    RaftNode<?> node = Objects.requireNonNull(replicasOfN3.get("a"));
+    CompletableFuture<Void> mayClose = new CompletableFuture<>();
+    node.beforeClose(() -> world.join(mayClose));
+    Runnable rollBack = prepareRollback(List.of("a"));
+    servers.crash("n1", "n2");
+    assertThatThrownBy(() -> servers.admin().recover(List.of("n1", "n2")))
+        .hasMessageContaining("not finished");
+
+    outvoteRunningN3(rollBack, node);
+    mayClose.complete(null);
+    world.sleep(10 * World.SECOND);
+
+    servers.crash("n3");
+    assertThat(files("superseded"))
+        .singleElement()
+        .asString()
+        .startsWith(node.status().group() + "-outvoted-");
+    assertThat(servers.supersededSums("n3")).containsExactly(1007L);
+  }
+
+  /** Rolls n1 and n2 back behind a partition, heals it, and waits until they have outvoted this replica of n3. */
+  private void outvoteRunningN3(Runnable rollBack, RaftNode<?> node) {
+    servers.network.cut(
+        LinkSets.between(List.of("n3"), List.of("n1", "n2", "client")), World.FOREVER);
+    rollBack.run();
+    servers.network.healAll();
+    assertThat(world.await(node.stopped()::isCompletedExceptionally, 60 * World.SECOND)).isTrue();
+    world.sleep(World.SECOND);
+  }
+
+  @Test
+  void deletionThatCannotBeRecordedBlocksOnlyTheNameOfItsGroup() {
+    refuseNewNames("/deleted/");
+    servers.restart("n3");
+    servers.awaitReady();
+    Servers.GROUPS.forEach(servers.admin()::deleteGroup);
+    world.sleep(10 * World.SECOND);
+    List<String> later = IntStream.range(0, 10).mapToObj(number -> "later" + number).toList();
+
+    later.forEach(servers.admin()::createGroup);
+    world.sleep(10 * World.SECOND);
+
+    assertThat(replicasOfN3.keySet()).containsAll(later);
+    assertThatThrownBy(() -> servers.admin().createGroup("a"))
+        .as("a restart of n3 would open its replica again")
+        .hasMessageContaining("[n3] haven't confirmed");
   }
 
   /** Deletes the group "a" after its replica on n3 was outvoted. It is purged ten seconds after this method returns. */
