@@ -372,6 +372,7 @@ final class HostAgent {
     HostRecord old = metadata.hosts().get(server.name());
     if (old == null
         || !replicas.machines.probeNewGroups(metadata)
+        || mayReopenReleasedGroup(metadata)
         || change.getHostsCount() + change.getRemovedHostsCount() > 0) {
       return;
     }
@@ -391,6 +392,17 @@ final class HostAgent {
       change.addHosts(own);
     }
     replicas.machines.register(metadata, change);
+  }
+
+  /**
+   * Returns whether a restart would open a deleted group whose name no longer waits for this host. A recovery of the metadata may
+   * have lost that the group was undeleted, so the replica could serve beside a new group of that name.
+   */
+  private boolean mayReopenReleasedGroup(Metadata metadata) {
+    return metadata.groups().values().stream()
+        .filter(group -> group.getState() != State.LIVE)
+        .filter(group -> replicas.files.running.containsKey(group.getId()))
+        .anyMatch(group -> !group.getHoldersList().contains(server.name()));
   }
 
   /** Returns whether a group may still count the vote of an earlier directory of this host. */

@@ -570,6 +570,26 @@ final class RepairTest {
         .hasMessageContaining("[n3] haven't confirmed");
   }
 
+  @Test
+  void recoveryWaitsUntilAFormerHostOfADeletedGroupHasRecordedTheDeletion() {
+    AtomicBoolean hasRoom = refuseNewNames("/deleted/");
+    servers.admin().transferLeadership("a", "n1");
+    servers.crash("n3");
+    servers.admin().setReplicas("a", 1);
+    world.sleep(30 * World.SECOND);
+    servers.admin().deleteGroup("a");
+    servers.start("n3");
+    world.sleep(10 * World.SECOND);
+    servers.crash("n1", "n2");
+
+    assertThatThrownBy(() -> servers.admin().recover(List.of("n1", "n2")))
+        .hasMessageContaining("n3 hasn't reported its groups");
+
+    hasRoom.set(true);
+    servers.admin().recover(List.of("n1", "n2"));
+    assertThat(servers.add("b", 0)).isEqualTo(1000);
+  }
+
   /** Deletes the group "a" after its replica on n3 was outvoted. It is purged ten seconds after this method returns. */
   private void outvoteN3AndDeleteItsGroup() {
     servers.settings =
