@@ -560,13 +560,13 @@ final class Replicas {
 
   /** Stops a replica, keeps its data, and waits for its state machine. The group must have no background task. */
   private void close(long group) {
-
     Optional.ofNullable(open.get(group)).map(Replica::closer).ifPresent(Runnable::run);
     forgetClosed(group);
   }
 
   private void forgetClosed(long group) {
     Optional.ofNullable(open.get(group)).ifPresent(files::rememberIfOutvoted);
+    tryMarking(() -> files.storeOutvoting(group)); // Its next task may wait long for a thread.
     unregister(group);
     failures.clear(group);
   }
@@ -587,6 +587,20 @@ final class Replicas {
       files.storeOutvotings(group -> true);
     } catch (StorageException e) {
       log.warn("{}: can't record that a replica was outvoted", server.name(), e);
+    }
+  }
+
+  /** Calls {@link #markOutvoted} after the agent has ended. Throws no exception if the disk fails. */
+  void tryMarkOutvoted() {
+    tryMarking(this::markOutvoted);
+  }
+
+  /** Runs a step that marks outvoted replicas. After a failure, the agent or {@link #closeAll} retries, and reports the problem. */
+  private void tryMarking(Runnable step) {
+    try {
+      step.run();
+    } catch (StorageException e) {
+      log.debug("{}: can't record yet that a replica was outvoted", server.name(), e);
     }
   }
 

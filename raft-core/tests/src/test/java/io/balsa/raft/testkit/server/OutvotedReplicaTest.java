@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.server.RaftServer;
 import io.balsa.raft.testkit.disk.MemoryDisk;
 import io.balsa.raft.testkit.world.LinkSets;
 import io.balsa.raft.testkit.world.World;
@@ -17,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -198,6 +200,102 @@ final class OutvotedReplicaTest extends RepairFixture {
 
     outvoteRunningN3(rollBack, node);
 
+    assertMarkedAfterCrash(node);
+  }
+
+  @Test
+  void replicaThatIsOutvotedWhileTheServersStopHangsIsCopiedBeforeAPurge() throws IOException {
+    assertPurgeAfterHangingStopKeepsCopy(node -> new CompletableFuture<Void>());
+  }
+
+  @Test
+  void stopMarksAnOutvotedReplicaBeforeItClosesTheStateMachines() throws IOException {
+    assertPurgeAfterHangingStopKeepsCopy(node -> node.stopped().exceptionally(outvoted -> null));
+  }
+
+  /**
+   * Outvotes the replicas of n3 while the server's stop waits for a future. Then kills n3, whose state machines never close, and
+   * purges the group "a" without it.
+   */
+  private void assertPurgeAfterHangingStopKeepsCopy(
+      Function<RaftNode<?>, CompletableFuture<Void>> mayStop) throws IOException {
+    servers.settings =
+        servers.settings.andThen((host, builder) -> builder.retention(Duration.ofSeconds(20)));
+    RaftNode<?> node = Objects.requireNonNull(replicasOfN3.get("a"));
+    node.beforeClose(() -> world.join(mayStop.apply(node)));
+    Runnable rollBack = prepareRollback(Servers.GROUPS);
+    servers.blockedInClose.add("n3");
+    world.newProcess("operator").spawn(servers.server("n3")::close);
+    world.sleep(World.SECOND);
+    servers.crash("n1", "n2");
+    outvoteRunningN3(rollBack, node);
+
+    servers.crash("n3");
+    servers.blockedInClose.clear();
+    servers.admin().deleteGroup("a");
+    world.sleep(60 * World.SECOND);
+    servers.start("n3");
+
+    assertKeepsOutvotedReplicas(Servers.GROUPS.size());
+  }
+
+  @Test
+  void stopFromACallbackOfTheAgentMarksOutvotedReplicas() throws IOException {
+    RaftNode<?> node = Objects.requireNonNull(replicasOfN3.get("a"));
+    node.beforeClose(() -> world.join(new CompletableFuture<Void>()));
+    Runnable rollBack = prepareRollback(List.of("a"));
+    RaftServer server = servers.server("n3");
+    server.onOpen("a", replica -> server.close());
+    world.sleep(World.SECOND);
+    servers.crash("n1", "n2");
+
+    outvoteRunningN3(rollBack, node);
+
+    assertMarkedAfterCrash(node);
+  }
+
+  @Test
+  void interruptedStopMarksAnOutvotedReplica() throws IOException {
+    refuseInterruptedThreads();
+    servers.restart("n3");
+    servers.awaitReady();
+    RaftNode<?> node = Objects.requireNonNull(replicasOfN3.get("a"));
+    node.beforeClose(
+        () -> {
+          world.join(node.stopped().exceptionally(outvoted -> null));
+          Thread.currentThread().interrupt();
+        });
+    Runnable rollBack = prepareRollback(List.of("a"));
+    world.newProcess("operator").spawn(servers.server("n3")::close);
+    world.sleep(World.SECOND);
+    servers.crash("n1", "n2");
+
+    outvoteRunningN3(rollBack, node);
+
+    assertMarkedAfterCrash(node);
+  }
+
+  @Test
+  void replicaThatIsOutvotedWhileItClosesIsMarkedBeforeItsDeletionBegins() throws IOException {
+    RaftNode<?> node = Objects.requireNonNull(replicasOfN3.get("a"));
+    CompletableFuture<Void> mayClose = new CompletableFuture<>();
+    node.beforeClose(() -> world.join(mayClose));
+    Runnable rollBack = prepareRollback(List.of("a"));
+    servers.admin().transferLeadership("a", "n1");
+    servers.admin().setReplicas("a", 1);
+    world.sleep(30 * World.SECOND);
+    servers.stallAgent("n3", 90 * World.SECOND);
+    servers.stallDeletions("n3", World.FOREVER);
+    servers.crash("n1", "n2");
+
+    outvoteRunningN3(rollBack, node);
+    mayClose.complete(null);
+    world.sleep(90 * World.SECOND);
+
+    assertMarkedAfterCrash(node);
+  }
+
+  private void assertMarkedAfterCrash(RaftNode<?> node) throws IOException {
     servers.crash("n3");
     assertThat(files("damaged")).contains(Long.toString(node.status().group().value()));
   }

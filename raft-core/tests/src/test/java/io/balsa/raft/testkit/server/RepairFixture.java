@@ -7,6 +7,8 @@ import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.testkit.disk.InterceptedDisk;
 import io.balsa.raft.testkit.world.World;
 import java.io.IOException;
+import java.nio.channels.ClosedByInterruptException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -75,6 +77,21 @@ abstract class RepairFixture {
               }
             };
     return hasRoom;
+  }
+
+  /** Makes the disks of hosts that start later fail on an interrupted thread, as a {@link FileChannel} does. */
+  void refuseInterruptedThreads() {
+    servers.mounts =
+        disk ->
+            new InterceptedDisk(disk) {
+              @Override
+              protected boolean intercept(Call call) throws IOException {
+                if (Thread.currentThread().isInterrupted()) {
+                  throw new ClosedByInterruptException();
+                }
+                return false;
+              }
+            };
   }
 
   /** Makes disks too full for a rename to a path with this part, until the returned flag is set. */

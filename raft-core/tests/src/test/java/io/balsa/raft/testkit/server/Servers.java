@@ -66,17 +66,21 @@ final class Servers {
   /** The hosts on which a command of {@link #GROUPS} with a negative amount never returns. */
   final Set<String> blockedByNegatives = new TreeSet<>();
 
+  /** The hosts on which closing a state machine of {@link #GROUPS} never returns. Also affects open ones. */
+  final Set<String> blockedInClose = new TreeSet<>();
+
   private final Map<String, SimDisk> disks = new TreeMap<>();
   private final Map<String, SimProcess> processes = new TreeMap<>();
   private final Map<String, RaftServer> servers = new TreeMap<>();
   private @Nullable RaftClient client;
 
   /** Adds its commands, and publishes the sums. */
-  static final class Counter implements StateMachine<Bytes> {
+  static final class Counter implements StateMachine<Bytes>, AutoCloseable {
     private long value;
     private int version;
     private Runnable onNegative = () -> {};
     private Runnable onWrite = () -> {};
+    private Runnable onClose = () -> {};
     private Runnable onRehearsal = () -> {};
     private Consumer<Bytes> publisher = sum -> {};
 
@@ -114,6 +118,11 @@ final class Servers {
     @Override
     public void rehearseFinalization() {
       onRehearsal.run();
+    }
+
+    @Override
+    public void close() {
+      onClose.run();
     }
 
     Counter withVersion(int release) {
@@ -211,6 +220,12 @@ final class Servers {
     if (blockedByNegatives.contains(host)) {
       counter.onNegative = () -> world.join(new CompletableFuture<Void>());
     }
+    counter.onClose =
+        () -> {
+          if (blockedInClose.contains(host)) {
+            world.join(new CompletableFuture<Void>());
+          }
+        };
     return counter;
   }
 
@@ -221,6 +236,11 @@ final class Servers {
   /** Delays all that a host does for administrators and for the metadata, while its replicas continue. */
   void stallAgent(String host, long nanos) {
     Objects.requireNonNull(processes.get(host)).stall("balsa-agent", nanos);
+  }
+
+  /** Delays the deletions of a host's replicas, after they have been closed. */
+  void stallDeletions(String host, long nanos) {
+    Objects.requireNonNull(processes.get(host)).stall("balsa-delete", nanos);
   }
 
   void jumpWallClock(String host, Duration ahead) {
