@@ -64,10 +64,12 @@ final class ClusterRun {
     mistakes.undoAll();
     clients.forEach(client -> client.process.resume());
     center.await(
-        () -> administrators.stream().allMatch(Administrator::isIdle),
+        () ->
+            administrators.stream().allMatch(Administrator::isIdle)
+                && center.sites.stream().allMatch(site -> site.importer.isIdle()),
         PATIENCE,
         "Termination",
-        () -> "an administrator's call doesn't return");
+        () -> "an administrator's call or an import doesn't return");
     List<String> live = settle(main);
     boolean hasLocks = live.contains("balsa.locks") && usesLocks;
     if (hasLocks) {

@@ -13,6 +13,10 @@ final class Importer {
   private final Datacenter center;
   private final Site site;
   private final List<Chain> offered = new ArrayList<>();
+
+  /** The processes in which a call hasn't returned, once for each call. */
+  private final List<SimProcess> callers = new ArrayList<>();
+
   private int successes;
 
   Importer(Datacenter center, Site site) {
@@ -30,8 +34,18 @@ final class Importer {
       if (crashes) {
         host.directory.disk.beforeChange(center.random.nextInt(1, 60), process::crash);
       }
-      process.spawn(() -> run(host, process, server));
+      callers.add(process);
+      process.spawn(
+          () -> {
+            run(host, process, server);
+            callers.remove(process);
+          });
     }
+  }
+
+  /** Returns whether each import has returned or crashed. */
+  boolean isIdle() {
+    return callers.stream().noneMatch(SimProcess::isAlive);
   }
 
   private void run(Host host, SimProcess process, RaftServer server) {
