@@ -104,10 +104,6 @@ public final class MemberCalls implements AutoCloseable {
     return timed(MaintenanceGrpc.newBlockingStub(channel), timeout);
   }
 
-  public boolean isConnected() {
-    return connection.getState(true) == ConnectivityState.READY;
-  }
-
   /** Reconnects immediately instead of waiting for the backoff. */
   public void reconnect() {
     if (connection.getState(true) == ConnectivityState.TRANSIENT_FAILURE) {

@@ -18,6 +18,7 @@ import io.balsa.kv.testkit.process.Trees;
 import io.balsa.raft.lifecycle.DirectoryRepair;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
+import java.net.HttpURLConnection;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -121,10 +122,21 @@ public sealed class FaultContext permits LibraryContext {
             .send(member.kv());
   }
 
-  /** Waits until the member's client port is open. Returns earlier if the member exits. */
+  /** Waits until the member answers on its client port, even without a leader. Returns earlier if the member exits. */
   void awaitPort(ClusterMember member) {
-    var unused =
-        Await.holds(PORT_DEADLINE, () -> !member.isRunning() || calls(member).isConnected());
+    var unused = Await.holds(PORT_DEADLINE, () -> !member.isRunning() || answersHttp(member));
+  }
+
+  /** Uses HTTP, because a member holds back gRPC connections until it is ready (decision 82). */
+  private static boolean answersHttp(ClusterMember member) {
+    HttpURLConnection connection = member.http("/version", Duration.ofSeconds(1));
+    try {
+      return connection.getResponseCode() > 0;
+    } catch (IOException e) {
+      return false;
+    } finally {
+      connection.disconnect();
+    }
   }
 
   long safeRevision() {
