@@ -62,6 +62,9 @@ public final class FitnessMonitor implements Feature {
   /** The time since which this member has been waiting for a probe (a read barrier) to pass; null if it isn't waiting. */
   private @Nullable Long waitingSince;
 
+  /** The time since which {@link #checkDisk} has found the disk full; null if it has room. */
+  private @Nullable Long fullSince;
+
   /** The time since which another voter has kept passing its read barriers while this member's is stuck; null if no voter does. */
   private @Nullable Long outdoneSince;
 
@@ -98,7 +101,12 @@ public final class FitnessMonitor implements Feature {
    * fails.
    */
   private void checkDisk() {
-    if (fitness.state() == State.FIT && node.isDiskFull()) {
+    if (!node.isDiskFull()) {
+      fullSince = null;
+      return;
+    }
+    fullSince = fullSince == null ? runtime.nanoTime() : fullSince;
+    if (fitness.state() == State.FIT) {
       probe();
       askVoters();
     }
@@ -106,12 +114,15 @@ public final class FitnessMonitor implements Feature {
 
   /**
    * Returns whether the disk is full and a probe is stuck. A full disk alone isn't enough: while a majority is full, nothing is
-   * committed, and a full member serves as well as any other.
+   * committed, and a full member serves as well as any other. A wait from before the disk filled doesn't count, because a change
+   * of the leader also makes a probe fail.
    */
   private boolean isFullAndBehind() {
-    return node.isDiskFull()
-        && waitingSince != null
-        && runtime.nanoTime() - waitingSince >= diskCheckInterval.toNanos();
+    return node.isDiskFull() && hasLastedOneCheck(fullSince) && hasLastedOneCheck(waitingSince);
+  }
+
+  private boolean hasLastedOneCheck(@Nullable Long since) {
+    return since != null && runtime.nanoTime() - since >= diskCheckInterval.toNanos();
   }
 
   private void tick() {

@@ -13,7 +13,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("slow")
 final class StoreSimulatorTest {
   static LongStream seeds() {
-    return LongStream.rangeClosed(1, 16);
+    long fullDisksAfterLeaderChange = 1023118652;
+    return LongStream.concat(
+        LongStream.rangeClosed(1, 16), LongStream.of(fullDisksAfterLeaderChange));
   }
 
   @ParameterizedTest(name = "seed {0}")
