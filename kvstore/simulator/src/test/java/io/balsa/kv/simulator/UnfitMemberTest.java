@@ -70,6 +70,16 @@ final class UnfitMemberTest {
   }
 
   @Test
+  void memberThatIsStuckAmongSlowOnesLetsItsClientsGo() {
+    run.after(SECOND, () -> follower.disk().slowDown(12 * SECOND, 12 * SECOND));
+    run.after(14 * SECOND, follower.disk()::heal);
+
+    new FitnessOracle(run).check(FitnessOracle.Trouble.ALL_DISKS_SLOW);
+
+    assertThat(world.reached()).containsKey("slow disk makes a member stuck");
+  }
+
+  @Test
   void waitingLockCallEndsAndBlocksNoOtherClient() {
     grant(1);
     grant(2);

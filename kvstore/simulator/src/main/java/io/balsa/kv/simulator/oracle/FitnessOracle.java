@@ -22,6 +22,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.function.Consumer;
 
 /**
  * After the other checks, gives a healthy cluster one kind of trouble, with a stream open at each member. A member that is stuck
@@ -30,6 +31,11 @@ import java.util.SplittableRandom;
  */
 public final class FitnessOracle implements Workload {
   private static final long TROUBLE_NANOS = 14 * SECOND;
+  private static final long CALL_PAUSE_NANOS = 500 * MILLI;
+
+  /** A member that answers no read for this long is stuck. This is the request timeout, less a margin for inexact clocks. */
+  private static final long STUCK_NANOS = 6500 * MILLI;
+
   private static final KeySpan MISSING_KEY = KeySpan.of("probe");
 
   /** The faults that the oracle injects. Each affects one follower, unless its name says otherwise. */
@@ -57,6 +63,9 @@ public final class FitnessOracle implements Workload {
   private final SimCluster cluster;
   private final SplittableRandom random;
 
+  /** The start time of the latest linearizable read that each member has answered. Filled only while disks are slow. */
+  private final Map<SimMember, Long> servedAt = new LinkedHashMap<>();
+
   public FitnessOracle(StoreRun run) {
     this.run = run;
     this.cluster = run.cluster();
@@ -75,6 +84,7 @@ public final class FitnessOracle implements Workload {
       return;
     }
     SimMember leader = cluster.leader().orElseThrow();
+    servedAt.clear();
     List<SimMember> followers =
         cluster.healthy().stream().filter(member -> !member.equals(leader)).toList();
     SimMember victim = followers.get(random.nextInt(followers.size()));
@@ -114,8 +124,8 @@ public final class FitnessOracle implements Workload {
       }
       case HUNG_STATE_MACHINE -> stallApply(victim, TROUBLE_NANOS);
       case CUT_FROM_LEADER -> cut(victim, List.of(leader));
-      case SLOW_DISK -> slowDown(victim);
-      case ALL_DISKS_SLOW -> all.forEach(this::slowDown);
+      case SLOW_DISK -> slowDown(List.of(victim));
+      case ALL_DISKS_SLOW -> slowDown(all);
       case ALL_FOLLOWERS_FULL ->
           all.stream()
               .filter(member -> !member.equals(leader))
@@ -131,10 +141,43 @@ public final class FitnessOracle implements Workload {
     member.process().orElseThrow().runtime().stall("balsa-apply", nanos);
   }
 
-  private void slowDown(SimMember member) {
-    long usual = member.disk().flushNanos();
-    member.disk().setFlushNanos(run.electionNanos());
-    run.after(TROUBLE_NANOS, () -> member.disk().setFlushNanos(usual));
+  /**
+   * Slows disks down, and measures which members still serve. A slow member is usually not stuck. But it can be: starting a
+   * segment and deleting old ones takes a dozen flushes in sequence.
+   */
+  private void slowDown(List<SimMember> members) {
+    for (SimMember member : members) {
+      long usual = member.disk().flushNanos();
+      member.disk().setFlushNanos(run.electionNanos());
+      run.after(TROUBLE_NANOS, () -> member.disk().setFlushNanos(usual));
+    }
+    for (SimMember member : cluster.healthy()) {
+      servedAt.put(member, run.now());
+      keepReading(member, clientOf(member), run.now() + TROUBLE_NANOS);
+    }
+  }
+
+  private void keepReading(SimMember member, SimClient reader, long end) {
+    long start = run.now();
+    reader.call(
+        Rpc.RANGE,
+        MISSING_KEY.range().build(),
+        Duration.ofNanos(TROUBLE_NANOS),
+        reply -> {
+          if (reply.isOk()) {
+            servedAt.merge(member, start, Math::max);
+          }
+        });
+    if (start < end) {
+      run.after(CALL_PAUSE_NANOS, () -> keepReading(member, reader, end));
+    }
+  }
+
+  /** Returns whether the clients have seen this member stuck while another one served. */
+  private boolean wasSeenStuck(SimMember member) {
+    long recently = run.now() - STUCK_NANOS;
+    return servedAt.getOrDefault(member, run.now()) < recently
+        && servedAt.values().stream().anyMatch(time -> time >= recently);
   }
 
   private void cut(SimMember member, List<SimMember> others) {
@@ -142,9 +185,17 @@ public final class FitnessOracle implements Workload {
     run.machines().network().cut(LinkSets.between(List.of(member.name()), names), TROUBLE_NANOS);
   }
 
+  /** Opens a stream. Adds its status to {@code ended} when it ends, unless the member was seen stuck. */
   private SimCall open(SimMember member, Map<SimMember, CallStatus> ended) {
-    return clientOf(member)
-        .open(Rpc.WATCH, Receiver.of(response -> {}, status -> ended.put(member, status)));
+    Consumer<CallStatus> onEnd =
+        status -> {
+          if (Statuses.is(status, KvError.CALL_ABANDONED) && wasSeenStuck(member)) {
+            run.reach("slow disk makes a member stuck");
+          } else {
+            ended.put(member, status);
+          }
+        };
+    return clientOf(member).open(Rpc.WATCH, Receiver.of(response -> {}, onEnd));
   }
 
   /** Appends entries that change nothing, because only new entries leave a member behind. */
@@ -152,7 +203,7 @@ public final class FitnessOracle implements Workload {
     SimClient writer = clientOf(member);
     while (run.now() < end) {
       writer.call(Rpc.DELETE_RANGE, MISSING_KEY.delete().build(), Duration.ofSeconds(1), r -> {});
-      run.sleep(500 * MILLI);
+      run.sleep(CALL_PAUSE_NANOS);
     }
   }
 
