@@ -490,10 +490,17 @@ public final class Lessor implements ApplyListener {
     if (outcome instanceof Outcome.Committed) {
       proposeExpiredBatch(queue);
     } else {
-      LOG.info(
-          "failed to revoke expired leases, retrying: {}",
-          String.valueOf(outcome == null ? failure : outcome));
+      LOG.info("retrying the revocation of expired leases: {}", describe(outcome, failure));
     }
+  }
+
+  private static String describe(@Nullable Outcome<KvResult> outcome, @Nullable Throwable failure) {
+    if (outcome instanceof Outcome.Rejected<KvResult> rejected) {
+      return "it was rejected (" + rejected.reason() + ")";
+    } else if (outcome instanceof Outcome.Refused<KvResult> refused) {
+      return refused.reason();
+    }
+    return outcome == null ? String.valueOf(failure) : "its outcome is unknown";
   }
 
   /** Returns the number of expired leases that were revoked while this member was the leader. */
