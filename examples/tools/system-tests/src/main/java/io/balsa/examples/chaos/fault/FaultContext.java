@@ -124,7 +124,11 @@ public sealed class FaultContext permits LibraryContext {
 
   /** Waits until the member answers on its client port, even without a leader. Returns earlier if the member exits. */
   void awaitPort(ClusterMember member) {
-    var unused = Await.holds(PORT_DEADLINE, () -> !member.isRunning() || answersHttp(member));
+    if (!Await.holds(PORT_DEADLINE, () -> !member.isRunning() || answersHttp(member))) {
+      log(
+          "%s hasn't answered on its port for %d s; continuing without it"
+              .formatted(member.name(), PORT_DEADLINE.toSeconds()));
+    }
   }
 
   /** Uses HTTP, because a member holds back gRPC connections until it is ready (decision 82). */
