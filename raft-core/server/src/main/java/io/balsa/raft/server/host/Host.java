@@ -47,10 +47,6 @@ public final class Host implements AutoCloseable {
   private final HostDirectory directory;
   private final ServerContext context;
   private final RaftRuntime.Lane lane;
-
-  /** Takes over the marker files from {@link #lane} while the groups stop. */
-  private final RaftRuntime.Lane closingLane;
-
   private final RaftRuntime.Lane timers;
   private final RaftRuntime.Lane eventLane;
   private final Archives archives;
@@ -70,7 +66,6 @@ public final class Host implements AutoCloseable {
     this.context = context;
     onOpen = context.settings().onOpen();
     lane = context.runtime().lane("balsa-agent");
-    closingLane = context.runtime().lane("balsa-agent");
     timers = context.runtime().lane("balsa-server-timer");
     eventLane = context.runtime().lane("balsa-events");
     archives = new Archives(context);
@@ -146,11 +141,7 @@ public final class Host implements AutoCloseable {
     // Serves clients only after the replicas are open, because an administrator must not act on an
     // incomplete list of replicas.
     context.transport().serveClients(service);
-    timers.repeat(tickInterval(), agent::tick);
-  }
-
-  private Duration tickInterval() {
-    return context.electionTimeouts(1).dividedBy(2);
+    timers.repeat(context.electionTimeouts(1).dividedBy(2), agent::tick);
   }
 
   private void onJoined(Membership founders) {
@@ -237,28 +228,12 @@ public final class Host implements AutoCloseable {
     archives.reads.close();
     flushArchives();
     context.checks().recordAnswers(context.runtime());
-    stopGroups();
+    lane.shutdown();
+    context.host().close();
+    lane.close();
     replicas.closeAll();
     eventLane.close();
     timers.close();
-  }
-
-  /**
-   * Ends the agent and stops the groups. Keeps marking outvoted replicas meanwhile, because the application's code may block this
-   * step or a later one until an operator kills the process.
-   */
-  private void stopGroups() {
-    CompletableFuture<Void> agentEnded = lane.shutdown();
-    Runnable keepMarking = () -> closingLane.repeat(tickInterval(), replicas::tryMarkOutvoted);
-    if (lane.isCurrent()) {
-      keepMarking.run();
-    } else {
-      var unused = agentEnded.thenRun(keepMarking);
-    }
-    context.host().close();
-    lane.close();
-    closingLane.execute(replicas::tryMarkOutvoted); // An interrupted caller couldn't write.
-    closingLane.close();
   }
 
   /**

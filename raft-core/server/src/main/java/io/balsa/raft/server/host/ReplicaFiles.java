@@ -23,14 +23,19 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.function.LongPredicate;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * A server's files outside of its log and snapshot stores: the marker files of the replicas, and the directories of the state
- * machines. Blocks; calls for the same group must not overlap.
+ * machines. Blocks; calls for the same group must not overlap, except for {@link #markIfOutvoted}.
  */
 final class ReplicaFiles {
+  private static final Logger log = LoggerFactory.getLogger(ReplicaFiles.class);
+
   /*
    *   log/, snapshots/   the stores
    *   state/ID/          the directory of a state machine
@@ -54,6 +59,7 @@ final class ReplicaFiles {
   private static final String DIVERGED = "diverged";
   private static final String KIND = "kind";
   private static final Duration SHORTAGE_PAUSE = Duration.ofMillis(250);
+  private static final int LOCK_STRIPES = 64;
   private static final String ID = "\\d{1,18}";
 
   /** Begins the file {@code damaged/ID} of a replica that has committed entries which its group has lost. */
@@ -63,9 +69,19 @@ final class ReplicaFiles {
   private static final String LOST_OUTVOTING =
       OUTVOTED + "a majority continues without some of its commands";
 
+  private final String host;
   private final Disk disk;
   private final Path root;
   private final RaftRuntime.Lane lane;
+
+  /**
+   * Marks outvoted replicas. It runs no code of the application, which can block {@link #lane} or a stop until an operator kills
+   * the process.
+   */
+  private final RaftRuntime.Lane outvotingLane;
+
+  /** Striped locks that keep {@link #outvotingLane} and other threads from changing a group's marker files at the same time. */
+  private final List<Object> locks = Stream.generate(Object::new).limit(LOCK_STRIPES).toList();
 
   /** The names of the groups whose replicas run, and of the deleted ones that are still stored. Live views, by group id. */
   final SortedMap<Long, String> running;
@@ -92,6 +108,8 @@ final class ReplicaFiles {
 
   ReplicaFiles(ServerContext server, RaftRuntime.Lane lane, Predicate<GroupRecord> isHealthy) {
     this.lane = lane;
+    this.outvotingLane = server.runtime().lane("balsa-agent");
+    this.host = server.name();
     this.disk = server.settings().disk();
     this.root = server.settings().directory();
     this.superseded = onDisk(() -> SupersededReplicas.open(server, lane, isHealthy));
@@ -194,53 +212,63 @@ final class ReplicaFiles {
 
   /** Replaces a replica's marker file. Its flags are deleted with it, so first stores what they stand for. */
   private void moveMark(long group, String name, MarkerFiles from, MarkerFiles to) {
-    if (from.hasFlag(group, Flag.OUTVOTED)) {
-      storeOutvoting(group);
+    synchronized (lockOf(group)) {
+      if (from.hasFlag(group, Flag.OUTVOTED)) {
+        storeOutvoting(group);
+      }
+      if (from.hasFlag(group, Flag.DIVERGED)) {
+        storeDivergence(group, divergence(group));
+      }
+      to.putIfAbsent(group, name);
+      from.remove(group);
     }
-    if (from.hasFlag(group, Flag.DIVERGED)) {
-      storeDivergence(group, divergence(group));
-    }
-    to.putIfAbsent(group, name);
-    from.remove(group);
+  }
+
+  private Object lockOf(long group) {
+    return locks.get(Math.floorMod(group, LOCK_STRIPES));
   }
 
   /** Records a replica's damage in a marker file, because a restart may not find it again: a rolled-back replica looks intact. */
   void markDamaged(long group, String damage) {
-    damagedMarks.putIfAbsent(group, damage);
-  }
-
-  /** Remembers if a replica has stopped because it was outvoted, until {@link #storeOutvoting} succeeds. Doesn't use the disk. */
-  void rememberIfOutvoted(Replica replica) {
-    long group = replica.id().value();
-    replica
-        .damage()
-        .filter(damage -> damage instanceof DataCorruptionException.Outvoted && !isOutvoted(group))
-        .ifPresent(damage -> unwrittenOutvotings.put(group, OUTVOTED + damage.getMessage()));
-  }
-
-  /** Calls {@link #storeOutvoting} for the selected groups. Tries all before it throws, so that each gets its flag on a full disk. */
-  void storeOutvotings(LongPredicate isSelected) {
-    StorageException failure = null;
-    for (long group : unwrittenOutvotings.keySet()) {
-      try {
-        if (isSelected.test(group)) {
-          storeOutvoting(group);
-        }
-      } catch (StorageException e) {
-        failure = e;
-      }
+    synchronized (lockOf(group)) {
+      storeOutvoting(group); // An outvoted replica must not count as merely damaged after a crash.
+      damagedMarks.putIfAbsent(group, damage);
     }
-    if (failure != null) {
-      throw failure;
+  }
+
+  /**
+   * Marks a replica in the background if it has failed because it was outvoted, and retries until that succeeds. The future
+   * completes after the first attempt. Thread-safe; doesn't block.
+   */
+  CompletableFuture<Void> markIfOutvoted(long group, Throwable failure) {
+    if (DataCorruptionException.findIn(failure).orElse(null)
+        instanceof DataCorruptionException.Outvoted verdict) {
+      unwrittenOutvotings.put(group, OUTVOTED + verdict.getMessage());
+      return CompletableFuture.runAsync(() -> keepMarking(group, Level.WARN), outvotingLane);
+    }
+    return CompletableFuture.completedFuture(null);
+  }
+
+  /** Calls {@link #storeOutvoting} until it succeeds. Logs the first failure at this level. */
+  private void keepMarking(long group, Level level) {
+    try {
+      storeOutvoting(group);
+    } catch (StorageException e) {
+      log.atLevel(level)
+          .setCause(e)
+          .log("{}: can't record that its replica of g{} was outvoted", host, group);
+      outvotingLane.schedule(SHORTAGE_PAUSE, () -> keepMarking(group, Level.DEBUG));
     }
   }
 
   /** Marks the replica as outvoted, if that is known but not stored yet. */
   void storeOutvoting(long group) {
-    String description = unwrittenOutvotings.get(group);
-    if (description != null) {
-      markOrFlag(group, Flag.OUTVOTED, () -> damagedMarks.put(group, description));
-      unwrittenOutvotings.remove(group);
+    synchronized (lockOf(group)) {
+      String description = unwrittenOutvotings.get(group);
+      if (description != null) {
+        markOrFlag(group, Flag.OUTVOTED, () -> damagedMarks.put(group, description));
+        unwrittenOutvotings.remove(group);
+      }
     }
   }
 
@@ -295,11 +323,13 @@ final class ReplicaFiles {
 
   /** Stores a finding, or deletes it if it is empty. */
   private void storeDivergence(long group, String finding) {
-    if (finding.isEmpty()) {
-      divergedMarks.remove(group);
-      marksOf(group).setFlag(group, Flag.DIVERGED, false);
-    } else {
-      markOrFlag(group, Flag.DIVERGED, () -> divergedMarks.putIfAbsent(group, finding));
+    synchronized (lockOf(group)) {
+      if (finding.isEmpty()) {
+        divergedMarks.remove(group);
+        marksOf(group).setFlag(group, Flag.DIVERGED, false);
+      } else {
+        markOrFlag(group, Flag.DIVERGED, () -> divergedMarks.putIfAbsent(group, finding));
+      }
     }
   }
 
@@ -356,9 +386,19 @@ final class ReplicaFiles {
               return state;
             }));
     storeDivergence(group, "");
-    marksOf(group).setFlag(group, Flag.OUTVOTED, false);
-    damagedMarks.remove(group);
-    unwrittenOutvotings.remove(group);
+    synchronized (lockOf(group)) {
+      marksOf(group).setFlag(group, Flag.OUTVOTED, false);
+      damagedMarks.remove(group);
+      unwrittenOutvotings.remove(group);
+    }
+  }
+
+  /** Makes a last attempt to mark the outvoted replicas. Called after all replicas have been closed. */
+  void close() {
+    for (long group : unwrittenOutvotings.keySet()) {
+      outvotingLane.execute(() -> keepMarking(group, Level.WARN));
+    }
+    outvotingLane.close();
   }
 
   private Cause causeOfReplacement(long group) {

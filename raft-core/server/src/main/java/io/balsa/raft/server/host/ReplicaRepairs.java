@@ -42,8 +42,6 @@ final class ReplicaRepairs {
     Set<Long> damaged = replicas.damaged();
     probes.keySet().retainAll(damaged);
     refusals.keySet().retainAll(damaged);
-    // Must follow the listing, so that no outvoted replica is marked as merely damaged.
-    replicas.markOutvoted();
     for (long group : damaged) {
       Optional.ofNullable(replicas.get(group))
           .flatMap(Replica::damage)

@@ -472,8 +472,19 @@ final class Replicas {
       Supplier<NodeStatus> statuses,
       Consumer<Consumer<NodeStatus>> addListener,
       Optional<RaftNode<?>> node,
-      CompletableFuture<Void> stopped,
-      Runnable closer) {
+      CompletableFuture<Void> nodeStopped,
+      Runnable nodeCloser) {
+    CompletableFuture<Void> stopped =
+        nodeStopped.exceptionallyCompose(
+            failure ->
+                files
+                    .markIfOutvoted(id.value(), failure)
+                    .thenCompose(marked -> CompletableFuture.failedFuture(failure)));
+    Runnable closer =
+        () -> {
+          nodeCloser.run();
+          server.runtime().join(stopped.exceptionally(failure -> null));
+        };
     AtomicLong leaderSeenAt = new AtomicLong(server.runtime().nanoTime());
     AtomicBoolean hadLeader = new AtomicBoolean();
     open.put(
@@ -565,8 +576,6 @@ final class Replicas {
   }
 
   private void forgetClosed(long group) {
-    Optional.ofNullable(open.get(group)).ifPresent(files::rememberIfOutvoted);
-    tryMarking(() -> files.storeOutvoting(group)); // Its next task may wait long for a thread.
     unregister(group);
     failures.clear(group);
   }
@@ -583,34 +592,7 @@ final class Replicas {
     machines.awaitProbes();
     unstarted.values().forEach(Runnable::run);
     List.copyOf(open.keySet()).forEach(this::close);
-    try {
-      files.storeOutvotings(group -> true);
-    } catch (StorageException e) {
-      log.warn("{}: can't record that a replica was outvoted", server.name(), e);
-    }
-  }
-
-  /** Calls {@link #markOutvoted} after the agent has ended. Throws no exception if the disk fails. */
-  void tryMarkOutvoted() {
-    tryMarking(this::markOutvoted);
-  }
-
-  /** Runs a step that marks outvoted replicas. After a failure, the agent or {@link #closeAll} retries, and reports the problem. */
-  private void tryMarking(Runnable step) {
-    try {
-      step.run();
-    } catch (StorageException e) {
-      log.debug("{}: can't record yet that a replica was outvoted", server.name(), e);
-    }
-  }
-
-  /**
-   * Durably marks the replicas that were outvoted. Includes those that were closed while the disk was full, and those that are being
-   * closed, which may never end.
-   */
-  void markOutvoted() {
-    open.values().forEach(files::rememberIfOutvoted);
-    files.storeOutvotings(group -> !isInTransition(group));
+    files.close();
   }
 
   /** Stops a running replica for good. The next attempt to open it finds it damaged, which begins its repair. */

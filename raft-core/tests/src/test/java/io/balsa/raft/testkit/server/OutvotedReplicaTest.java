@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -191,16 +192,11 @@ final class OutvotedReplicaTest extends RepairFixture {
 
   @Test
   void replicaThatIsOutvotedWhileItsCloseHangsIsMarked() throws IOException {
-    RaftNode<?> node = Objects.requireNonNull(replicasOfN3.get("a"));
-    node.beforeClose(() -> world.join(new CompletableFuture<Void>()));
-    Runnable rollBack = prepareRollback(List.of("a"));
-    servers.admin().deleteGroup("a");
-    world.sleep(World.SECOND);
-    servers.crash("n1", "n2");
-
-    outvoteRunningN3(rollBack, node);
-
-    assertMarkedAfterCrash(node);
+    assertMarkedIfOutvotedAfter(
+        node -> {
+          node.beforeClose(this::hang);
+          servers.admin().deleteGroup("a");
+        });
   }
 
   @Test
@@ -240,18 +236,32 @@ final class OutvotedReplicaTest extends RepairFixture {
   }
 
   @Test
-  void stopFromACallbackOfTheAgentMarksOutvotedReplicas() throws IOException {
-    RaftNode<?> node = Objects.requireNonNull(replicasOfN3.get("a"));
-    node.beforeClose(() -> world.join(new CompletableFuture<Void>()));
-    Runnable rollBack = prepareRollback(List.of("a"));
-    RaftServer server = servers.server("n3");
-    server.onOpen("a", replica -> server.close());
-    world.sleep(World.SECOND);
-    servers.crash("n1", "n2");
+  void replicaThatIsOutvotedWhileACallbackBlocksTheAgentIsMarked() throws IOException {
+    assertMarkedIfOutvotedAfter(node -> servers.server("n3").onOpen("a", replica -> hang()));
+  }
 
-    outvoteRunningN3(rollBack, node);
+  @Test
+  void markIsRetriedWhileACallbackBlocksTheAgent() throws IOException {
+    AtomicBoolean hasRoom = refuseNewNames(".outvoted", "/damaged/");
+    servers.restart("n3");
+    servers.awaitReady();
+    RaftNode<?> node = outvoteN3After(any -> servers.server("n3").onOpen("a", replica -> hang()));
+
+    hasRoom.set(true);
+    world.sleep(World.SECOND);
 
     assertMarkedAfterCrash(node);
+  }
+
+  @Test
+  void stopFromACallbackOfTheAgentMarksOutvotedReplicas() throws IOException {
+    RaftServer server = servers.server("n3");
+
+    assertMarkedIfOutvotedAfter(
+        node -> {
+          node.beforeClose(this::hang);
+          server.onOpen("a", replica -> server.close());
+        });
   }
 
   @Test
@@ -259,20 +269,35 @@ final class OutvotedReplicaTest extends RepairFixture {
     refuseInterruptedThreads();
     servers.restart("n3");
     servers.awaitReady();
-    RaftNode<?> node = Objects.requireNonNull(replicasOfN3.get("a"));
-    node.beforeClose(
-        () -> {
-          world.join(node.stopped().exceptionally(outvoted -> null));
-          Thread.currentThread().interrupt();
+
+    assertMarkedIfOutvotedAfter(
+        node -> {
+          node.beforeClose(
+              () -> {
+                world.join(node.stopped().exceptionally(outvoted -> null));
+                Thread.currentThread().interrupt();
+              });
+          world.newProcess("operator").spawn(servers.server("n3")::close);
         });
+  }
+
+  private void hang() {
+    world.join(new CompletableFuture<Void>());
+  }
+
+  private void assertMarkedIfOutvotedAfter(Consumer<RaftNode<?>> trouble) throws IOException {
+    assertMarkedAfterCrash(outvoteN3After(trouble));
+  }
+
+  /** Causes trouble for the running replica of the group "a" on n3, and then outvotes it. Returns the replica. */
+  private RaftNode<?> outvoteN3After(Consumer<RaftNode<?>> trouble) {
+    RaftNode<?> node = Objects.requireNonNull(replicasOfN3.get("a"));
     Runnable rollBack = prepareRollback(List.of("a"));
-    world.newProcess("operator").spawn(servers.server("n3")::close);
+    trouble.accept(node);
     world.sleep(World.SECOND);
     servers.crash("n1", "n2");
-
     outvoteRunningN3(rollBack, node);
-
-    assertMarkedAfterCrash(node);
+    return node;
   }
 
   @Test

@@ -62,10 +62,9 @@ abstract class RepairFixture {
   AtomicBoolean refuseCopiesOf(String group) {
     String copy = Objects.requireNonNull(replicasOfN3.get(group)).status().group() + ".tmp";
     AtomicBoolean hasRoom = new AtomicBoolean();
-    UnaryOperator<Disk> former = servers.mounts;
-    servers.mounts =
+    wrapMounts(
         disk ->
-            new InterceptedDisk(former.apply(disk)) {
+            new InterceptedDisk(disk) {
               @Override
               protected boolean intercept(Call call) throws IOException {
                 if (call == Call.EXTEND
@@ -75,13 +74,13 @@ abstract class RepairFixture {
                 }
                 return false;
               }
-            };
+            });
     return hasRoom;
   }
 
-  /** Makes the disks of hosts that start later fail on an interrupted thread, as a {@link FileChannel} does. */
+  /** Makes disks fail on an interrupted thread, as a {@link FileChannel} does. */
   void refuseInterruptedThreads() {
-    servers.mounts =
+    wrapMounts(
         disk ->
             new InterceptedDisk(disk) {
               @Override
@@ -91,16 +90,15 @@ abstract class RepairFixture {
                 }
                 return false;
               }
-            };
+            });
   }
 
   /** Makes disks too full for a rename to a path with this part, until the returned flag is set. */
   AtomicBoolean refuseNewNames(String... parts) {
     AtomicBoolean hasRoom = new AtomicBoolean();
-    UnaryOperator<Disk> former = servers.mounts;
-    servers.mounts =
+    wrapMounts(
         disk ->
-            new InterceptedDisk(former.apply(disk)) {
+            new InterceptedDisk(disk) {
               @Override
               protected boolean intercept(Call call) {
                 return false;
@@ -113,7 +111,13 @@ abstract class RepairFixture {
                 }
                 super.rename(from, to);
               }
-            };
+            });
     return hasRoom;
+  }
+
+  /** Adds a layer to the disks of the hosts that start later. */
+  private void wrapMounts(UnaryOperator<Disk> layer) {
+    UnaryOperator<Disk> former = servers.mounts;
+    servers.mounts = disk -> layer.apply(former.apply(disk));
   }
 }
