@@ -37,6 +37,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("slow")
 final class UnfitMemberTest {
   private static final Duration PATIENT = Duration.ofMinutes(1);
+  private static final String STUCK_BY_SLOW_DISK = "slow disk makes a member stuck";
 
   private final World world = new World(1);
   private final StoreRun run = new StoreRun(world, RunScope.FULL);
@@ -67,6 +68,8 @@ final class UnfitMemberTest {
   @EnumSource
   void onlyAStuckMemberLetsItsClientsGo(FitnessOracle.Trouble trouble) {
     new FitnessOracle(run).check(trouble);
+
+    assertThat(world.reached()).doesNotContainKey(STUCK_BY_SLOW_DISK);
   }
 
   @Test
@@ -76,7 +79,7 @@ final class UnfitMemberTest {
 
     new FitnessOracle(run).check(FitnessOracle.Trouble.ALL_DISKS_SLOW);
 
-    assertThat(world.reached()).containsKey("slow disk makes a member stuck");
+    assertThat(world.reached()).containsKey(STUCK_BY_SLOW_DISK);
   }
 
   @Test

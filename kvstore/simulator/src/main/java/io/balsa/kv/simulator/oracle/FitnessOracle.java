@@ -32,10 +32,6 @@ import java.util.function.Consumer;
 public final class FitnessOracle implements Workload {
   private static final long TROUBLE_NANOS = 14 * SECOND;
   private static final long CALL_PAUSE_NANOS = 500 * MILLI;
-
-  /** A member that answers no read for this long is stuck. This is the request timeout, less a margin for inexact clocks. */
-  private static final long STUCK_NANOS = 6500 * MILLI;
-
   private static final KeySpan MISSING_KEY = KeySpan.of("probe");
 
   /** The faults that the oracle injects. Each affects one follower, unless its name says otherwise. */
@@ -173,9 +169,10 @@ public final class FitnessOracle implements Workload {
     }
   }
 
-  /** Returns whether the clients have seen this member stuck while another one served. */
+  /** Returns whether this member has answered no read for the request timeout, while another one has. */
   private boolean wasSeenStuck(SimMember member) {
-    long recently = run.now() - STUCK_NANOS;
+    long requestTimeout = 5 * SECOND + 2 * run.electionNanos();
+    long recently = run.now() - requestTimeout;
     return servedAt.getOrDefault(member, run.now()) < recently
         && servedAt.values().stream().anyMatch(time -> time >= recently);
   }

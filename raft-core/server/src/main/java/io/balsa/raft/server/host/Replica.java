@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * A replica of a group on this host. Thread-safe.
  *
  * @param node empty for a witness
- * @param stopped fails with the reason if the replica has failed. If it was outvoted, fails only after the first attempt to record that
- * @param closer stops the replica, closes its state machine, and waits for {@code stopped}. Blocks; idempotent
+ * @param stopped fails with the reason if the replica has failed
+ * @param closer stops the replica, and closes its state machine. Blocks; idempotent
  * @param leaderSeenAt the last time at which the replica was known to hear a leader, or else the time of its start
  * @param barrier the last attempt to catch up with the leader, if any
  */
