@@ -24,18 +24,14 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
 
 /**
  * A server's files outside of its log and snapshot stores: the marker files of the replicas, and the directories of the state
- * machines. Blocks; calls for the same group must not overlap, except for {@link #markIfOutvoted}.
+ * machines. Blocks; calls for the same group must not overlap, except for those of the {@link OutvotingMonitor}.
  */
 final class ReplicaFiles {
-  private static final Logger log = LoggerFactory.getLogger(ReplicaFiles.class);
-
   /*
    *   log/, snapshots/   the stores
    *   state/ID/          the directory of a state machine
@@ -69,18 +65,11 @@ final class ReplicaFiles {
   private static final String LOST_OUTVOTING =
       OUTVOTED + "a majority continues without some of its commands";
 
-  private final String host;
   private final Disk disk;
   private final Path root;
   private final RaftRuntime.Lane lane;
 
-  /**
-   * Marks outvoted replicas. It runs no code of the application, which can block {@link #lane} or a stop until an operator kills
-   * the process.
-   */
-  private final RaftRuntime.Lane outvotingLane;
-
-  /** Striped locks that keep {@link #outvotingLane} and other threads from changing a group's marker files at the same time. */
+  /** Striped locks that keep the {@link OutvotingMonitor} and other threads from changing a group's marker files at the same time. */
   private final List<Object> locks = Stream.generate(Object::new).limit(LOCK_STRIPES).toList();
 
   /** The names of the groups whose replicas run, and of the deleted ones that are still stored. Live views, by group id. */
@@ -108,8 +97,6 @@ final class ReplicaFiles {
 
   ReplicaFiles(ServerContext server, RaftRuntime.Lane lane, Predicate<GroupRecord> isHealthy) {
     this.lane = lane;
-    this.outvotingLane = server.runtime().lane("balsa-agent");
-    this.host = server.name();
     this.disk = server.settings().disk();
     this.root = server.settings().directory();
     this.superseded = onDisk(() -> SupersededReplicas.open(server, lane, isHealthy));
@@ -237,27 +224,31 @@ final class ReplicaFiles {
   }
 
   /**
-   * Marks a replica in the background if it has failed because it was outvoted, and retries until that succeeds. The future
-   * completes after the first attempt. Thread-safe; doesn't block.
+   * Remembers if a replica has stopped because it was outvoted, until {@link #storeOutvoting} succeeds. Doesn't use the disk.
+   *
+   * @param damage returns the damage of the group's open replica. Called under the lock, so that the replica isn't deleted meanwhile
    */
-  CompletableFuture<Void> markIfOutvoted(long group, Throwable failure) {
-    if (DataCorruptionException.findIn(failure).orElse(null)
-        instanceof DataCorruptionException.Outvoted verdict) {
-      unwrittenOutvotings.put(group, OUTVOTED + verdict.getMessage());
-      return CompletableFuture.runAsync(() -> keepMarking(group, Level.WARN), outvotingLane);
+  void rememberIfOutvoted(long group, Supplier<Optional<DataCorruptionException>> damage) {
+    synchronized (lockOf(group)) {
+      damage
+          .get()
+          .filter(found -> found instanceof DataCorruptionException.Outvoted && !isOutvoted(group))
+          .ifPresent(found -> unwrittenOutvotings.put(group, OUTVOTED + found.getMessage()));
     }
-    return CompletableFuture.completedFuture(null);
   }
 
-  /** Calls {@link #storeOutvoting} until it succeeds. Logs the first failure at this level. */
-  private void keepMarking(long group, Level level) {
-    try {
-      storeOutvoting(group);
-    } catch (StorageException e) {
-      log.atLevel(level)
-          .setCause(e)
-          .log("{}: can't record that its replica of g{} was outvoted", host, group);
-      outvotingLane.schedule(SHORTAGE_PAUSE, () -> keepMarking(group, Level.DEBUG));
+  /** Calls {@link #storeOutvoting} for all groups. Tries all before it throws, so that each gets its flag on a full disk. */
+  void storeOutvotings() {
+    StorageException failure = null;
+    for (long group : unwrittenOutvotings.keySet()) {
+      try {
+        storeOutvoting(group);
+      } catch (StorageException e) {
+        failure = e;
+      }
+    }
+    if (failure != null) {
+      throw failure;
     }
   }
 
@@ -391,14 +382,6 @@ final class ReplicaFiles {
       damagedMarks.remove(group);
       unwrittenOutvotings.remove(group);
     }
-  }
-
-  /** Makes a last attempt to mark the outvoted replicas. Called after all replicas have been closed. */
-  void close() {
-    for (long group : unwrittenOutvotings.keySet()) {
-      outvotingLane.execute(() -> keepMarking(group, Level.WARN));
-    }
-    outvotingLane.close();
   }
 
   private Cause causeOfReplacement(long group) {

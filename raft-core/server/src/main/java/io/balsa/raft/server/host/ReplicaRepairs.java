@@ -43,6 +43,7 @@ final class ReplicaRepairs {
     probes.keySet().retainAll(damaged);
     refusals.keySet().retainAll(damaged);
     for (long group : damaged) {
+      replicas.outvotings.remember(group);
       Optional.ofNullable(replicas.get(group))
           .flatMap(Replica::damage)
           .ifPresent(

@@ -73,6 +73,7 @@ final class Replicas {
   final ReplicaTasks tasks;
   final ReplicaFailures failures;
   final ReplicaDeletions deletions;
+  final OutvotingMonitor outvotings;
 
   private final Map<Long, Replica> open = new ConcurrentSkipListMap<>();
 
@@ -126,6 +127,7 @@ final class Replicas {
     this.tasks = new ReplicaTasks(server.runtime(), listener::onStatusChange);
     this.files = new ReplicaFiles(server, lane, this::isHealthy);
     this.deletions = new ReplicaDeletions(server, this);
+    this.outvotings = new OutvotingMonitor(server, open, files);
   }
 
   /** Returns this host's replica of the metadata group; empty until the host belongs to a cluster. Thread-safe. */
@@ -472,25 +474,19 @@ final class Replicas {
       Supplier<NodeStatus> statuses,
       Consumer<Consumer<NodeStatus>> addListener,
       Optional<RaftNode<?>> node,
-      CompletableFuture<Void> nodeStopped,
-      Runnable nodeCloser) {
-    CompletableFuture<Void> stopped =
-        nodeStopped.exceptionallyCompose(
-            failure ->
-                files
-                    .markIfOutvoted(id.value(), failure)
-                    .thenCompose(marked -> CompletableFuture.failedFuture(failure)));
-    Runnable closer =
-        () -> {
-          nodeCloser.run();
-          server.runtime().join(stopped.exceptionally(failure -> null));
-        };
+      CompletableFuture<Void> stopped,
+      Runnable closer) {
     AtomicLong leaderSeenAt = new AtomicLong(server.runtime().nanoTime());
     AtomicBoolean hadLeader = new AtomicBoolean();
     open.put(
         id.value(),
         new Replica(id, statuses, node, stopped, closer, leaderSeenAt, new AtomicReference<>()));
-    var unused = stopped.whenComplete((done, failure) -> listener.onStatusChange(id.value()));
+    var unused =
+        stopped.whenComplete(
+            (done, failure) -> {
+              outvotings.onStopped(id.value());
+              listener.onStatusChange(id.value());
+            });
     addListener.accept(
         status -> {
           if (hadLeader.getAndSet(status.leader().isPresent())) {
@@ -584,6 +580,7 @@ final class Replicas {
     if (Optional.ofNullable(open.get(group)).filter(Replica::hasCaughtUp).isPresent()) {
       hadCaughtUp.add(group);
     }
+    outvotings.remember(group);
     open.remove(group);
   }
 
@@ -592,7 +589,7 @@ final class Replicas {
     machines.awaitProbes();
     unstarted.values().forEach(Runnable::run);
     List.copyOf(open.keySet()).forEach(this::close);
-    files.close();
+    outvotings.close();
   }
 
   /** Stops a running replica for good. The next attempt to open it finds it damaged, which begins its repair. */

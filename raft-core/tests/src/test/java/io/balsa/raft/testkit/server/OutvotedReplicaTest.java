@@ -241,6 +241,29 @@ final class OutvotedReplicaTest extends RepairFixture {
   }
 
   @Test
+  void replicaIsMarkedAlthoughAContinuationOfItsFailureBlocks() throws IOException {
+    assertMarkedIfOutvotedAfter(
+        node -> {
+          var unused = node.stopped().whenComplete((done, failure) -> hang());
+        });
+  }
+
+  @Test
+  void flagIsReplacedByAMarkAfterARestart() throws IOException {
+    AtomicBoolean hasRoom = refuseNewNames("/damaged/");
+    RaftNode<?> node = Objects.requireNonNull(replicasOfN3.get("a"));
+    outvoteN3();
+    world.sleep(10 * World.SECOND);
+    servers.crash("n1", "n2", "n3");
+
+    hasRoom.set(true);
+    servers.start("n3");
+    world.sleep(World.SECOND);
+
+    assertMarkedAfterCrash(node);
+  }
+
+  @Test
   void markIsRetriedWhileACallbackBlocksTheAgent() throws IOException {
     AtomicBoolean hasRoom = refuseNewNames(".outvoted", "/damaged/");
     servers.restart("n3");
