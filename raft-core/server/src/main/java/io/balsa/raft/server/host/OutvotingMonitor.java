@@ -36,25 +36,14 @@ final class OutvotingMonitor {
   }
 
   /**
-   * Starts the timer, which retries after a full disk. It also finds the replicas whose call of {@link #onStopped} is held up,
-   * because the application has added a blocking continuation to the same future.
+   * Starts to check all replicas periodically. A continuation of {@link Replica#stopped} wouldn't be reliable: the application can
+   * add a blocking one to the same future.
    */
   void start() {
     lane.repeat(interval, this::markAll);
   }
 
-  /** Marks the group's open replica in the background, if it has stopped because it was outvoted. */
-  void onStopped(long group) {
-    if (damageOf(group).isPresent()) {
-      lane.execute(
-          () -> {
-            remember(group);
-            storeAll();
-          });
-    }
-  }
-
-  /** Notes in memory if the group's open replica was outvoted. Must be called before its damage is recorded or it is unregistered. */
+  /** Notes in memory if the group's open replica was outvoted. Call this before recording its damage or unregistering it. */
   void remember(long group) {
     if (damageOf(group).isPresent()) {
       files.rememberIfOutvoted(group, () -> damageOf(group));
@@ -67,10 +56,6 @@ final class OutvotingMonitor {
 
   private void markAll() {
     open.keySet().forEach(this::remember);
-    storeAll();
-  }
-
-  private void storeAll() {
     try {
       files.storeOutvotings();
       isFailing = false;

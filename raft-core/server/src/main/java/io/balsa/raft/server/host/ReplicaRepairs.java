@@ -43,11 +43,9 @@ final class ReplicaRepairs {
     probes.keySet().retainAll(damaged);
     refusals.keySet().retainAll(damaged);
     for (long group : damaged) {
-      replicas.outvotings.remember(group);
       Optional.ofNullable(replicas.get(group))
           .flatMap(Replica::damage)
-          .ifPresent(
-              damage -> replicas.files.markDamaged(group, String.valueOf(damage.getMessage())));
+          .ifPresent(damage -> replicas.markDamaged(group, String.valueOf(damage.getMessage())));
       QuorumProbe probe = probes.get(group);
       if (probe == null && mayRepair(group)) {
         log.warn(
@@ -62,7 +60,7 @@ final class ReplicaRepairs {
                 server.host().identity().cluster(),
                 List.of(GroupId.of(group))));
       } else if (probe != null && probe.confirmed().isDone()) {
-        replicas.files.markDamaged(group, replicas.failures.reasonOf(group).orElse(""));
+        replicas.markDamaged(group, replicas.failures.reasonOf(group).orElse(""));
         probes.remove(group);
         replicas.files.superseded.keepOnlyLatest(GroupId.of(group));
         replicas.deletions.setAside(group);

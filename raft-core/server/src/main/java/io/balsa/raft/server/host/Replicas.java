@@ -481,12 +481,7 @@ final class Replicas {
     open.put(
         id.value(),
         new Replica(id, statuses, node, stopped, closer, leaderSeenAt, new AtomicReference<>()));
-    var unused =
-        stopped.whenComplete(
-            (done, failure) -> {
-              outvotings.onStopped(id.value());
-              listener.onStatusChange(id.value());
-            });
+    var unused = stopped.whenComplete((done, failure) -> listener.onStatusChange(id.value()));
     addListener.accept(
         status -> {
           if (hadLeader.getAndSet(status.leader().isPresent())) {
@@ -592,9 +587,15 @@ final class Replicas {
     outvotings.close();
   }
 
+  /** Durably marks a replica as damaged, or as outvoted if it was. */
+  void markDamaged(long group, String reason) {
+    outvotings.remember(group);
+    files.markDamaged(group, reason);
+  }
+
   /** Stops a running replica for good. The next attempt to open it finds it damaged, which begins its repair. */
   void giveUp(long group, String reason) {
-    files.markDamaged(group, reason);
+    markDamaged(group, reason);
     closeThen(group, () -> {});
   }
 
