@@ -618,10 +618,6 @@ final class Replicas {
     Replica replica = requireLeaderless(group, epoch);
     String name =
         group == Metadata.GROUP ? Metadata.NAME : Objects.requireNonNull(files.running.get(group));
-    log.warn(
-        "{}: becoming the only voter of {}, as an administrator has requested",
-        server.name(),
-        name);
     String timeline = "g" + NewGroups.newId(server.runtime());
     Function<Membership, Membership.Data> data =
         old ->
@@ -629,6 +625,11 @@ final class Replicas {
                 GroupTags.branch(GroupTags.of(old), timeline, replica.status().lastIndex()));
     Consumer<StateMachine<?>> recovery =
         machine -> {
+          requireNoRecentLeader(replica); // It may have heard one while it was stopping.
+          log.warn(
+              "{}: becoming the only voter of {}, as an administrator has requested",
+              server.name(),
+              name);
           Optional<EntryId> applied =
               machine instanceof DurableStateMachine<?> durable
                   ? Optional.of(durable.lastApplied())
@@ -720,18 +721,22 @@ final class Replicas {
       throw new IllegalStateException(
           server.name() + " has no running replica of g" + group + " in epoch " + epoch);
     }
-    long silence = server.runtime().nanoTime() - replica.leaderSeenAt().get();
-    if (replica.status().leader().isPresent()
-        || silence < server.electionTimeouts(LEADERLESS_ELECTIONS).toNanos()) {
-      throw new IllegalStateException(
-          server.name() + " has recently started, or heard a leader of g" + group);
-    }
+    requireNoRecentLeader(replica);
     Optional<Stall> stall = replica.status().stall();
     if (stall.isPresent()) { // It might never stop.
       throw new IllegalStateException(
           "the replica of g" + group + " on " + server.name() + " is stalled: " + stall.get());
     }
     return replica;
+  }
+
+  private void requireNoRecentLeader(Replica replica) {
+    long silence = server.runtime().nanoTime() - replica.leaderSeenAt().get();
+    if (replica.status().leader().isPresent()
+        || silence < server.electionTimeouts(LEADERLESS_ELECTIONS).toNanos()) {
+      throw new IllegalStateException(
+          server.name() + " has recently started, or heard a leader of " + replica.id());
+    }
   }
 
   private void withMachine(long group, String name, Consumer<StateMachine<?>> task) {

@@ -3,8 +3,11 @@ package io.balsa.raft.testkit.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.Participation;
+import io.balsa.raft.testkit.world.LinkSets;
 import io.balsa.raft.testkit.world.World;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -40,6 +43,28 @@ final class RecoveryMishapsTest {
 
     servers.awaitReady();
     assertThat(servers.sums()).isEqualTo(UNCHANGED);
+  }
+
+  @Test
+  void recoveryLeavesAReplicaThatHearsALeaderBeforeItStops() {
+    servers.install();
+    List<RaftNode<?>> opened = new ArrayList<>();
+    servers.server("n3").onOpen("a", opened::add);
+    world.sleep(World.SECOND);
+    RaftNode<?> node = opened.get(0);
+    CompletableFuture<Void> mayClose = new CompletableFuture<>();
+    node.beforeClose(() -> world.join(mayClose));
+    servers.network.cut(
+        LinkSets.between(List.of("n3", "client"), List.of("n1", "n2")), World.FOREVER);
+    assertThatThrownBy(() -> servers.admin().recover(List.of("n1", "n2")))
+        .hasMessageContaining("not finished");
+    servers.network.healAll();
+    assertThat(world.await(() -> node.status().leader().isPresent(), 30 * World.SECOND)).isTrue();
+
+    mayClose.complete(null);
+
+    assertThat(world.await(() -> opened.size() > 1, World.SECOND)).isTrue();
+    assertThat(opened.get(1).status().membership().voters()).hasSize(3);
   }
 
   @Test
