@@ -111,7 +111,10 @@ final class Mistakes {
         .values()
         .forEach(
             replica ->
-                replica.wasNeeded = replica.isRunning() && center.histories.isNeeded(replica));
+                replica.wasNeeded =
+                    replica.isRunning()
+                        && !isClosingAfterDeletion(replica)
+                        && center.histories.isNeeded(replica));
     host.stop(0);
     host.site.damage.onLoss(host.name);
     directory.wasDamaged = true;
@@ -123,6 +126,16 @@ final class Mistakes {
             file -> mayHitSnapshot && file.toString().matches("/data/snapshots/\\d+\\.snapshot"))
         .or(() -> directory.disk.flipBit(Directory.ROOT.resolve("log/identity")::equals))
         .ifPresent(file -> center.note(host, "has a flipped bit in " + file));
+  }
+
+  /** Returns whether the replica's group is deleted. No leader can demote it then, so a repair keeps its files instead. */
+  private static boolean isClosingAfterDeletion(ChainMachine replica) {
+    return replica.host.site.groups.deletions(replica.name) > 0
+        && replica
+            .directory
+            .disk
+            .files()
+            .exists(Directory.ROOT.resolve("deleted/" + replica.group));
   }
 
   /** Destroys all data of a host, which may stay down. */
