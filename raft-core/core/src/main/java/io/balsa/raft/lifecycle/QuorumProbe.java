@@ -83,7 +83,7 @@ public final class QuorumProbe implements Transport.Inbound {
 
   private void onMessage(NodeId from, GroupMessage received) {
     Message message = received.message();
-    if (message instanceof Message.HostHeartbeat) {
+    if (message instanceof Message.HostHeartbeat && !isProbeResponse(received)) {
       // Responds with a new start id, which looks like a restart, and so wakes the peer's quiescent
       // groups.
       reply(from, received, new Message.HostHeartbeat(identity.directory(), false));
@@ -99,6 +99,15 @@ public final class QuorumProbe implements Transport.Inbound {
         confirmed.complete(null);
       }
     }
+  }
+
+  /**
+   * Returns whether another probe has sent this heartbeat: only a probe uses its directory's id as its start id. Two probes would
+   * otherwise respond to each other forever.
+   */
+  private static boolean isProbeResponse(GroupMessage received) {
+    return received.message() instanceof Message.HostHeartbeat heartbeat
+        && heartbeat.startId() == received.sender().directory();
   }
 
   private void reply(NodeId to, GroupMessage request, Message response) {
