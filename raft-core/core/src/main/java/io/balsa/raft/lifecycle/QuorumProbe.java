@@ -83,9 +83,9 @@ public final class QuorumProbe implements Transport.Inbound {
 
   private void onMessage(NodeId from, GroupMessage received) {
     Message message = received.message();
-    if (message instanceof Message.HostHeartbeat && !isProbeResponse(received)) {
+    if (message instanceof Message.HostHeartbeat host && host.expectsHeartbeats()) {
       // Responds with a new start id, which looks like a restart, and so wakes the peer's quiescent
-      // groups.
+      // groups. The response expects none, so two probes can't keep answering each other.
       reply(from, received, new Message.HostHeartbeat(identity.directory(), false));
     } else if (message instanceof Message.HeartbeatRequest heartbeat
         && unconfirmed.contains(received.group())) {
@@ -99,15 +99,6 @@ public final class QuorumProbe implements Transport.Inbound {
         confirmed.complete(null);
       }
     }
-  }
-
-  /**
-   * Returns whether another probe has sent this heartbeat: only a probe uses its directory's id as its start id. Two probes would
-   * otherwise respond to each other forever.
-   */
-  private static boolean isProbeResponse(GroupMessage received) {
-    return received.message() instanceof Message.HostHeartbeat heartbeat
-        && heartbeat.startId() == received.sender().directory();
   }
 
   private void reply(NodeId to, GroupMessage request, Message response) {
