@@ -44,6 +44,12 @@ class ChainMachine implements StateMachine<Bytes>, SessionListener, AutoCloseabl
    */
   boolean wasNeeded;
 
+  /**
+   * Where a repair must keep the log, if the group was deleted when the directory was damaged. No leader can demote the replica
+   * then.
+   */
+  Optional<String> keptLog = Optional.empty();
+
   /** Whether the state was loaded from a snapshot or a file. The replica then hasn't published the events of the commands in it. */
   boolean wasLoaded;
 

@@ -43,6 +43,15 @@ final class Directory {
     return disk.files().files().stream().anyMatch(file -> file.startsWith(ROOT.resolve(name)));
   }
 
+  /** Returns the name under which the next repair would keep the log permanently. */
+  String nextKeptLog() {
+    int number = 1;
+    while (has("log.kept-" + number)) {
+      number++;
+    }
+    return "log.kept-" + number;
+  }
+
   Directory copy(World world) {
     Directory copy = new Directory(world, "copy");
     copy.disk.restore(disk.copy());

@@ -127,6 +127,7 @@ final class Histories {
     boolean hasLostData =
         before != null
             && before.wasNeeded
+            && before.keptLog.filter(before.directory::has).isEmpty()
             && before.status().persistedIndex() > 0
             && replica.status().lastIndex() == 0;
     // Tolerate an empty replica on a starting host if the group was deleted: a crash may have

@@ -110,11 +110,11 @@ final class Mistakes {
         .replicas
         .values()
         .forEach(
-            replica ->
-                replica.wasNeeded =
-                    replica.isRunning()
-                        && !isClosingAfterDeletion(replica)
-                        && center.histories.isNeeded(replica));
+            replica -> {
+              replica.wasNeeded = replica.isRunning() && center.histories.isNeeded(replica);
+              replica.keptLog =
+                  Optional.of(directory.nextKeptLog()).filter(name -> isMarkedAsDeleted(replica));
+            });
     host.stop(0);
     host.site.damage.onLoss(host.name);
     directory.wasDamaged = true;
@@ -128,8 +128,7 @@ final class Mistakes {
         .ifPresent(file -> center.note(host, "has a flipped bit in " + file));
   }
 
-  /** Returns whether the replica's group is deleted. No leader can demote it then, so a repair keeps its files instead. */
-  private static boolean isClosingAfterDeletion(ChainMachine replica) {
+  private static boolean isMarkedAsDeleted(ChainMachine replica) {
     return replica.host.site.groups.deletions(replica.name) > 0
         && replica
             .directory
