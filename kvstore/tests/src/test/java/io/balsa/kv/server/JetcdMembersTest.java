@@ -19,10 +19,14 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @Tag("slow")
 final class JetcdMembersTest {
+  /**
+   * Uses a single endpoint. jetcd's listMember isn't linearizable and its calls go round-robin, so another member could list the state
+   * before the change.
+   */
   @Test
   void memberIsAddedUpdatedAndRemoved(@TempDir Path dir) throws Exception {
     try (var members = TestClusters.start(dir, 3);
-        Client client = Jetcd.connect(members)) {
+        Client client = Client.builder().endpoints(members.member(0).clientUrl()).build()) {
       Cluster cluster = client.getClusterClient();
       List<URI> first = List.of(URI.create("http://127.0.0.1:1"));
       Member learner = join(cluster.addMember(first, true)).getMember();
