@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Confirms that groups can continue without a node's data, before a {@link DirectoryRepair} discards it. Start a transport with this
@@ -39,6 +40,9 @@ public final class QuorumProbe implements Transport.Inbound {
    * responses to earlier requests don't count.
    */
   private final long readId;
+
+  /** Each heartbeat has a start id of its own, because a peer that knows no earlier one can't recognize the first as new. */
+  private final AtomicLong startIds = new AtomicLong();
 
   /**
    * Creates a probe, which the caller passes to {@link Transport#start}.
@@ -86,7 +90,7 @@ public final class QuorumProbe implements Transport.Inbound {
     if (message instanceof Message.HostHeartbeat host && host.expectsHeartbeats()) {
       // Responds with a new start id, which looks like a restart, and so wakes the peer's quiescent
       // groups. The response expects none, so two probes can't keep answering each other.
-      reply(from, received, new Message.HostHeartbeat(identity.directory(), false));
+      reply(from, received, new Message.HostHeartbeat(startIds.incrementAndGet(), false));
     } else if (message instanceof Message.HeartbeatRequest heartbeat
         && unconfirmed.contains(received.group())) {
       heartbeat.learnerSince().ifPresent(since -> demoted.add(received.group()));

@@ -20,19 +20,19 @@ final class QuorumProbeTest {
   private static final NodeId HEALTHY = NodeId.of("healthy");
   private static final NodeId DAMAGED = NodeId.of("damaged");
 
+  /** The damaged host has stopped before its first heartbeat, so the other one knows no start id to compare with. */
   @Test
-  void responseWakesTheQuiescentGroupsOfAHost() {
+  void responsesWakeTheQuiescentGroupsOfAHost() {
     HostFailureDetector host = new HostFailureDetector(1, 100, 1000);
     host.monitor(DAMAGED, 0);
-    boolean unused = host.onHeartbeat(DAMAGED, new HostHeartbeat(2, false), 0);
     List<GroupMessage> heartbeats = new ArrayList<>();
-    var silent = host.tick(100, (to, heartbeat) -> heartbeats.add(fromHost(heartbeat)));
-    assertThat(silent).isEmpty();
+    for (long now = 100; now <= 200; now += 100) {
+      assertThat(host.tick(now, (to, heartbeat) -> heartbeats.add(fromHost(heartbeat)))).isEmpty();
+    }
 
-    List<GroupMessage> responses = responsesOfNewProbe(HEALTHY, heartbeats);
-
-    assertThat(responses).hasSize(1);
-    assertThat(host.onHeartbeat(DAMAGED, (HostHeartbeat) responses.get(0).message(), 100)).isTrue();
+    assertThat(responsesOfNewProbe(HEALTHY, heartbeats))
+        .map(response -> host.onHeartbeat(DAMAGED, (HostHeartbeat) response.message(), 200))
+        .containsExactly(false, true);
   }
 
   @Test
