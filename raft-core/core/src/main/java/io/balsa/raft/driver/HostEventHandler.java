@@ -188,7 +188,7 @@ final class HostEventHandler implements EventLoop.Handler {
 
   private void wake(GroupEventHandler<?> group) {
     touch(group); // The group's deadline may change only while the group isn't in byDeadline.
-    group.monitoredPeers().forEach(peer -> group.step(new Input.PeerSilent(peer), now));
+    group.step(new Input.Wake(), now);
   }
 
   private void wakeGroupsMonitoring(NodeId peer) {

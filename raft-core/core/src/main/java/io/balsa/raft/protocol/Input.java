@@ -90,10 +90,13 @@ public sealed interface Input {
   record PeerUnreachable(NodeId peer) implements Input {}
 
   /**
-   * Reports that the peer's host has been silent for an election timeout or has restarted. The report may be wrong.
+   * Reports that the peer's host has been silent for an election timeout. The report may be wrong.
    * Only quiescent nodes need this report; see {@link RaftCore#monitoredPeers}.
    */
   record PeerSilent(NodeId peer) implements Input {}
+
+  /** Ends the node's quiescence, because the host of a monitored peer has restarted, or because the node is about to close. */
+  record Wake() implements Input {}
 
   /**
    * Reports the progress of the cluster's bootstrap. The driver passes it before any other input, and after each change.

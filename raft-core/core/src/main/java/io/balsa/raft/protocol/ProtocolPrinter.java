@@ -77,6 +77,8 @@ public final class ProtocolPrinter {
       return "unreachable " + unreachable.peer();
     } else if (input instanceof Input.PeerSilent silent) {
       return "silent " + silent.peer();
+    } else if (input instanceof Input.Wake) {
+      return "wake";
     } else if (input instanceof Input.Identified identified) {
       return "identified founders="
           + identified.founders().keySet()

@@ -130,8 +130,19 @@ final class Quiescence {
       onPeerSilent(silent.peer());
     } else if (input instanceof Input.PeerUnreachable unreachable) {
       onPeerSilent(unreachable.peer());
+    } else if (input instanceof Input.Wake) {
+      onWake();
     } else if (isActivity(input)) {
       onActivity(input);
+    }
+  }
+
+  /** Wakes a leader even if it has a quorum without its peers. A follower can't rely on its leader anymore, as after its silence. */
+  private void onWake() {
+    if (state.role instanceof LeaderState leader) {
+      wake(leader, false);
+    } else {
+      state.role.leader().ifPresent(this::onPeerSilent);
     }
   }
 

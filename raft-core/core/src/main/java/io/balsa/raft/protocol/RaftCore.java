@@ -355,7 +355,7 @@ public final class RaftCore {
     return blankDiskGuard.isPending() ? Participation.BLANK : Participation.MEMBER;
   }
 
-  /** Handles the inputs that matter in every role. {@link Quiescence} has already handled {@link Input.PeerSilent}. */
+  /** Handles the inputs that matter in every role. {@link Quiescence} has already handled {@link Input.PeerSilent} and {@link Input.Wake}. */
   private void handle(Input input) {
     if (input instanceof Input.Received received) {
       receive(received.from(), received.directory(), received.message());

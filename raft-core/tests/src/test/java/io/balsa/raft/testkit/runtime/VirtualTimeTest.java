@@ -17,6 +17,7 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.MembershipChange;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.RaftConfig;
@@ -41,8 +42,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -338,6 +341,27 @@ final class VirtualTimeTest {
         .map(response -> ((Message.HeartbeatResponse) response).writeNanos())
         .isNotEmpty()
         .allMatch(nanos -> nanos < Duration.ofMillis(1).toNanos());
+  }
+
+  /** The only voter has a quorum without any peer, so silence alone would never wake it. */
+  @Test
+  void quiescentOnlyVoterRefillsALearnerThatHasLostItsDisk() {
+    RaftNode<Integer> node = compacted(0, new Machine(0));
+    host(B).openGroup(GroupId.of(0), new Machine(0), Membership.NONE);
+    var addition =
+        new MembershipChange(
+            Optional.empty(), new TreeSet<>(List.of(A)), new TreeSet<>(List.of(B)), true);
+    runtime.join(node.changeMembership(addition.withEndpoints(Map.of(B, "b"))));
+    runtime.advance(MINUTE);
+    sent.clear();
+    runtime.advance(MINUTE);
+    assertThat(sent).noneMatch(Message.HeartbeatRequest.class::isInstance);
+
+    Objects.requireNonNull(hosts.remove(B)).close();
+    RaftNode<Integer> learner = host(B).openGroup(GroupId.of(0), new Machine(0), Membership.NONE);
+    runtime.advance(MINUTE);
+
+    assertThat(learner.status().lastIndex()).isEqualTo(node.status().lastIndex());
   }
 
   private RaftHost host(NodeId id) {
