@@ -149,6 +149,7 @@ final class BlankDiskGuard {
    */
   private void becomeMember(NodeId leader, long term, EntryId lostThrough) {
     isPending = false;
+    state.clearProblem(); // The node may have waited for its former directory.
     if (term > state.term()) {
       state.enterTerm(term);
     }

@@ -205,6 +205,10 @@ final class CoreState {
     problemIndex = positions.commitIndex();
   }
 
+  void clearProblem() {
+    problem = Optional.empty();
+  }
+
   Optional<String> problem() {
     return problemIndex == positions.commitIndex() ? problem : Optional.empty();
   }

@@ -234,6 +234,9 @@ final class ScenarioNode implements NodeView {
     core.problem()
         .filter(problem -> !problem.equals(knownProblem))
         .ifPresent(problem -> lines.add("warns: " + problem));
+    if (!knownProblem.isEmpty() && core.problem().isEmpty()) {
+      lines.add("stops warning");
+    }
     if (!lines.isEmpty() || isAlwaysPrinted(input)) {
       cluster.print(id() + " <- " + ProtocolPrinter.input(input));
       lines.forEach(line -> cluster.print("   " + line));
