@@ -649,12 +649,7 @@ final class Replicas {
     if (group != Metadata.GROUP) {
       return rewrite(replica, name, () -> withMachine(group, name, recovery));
     }
-    close(group); // The agent has nothing to follow meanwhile.
-    try {
-      recovery.accept(server.metadata());
-    } finally {
-      reopenMetadata();
-    }
+    rewriteMetadata(replica, () -> recovery.accept(server.metadata()));
     return CompletableFuture.completedFuture(null);
   }
 
@@ -672,11 +667,8 @@ final class Replicas {
         () -> {
           replica.closer().run();
           if (replica.damage().isPresent()) {
-            IllegalStateException refusal =
-                new IllegalStateException(
-                    "the replica of %s on %s wasn't recovered, because it has failed meanwhile: %s"
-                        .formatted(name, server.name(), replica.failure().orElseThrow()));
-            return Optional.of(() -> reopened.completeExceptionally(refusal));
+            return Optional.of(
+                () -> reopened.completeExceptionally(failedMeanwhile(replica, name)));
           }
           runInto(change, changed);
           Optional<Runnable> start = tryLoad(group, name, Membership.NONE);
@@ -693,12 +685,35 @@ final class Replicas {
     return reopened.thenCompose(done -> changed);
   }
 
+  /** Like {@link #rewrite}, but blocks the lane, because the agent has nothing to follow without the metadata. */
+  private void rewriteMetadata(Replica replica, Runnable change) {
+    replica.closer().run();
+    if (replica.damage().isPresent()) {
+      throw failedMeanwhile(replica, Metadata.NAME);
+    }
+    forgetClosed(Metadata.GROUP);
+    try {
+      change.run();
+    } finally {
+      reopenMetadata();
+    }
+  }
+
+  private IllegalStateException failedMeanwhile(Replica replica, String name) {
+    return new IllegalStateException(
+        "the replica of %s on %s wasn't recovered, because it has failed meanwhile: %s"
+            .formatted(name, server.name(), replica.failure().orElseThrow()));
+  }
+
   /** Empties this host's replica of the metadata group, so that it can join a recovered one. */
   void discardMetadata(long epoch) {
     Replica replica = requireLeaderless(Metadata.GROUP, epoch);
-    close(Metadata.GROUP);
-    host.deleteGroup(replica.id());
-    reopenMetadata();
+    rewriteMetadata(
+        replica,
+        () -> {
+          requireNoRecentLeader(replica);
+          host.deleteGroup(replica.id());
+        });
   }
 
   /** Opens the metadata group if a recovery or a repair has closed it. A full disk can make several calls necessary. */
