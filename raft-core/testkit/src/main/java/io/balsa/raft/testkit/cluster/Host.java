@@ -81,7 +81,10 @@ final class Host extends Machine {
     BiFunction<String, Path, StateMachine<Bytes>> machines =
         (group, state) -> {
           ChainMachine machine = newMachine(started, group, state);
-          opening.put(group, machine);
+          // The server also opens state machines in scratch directories, at any time.
+          if (state.startsWith(Directory.ROOT.resolve("state"))) {
+            opening.put(group, machine);
+          }
           return machine;
         };
     RaftServer.Builder builder =
