@@ -5,6 +5,7 @@ import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.wire.ClusterWire.HostReport;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
@@ -27,7 +28,31 @@ record AddressProblems(ClusterView view) {
             .ifPresent(problem -> problems.add(report.getName() + problem));
       }
     }
+    if (current.isEmpty()) {
+      view.duplicates()
+          .forEach(
+              (endpoint, ignored) -> emptyDuplicate(endpoint, ignored).ifPresent(problems::add));
+    }
     return problems;
+  }
+
+  /**
+   * Describes a process without data that has the name of another one. If it runs where the others look for this host, it receives
+   * the messages that the metadata group needs for an election.
+   */
+  private Optional<String> emptyDuplicate(String endpoint, HostReport ignored) {
+    HostReport preferred = Objects.requireNonNull(view.reports().get(ignored.getName()));
+    return hasEntries(preferred) && !hasEntries(ignored)
+        ? Optional.of(
+            "two processes answer as %s, and the one at %s has no data. Stop it"
+                .formatted(ignored.getName(), endpoint))
+        : Optional.empty();
+  }
+
+  /** Returns whether the host may have any entry. A failed replica reports no log. */
+  private static boolean hasEntries(HostReport host) {
+    return host.getReplicasList().stream()
+        .anyMatch(replica -> replica.getLastIndex() > 0 || !replica.getFailure().isEmpty());
   }
 
   private Optional<String> problemOf(HostReport report, boolean isCurrent, Set<String> hosts) {
@@ -37,7 +62,11 @@ record AddressProblems(ClusterView view) {
             .map(other -> other + "=" + endpointOf(other).orElse("HOST:PORT"))
             .toList();
     if (!lacking.isEmpty() && (report.getConfined() || !isCurrent)) {
-      return Optional.of(" doesn't know where all hosts run. Its seeds must name " + lacking);
+      // Names the endpoint, because the directory may run elsewhere than the operator believes.
+      return Optional.of(
+          endpointOf(report.getName()).map(own -> " at " + own).orElse("")
+              + " doesn't know where all hosts run. Its seeds must name "
+              + lacking);
     } else if (report.getConfined() && report.getMetadata().getVersion() > 0) {
       return Optional.of(" has moved, and waits until the metadata has the endpoints of its seeds");
     }

@@ -30,6 +30,10 @@ final class Repair {
   private static final Pattern FENCED = Pattern.compile("(n\\d) was fenced");
   private static final Pattern ROLLED_BACK = Pattern.compile("(n\\d) was rolled back.*restart it");
   private static final Pattern LACKS_SEEDS = Pattern.compile("(?m)^(n\\d) .*seeds must name");
+  private static final Pattern LACKS_SEEDS_AT =
+      Pattern.compile("(n\\d) at (\\S+) doesn't know where");
+  private static final Pattern EMPTY_DUPLICATE =
+      Pattern.compile("the one at (\\S+) has no data. Stop it");
   private static final Pattern UNRECORDED = Pattern.compile("(n\\d) runs at .* call addHost");
   private static final Pattern UNMOUNTED =
       Pattern.compile("(n\\d) has voted with another directory");
@@ -161,6 +165,15 @@ final class Repair {
         .map(site::host)
         .filter(host -> !host.seeds.equals(site.hosts))
         .forEach(this::completeSeeds);
+    LACKS_SEEDS_AT
+        .matcher(advice)
+        .results()
+        .filter(match -> !site.host(match.group(1)).endpoint.equals(match.group(2)))
+        .forEach(match -> moveDirectoryBack(site.host(match.group(1))));
+    List<String> duplicates = matches(EMPTY_DUPLICATE, advice).toList();
+    center.hosts().stream()
+        .filter(host -> duplicates.contains(host.address))
+        .forEach(host -> host.stop(POLLS_PER_ROUND * World.SECOND));
     if (advice.contains("lower the number of replicas")) {
       operator.attempt("replicas 1", admin -> admin.setReplicas(1));
       operator.attempt("replicas of x 0", admin -> admin.setReplicas("x", 0));
@@ -183,7 +196,7 @@ final class Repair {
         .filter(name -> site.damage.recoveries > 0) // Only a recovery forgets hosts.
         .map(site::host)
         .forEach(this::add);
-    if (wrong.isEmpty() && NEEDS_RECOVERY.matcher(advice).find()) {
+    if (wrong.isEmpty() && duplicates.isEmpty() && NEEDS_RECOVERY.matcher(advice).find()) {
       if (site.damage.mayHaveLostMajority) {
         recover();
       } else { // The first step of the documented procedure: start all hosts with their data.

@@ -20,9 +20,12 @@ final class ClusterSimulationTest {
    * leaving, and its replacement has been removed. In 855158191, two of three hosts return to earlier directories, and the
    * cluster needs both their restart and a recovery. In 2928703731, an import creates its group after the faults have ended.
    * In 430, a replica hears a leader while it stops for a recovery. In 5000058, the log is damaged while a deleted replica closes.
+   * In 5003732, a host opens a state machine to learn its version while it opens a replica. In 5004905, a directory runs at the other
+   * site, and leaves an empty process behind when it returns.
    */
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 11100, 3003503188L, 855158191, 2928703731L, 430, 5000058})
+  @ValueSource(
+      longs = {1, 2, 3, 11100, 3003503188L, 855158191, 2928703731L, 430, 5000058, 5003732, 5004905})
   void seedPasses(long seed) {
     assertThat(runner.run(seed, RunScope.FULL).map(SeedRunner.Finding::story)).isEmpty();
   }

@@ -82,6 +82,26 @@ final class RelocationTest {
   }
 
   @Test
+  void statusNamesAnEmptyProcessAtTheFormerEndpointOfANeededVoter() {
+    installAndCopy();
+    servers.seeds = OLD;
+    servers.wipe("n3");
+    servers.crash("n2");
+    world.sleep(5 * World.SECOND);
+    servers.seeds = "n1=n1,n2=n2";
+    servers.settings = (host, builder) -> builder.movedFrom("n3");
+    servers.start("n3", "n3x");
+    world.sleep(10 * World.SECOND);
+    RaftClient client = servers.connect("n3x,n3");
+
+    assertThat(client.admin().status().pending())
+        .contains("two processes answer as n3, and the one at n3 has no data. Stop it");
+
+    servers.crash("n3");
+    assertThat(add(client, 1)).isEqualTo(1001);
+  }
+
+  @Test
   void copyRefusesToStartUnlessItsFormerEndpointIsNamed() {
     installAndCopy();
     servers.settings = (host, builder) -> builder.movedFrom("an-earlier-move");
