@@ -80,6 +80,8 @@ final class CoreEvents {
       return Optional.of(Coverage.WOKEN_BY_SILENT_HOST);
     } else if (input instanceof Input.PeerUnreachable) {
       return Optional.of(Coverage.WOKEN_BY_DEAD_HOST);
+    } else if (input instanceof Input.Wake) {
+      return Optional.of(Coverage.WOKEN_BY_RESTART_OR_CLOSE);
     }
     boolean election =
         input instanceof Input.Received received
