@@ -26,7 +26,7 @@ final class Repair {
       Pattern.compile("belongs to cluster .* stop all of \\[([^]]*)]");
   private static final Pattern TO_EMPTY =
       Pattern.compile(
-          " and \\[([^]]*)] follow different recoveries|(n\\d) has followed another recovery");
+          " and \\[([^]]*)] follow different recoveries|(n\\d) (?:has followed another recovery|is no host of the cluster. Stop it)");
   private static final Pattern FENCED = Pattern.compile("(n\\d) was fenced");
   private static final Pattern ROLLED_BACK = Pattern.compile("(n\\d) was rolled back.*restart it");
   private static final Pattern LACKS_SEEDS = Pattern.compile("(?m)^(n\\d) .*seeds must name");
@@ -60,6 +60,7 @@ final class Repair {
   private final Client operator;
   private final Site site;
   private final SortedSet<String> lost = new TreeSet<>();
+  private final SortedSet<String> fetched = new TreeSet<>();
   private boolean isClusterGone;
   private boolean hasRepeatedImport;
   private String lastFailure = "";
@@ -165,15 +166,11 @@ final class Repair {
         .map(site::host)
         .filter(host -> !host.seeds.equals(site.hosts))
         .forEach(this::completeSeeds);
-    LACKS_SEEDS_AT
-        .matcher(advice)
-        .results()
-        .filter(match -> !site.host(match.group(1)).endpoint.equals(match.group(2)))
-        .forEach(match -> moveDirectoryBack(site.host(match.group(1))));
     List<String> duplicates = matches(EMPTY_DUPLICATE, advice).toList();
     center.hosts().stream()
         .filter(host -> duplicates.contains(host.address))
         .forEach(host -> host.stop(POLLS_PER_ROUND * World.SECOND));
+    fetchMisplacedDirectories(advice);
     if (advice.contains("lower the number of replicas")) {
       operator.attempt("replicas 1", admin -> admin.setReplicas(1));
       operator.attempt("replicas of x 0", admin -> admin.setReplicas("x", 0));
@@ -220,6 +217,16 @@ final class Repair {
     } else if (!site.wanted.contains(host)) {
       site.wanted = Stream.concat(site.wanted.stream(), Stream.of(host)).toList();
       site.hosts.forEach(each -> each.stop(0));
+    }
+  }
+
+  /** Moves each directory back that the advice finds at another endpoint. Only once, because the move leaves another one there. */
+  private void fetchMisplacedDirectories(String advice) {
+    for (var match : LACKS_SEEDS_AT.matcher(advice).results().toList()) {
+      Host home = site.host(match.group(1));
+      if (!home.endpoint.equals(match.group(2)) && fetched.add(home.name)) {
+        moveDirectoryBack(home);
+      }
     }
   }
 
