@@ -167,9 +167,7 @@ final class Repair {
         .filter(host -> !host.seeds.equals(site.hosts))
         .forEach(this::completeSeeds);
     List<String> duplicates = matches(EMPTY_DUPLICATE, advice).toList();
-    center.hosts().stream()
-        .filter(host -> duplicates.contains(host.address))
-        .forEach(host -> host.stop(POLLS_PER_ROUND * World.SECOND));
+    duplicates.forEach(this::stopProcessAt);
     fetchMisplacedDirectories(advice);
     if (advice.contains("lower the number of replicas")) {
       operator.attempt("replicas 1", admin -> admin.setReplicas(1));
@@ -220,14 +218,27 @@ final class Repair {
     }
   }
 
-  /** Moves each directory back that the advice finds at another endpoint. Only once, because the move leaves another one there. */
+  /**
+   * Moves each directory back that the advice finds at another endpoint. If the host answers there again, it has two directories, and
+   * the operator stops the misplaced one.
+   */
   private void fetchMisplacedDirectories(String advice) {
     for (var match : LACKS_SEEDS_AT.matcher(advice).results().toList()) {
       Host home = site.host(match.group(1));
-      if (!home.endpoint.equals(match.group(2)) && fetched.add(home.name)) {
+      boolean isMisplaced = !home.endpoint.equals(match.group(2));
+      if (isMisplaced && fetched.add(home.name)) {
         moveDirectoryBack(home);
+      } else if (isMisplaced) {
+        stopProcessAt(match.group(2));
       }
     }
+  }
+
+  /** Stops a process for two rounds: one to correct its host's endpoint, and one for the cluster to settle. */
+  private void stopProcessAt(String address) {
+    center.hosts().stream()
+        .filter(host -> host.address.equals(address))
+        .forEach(host -> host.stop(2 * POLLS_PER_ROUND * World.SECOND));
   }
 
   private void moveDirectoryBack(Host home) {
