@@ -134,17 +134,20 @@ final class Repair {
   }
 
   /**
-   * Adds an empty host if the status advises this and all hosts are leaving. The other advice, to lower the number of replicas,
+   * Adds an empty host if the status advises this and all data hosts are leaving. The other advice, to lower the number of replicas,
    * can't help then.
    */
   private void addHostIfAllLeave(ClusterStatus status) {
     if (status.problems().stream().noneMatch(problem -> problem.contains("Add one"))
-        || !status.hosts().stream().allMatch(ClusterStatus.Host::isLeaving)) {
+        || !status.hosts().stream().allMatch(host -> host.isLeaving() || host.isWitness())) {
       return;
     }
-    List<String> leaving = status.hosts().stream().map(ClusterStatus.Host::name).toList();
+    List<String> listed = status.hosts().stream().map(ClusterStatus.Host::name).toList();
     Host added =
-        center.pick(site.hosts.stream().filter(host -> !leaving.contains(host.name)).toList());
+        center.pick(
+            site.hosts.stream()
+                .filter(host -> !listed.contains(host.name) && !host.isWitness)
+                .toList());
     added.seeds = site.hosts;
     added.reinstall();
     add(added);
