@@ -5,7 +5,6 @@ import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.wire.ClusterWire.HostReport;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
@@ -28,31 +27,7 @@ record AddressProblems(ClusterView view) {
             .ifPresent(problem -> problems.add(report.getName() + problem));
       }
     }
-    if (current.isEmpty()) {
-      view.duplicates()
-          .forEach(
-              (endpoint, ignored) -> emptyDuplicate(endpoint, ignored).ifPresent(problems::add));
-    }
     return problems;
-  }
-
-  /**
-   * Describes a process without data that has the name of another one. If it runs where the others look for this host, it receives
-   * the messages that the metadata group needs for an election.
-   */
-  private Optional<String> emptyDuplicate(String endpoint, HostReport ignored) {
-    HostReport preferred = Objects.requireNonNull(view.reports().get(ignored.getName()));
-    return hasEntries(preferred) && !hasEntries(ignored)
-        ? Optional.of(
-            "two processes answer as %s, and the one at %s has no data. Stop it"
-                .formatted(ignored.getName(), endpoint))
-        : Optional.empty();
-  }
-
-  /** Returns whether the host may have any entry. A failed replica reports no log. */
-  private static boolean hasEntries(HostReport host) {
-    return host.getReplicasList().stream()
-        .anyMatch(replica -> replica.getLastIndex() > 0 || !replica.getFailure().isEmpty());
   }
 
   private Optional<String> problemOf(HostReport report, boolean isCurrent, Set<String> hosts) {

@@ -263,6 +263,9 @@ public record ClusterView(
     }
     metadata.hosts().values().forEach(host -> addPending(metadata, host, pending));
     pending.addAll(new AddressProblems(this).list());
+    if (ready(Metadata.GROUP).isEmpty()) {
+      pending.addAll(DuplicateHosts.emptyOnes(this));
+    }
     metadata.unpurged().stream()
         .filter(group -> !isLeftOut(group))
         .forEach(group -> addPending(metadata, group, pending));

@@ -6,6 +6,7 @@ import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
 import io.balsa.raft.server.wire.ClusterWire.HostReport;
 import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -14,13 +15,29 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Finds data that a recovery would miss because two processes answer under one host's name, and the view ignores one of them.
+ * Advises the operator when two processes answer under one host's name, and the view ignores one of them.
  *
- * <p>It compares all groups at once, because stopping a process hides all its replicas.
+ * <p>A recovery would miss the data of the ignored process. The search for such data compares all groups at once, because
+ * stopping a process hides all its replicas.
  *
  * @param lost the hosts that the operator has given up, and whose data the recovery may therefore discard
  */
 record DuplicateHosts(ClusterView view, Set<String> lost) {
+  /**
+   * Describes each process without data that has the name of one with data. If it runs where the others look for this host, it
+   * receives the messages that the metadata group needs for an election.
+   */
+  static List<String> emptyOnes(ClusterView view) {
+    return view.duplicates().entrySet().stream()
+        .filter(duplicate -> isEmpty(duplicate.getValue()))
+        .filter(duplicate -> !isEmpty(preferredTo(duplicate.getValue(), view)))
+        .map(
+            duplicate ->
+                "two processes answer as %s, and the one at %s has no data. Stop it"
+                    .formatted(duplicate.getValue().getName(), duplicate.getKey()))
+        .toList();
+  }
+
   /** Tells the operator which process to stop; empty if no ignored process has data that all others lack. */
   Optional<String> obstacle() {
     return view.duplicates().entrySet().stream()
@@ -30,7 +47,7 @@ record DuplicateHosts(ClusterView view, Set<String> lost) {
 
   private Optional<String> advice(String ignoredAt, HostReport ignored) {
     String host = ignored.getName();
-    HostReport preferred = Objects.requireNonNull(view.reports().get(host));
+    HostReport preferred = preferredTo(ignored, view);
     String preferredAt = view.endpoints().get(host);
     String onlyIgnored = liveGroups(ignored, copy -> mayBeOnlyNewest(copy, preferred));
     String onlyPreferred = liveGroups(preferred, copy -> mayBeOnlyNewest(copy, ignored));
@@ -88,6 +105,16 @@ record DuplicateHosts(ClusterView view, Set<String> lost) {
 
   private static boolean hasEntries(Copy copy) {
     return copy.report().getLastIndex() > 0 && copy.hasData() && !copy.isWitness();
+  }
+
+  /** Returns whether the process certainly has no entry. A failed replica reports no log, and so may have some. */
+  private static boolean isEmpty(HostReport process) {
+    return process.getReplicasList().stream()
+        .allMatch(replica -> replica.getLastIndex() == 0 && replica.getFailure().isEmpty());
+  }
+
+  private static HostReport preferredTo(HostReport ignored, ClusterView view) {
+    return Objects.requireNonNull(view.reports().get(ignored.getName()));
   }
 
   /** Returns the group's record. An unknown group counts as live, because metadata without a leader may be outdated. */
