@@ -35,6 +35,11 @@ abstract class Machine {
     return process().isEmpty() && center.world.now() >= downUntil;
   }
 
+  /** Returns whether the server should run now, but hasn't started yet. */
+  final boolean isStarting() {
+    return server().isEmpty() && center.world.now() >= downUntil;
+  }
+
   final SimProcess newProcess() {
     server = null;
     process = center.world.newProcess(address);

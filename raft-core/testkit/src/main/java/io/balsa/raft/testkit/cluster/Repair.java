@@ -88,6 +88,7 @@ final class Repair {
       upgradeOutdatedTargets(status);
       addHostIfAllLeave(status);
       follow(String.join("\n", status.problems()));
+      awaitRestarts();
       status = awaitReady();
     }
     ClusterStatus last = status;
@@ -106,6 +107,18 @@ final class Repair {
             ? "CLUSTER_DESTROYED"
             : site.damage.mayHaveLostMajority ? "READY_AFTER_DAMAGE" : "READY_WITHOUT_RECOVERY");
     return Optional.of(last).filter(settled -> settled.problems().isEmpty());
+  }
+
+  /**
+   * Waits, for one round at most, until the restarted hosts run. The status doesn't miss a host that isn't in the metadata, so its
+   * problem would seem to be solved while it is down.
+   */
+  private void awaitRestarts() {
+    for (int poll = 0;
+        poll < POLLS_PER_ROUND && site.hosts.stream().anyMatch(Host::isStarting);
+        poll++) {
+      center.world.sleep(World.SECOND);
+    }
   }
 
   private ClusterStatus awaitReady() {
