@@ -420,7 +420,6 @@ public record ServerConfig(
     // with different entries.
     long inflightBytes =
         Math.min(RaftConfig.DEFAULT.inflightBytesMax(), memory.bytes(Part.SEND_QUEUES) / 2);
-    boolean waitsForAll = flags.oneOf("balsa-bootstrap-quorum", "majority", "all").equals("all");
     long snapshotRate = flags.number("balsa-snapshot-bytes-per-second", 0, Long.MAX_VALUE);
     try {
       RaftConfig.Builder raft =
@@ -444,12 +443,26 @@ public record ServerConfig(
               .keepBytes(memory.archiveLogBytes())
               .snapshotBytesPerSecond(snapshotRate == 0 ? Long.MAX_VALUE : snapshotRate)
               .refillEmptyDirectory(flags.isOn("balsa-refill-empty-directory"))
-              .bootstrapQuorum(waitsForAll ? BootstrapQuorum.ALL : BootstrapQuorum.MAJORITY)
+              .bootstrapQuorum(bootstrapQuorum(flags))
               .quiesceAfter(Duration.ZERO); // Quiescence only helps hosts with many groups.
       return tuning.raft(raft).build();
     } catch (InvalidConfigException e) {
       throw new UsageException(String.valueOf(e.getMessage()));
     }
+  }
+
+  /**
+   * Returns how many initial members must take part in creating a cluster. By default, this is a majority, as in etcd. A member that may
+   * be refilled waits for all, because a silent member may be the one that still has the data. The pods of a StatefulSet don't have to,
+   * because their bootstrap record tells them whether the cluster exists.
+   */
+  private static BootstrapQuorum bootstrapQuorum(Flags flags) {
+    boolean waitsForAll =
+        flags.given("balsa-bootstrap-quorum").isPresent()
+            ? flags.oneOf("balsa-bootstrap-quorum", "majority", "all").equals("all")
+            : flags.isOn("balsa-refill-empty-directory")
+                && flags.given("balsa-stateful-set").isEmpty();
+    return waitsForAll ? BootstrapQuorum.ALL : BootstrapQuorum.MAJORITY;
   }
 
   /** Returns the maximum number of log entries: that of the memory plan, or more if etcd's snapshot flags ask for more. */

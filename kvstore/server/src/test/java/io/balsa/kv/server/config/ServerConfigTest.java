@@ -38,6 +38,14 @@ final class ServerConfigTest {
   }
 
   @Test
+  void refillBootstrapsWithAllMembersUnlessTheQuorumIsGiven() {
+    String refill = "--balsa-refill-empty-directory";
+    assertThat(config(refill).raft().bootstrapQuorum()).isEqualTo(BootstrapQuorum.ALL);
+    assertThat(config(refill, "--balsa-bootstrap-quorum=majority").raft().bootstrapQuorum())
+        .isEqualTo(BootstrapQuorum.MAJORITY);
+  }
+
+  @Test
   void sizesHaveBinaryUnits() {
     assertThat(config("--balsa-min-list-bytes-per-second=3GiB").listBytesPerSecondMin())
         .isEqualTo(3L << 30);

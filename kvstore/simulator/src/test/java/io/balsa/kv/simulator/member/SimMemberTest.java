@@ -182,6 +182,24 @@ final class SimMemberTest {
     assertThat(revision(first)).isEqualTo(2);
   }
 
+  /** The flag declares that the cluster may exist, so a silent member may be the one with the data. */
+  @Test
+  void wipedMajorityWithTheRefillFlagCreatesNoEmptyCluster() {
+    startAll();
+    put(0);
+    members.forEach(SimMember::crash);
+    List<SimMember> wiped = members.subList(1, 3);
+    wiped.forEach(SimMember::wipe);
+
+    List<String> flags =
+        List.of(SimMembers.initialCluster(members), "--balsa-refill-empty-directory");
+    wiped.forEach(member -> member.start(flags));
+
+    assertThat(world.await(() -> wiped.stream().anyMatch(SimMember::isReady), MINUTE))
+        .as("serves an empty store")
+        .isFalse();
+  }
+
   /** The log begins with earlier member lists, which also contain this member. With one of them, it might not find its leader again. */
   @Test
   void refillNeverStoresAnEarlierMemberList() {
