@@ -263,7 +263,12 @@ public final class DirectoryRepair {
     }
     Matcher text = format.matcher(new String(disk.read(file), StandardCharsets.UTF_8));
     if (!text.matches()) {
-      throw new IOException(file + " is invalid. Delete it, and start again");
+      String advice =
+          name.equals(REPAIR)
+              ? "It may have recorded that the data is damaged. Move the data directory away, and refill an empty one from the other members."
+                  + " Delete only this file instead if the data is the last copy"
+              : "Delete it, and start again";
+      throw new IOException(file + " is invalid. " + advice);
     }
     return Optional.of(text);
   }

@@ -60,6 +60,18 @@ final class DirectoryRepairTest {
     assertThat(owner.disk().list(DATA)).containsExactly("cluster", "log");
   }
 
+  /** Deleting the record would cancel a repair, and let a member vote with damaged data. */
+  @Test
+  void unreadableRecordOfARepairAdvisesARefill() throws IOException {
+    Owner owner = new Owner(new MemoryDisk(), true);
+    owner.writeLog();
+    owner.disk().replace(DATA, "repair", new byte[1]);
+
+    assertThatThrownBy(() -> owner.repair().state())
+        .hasMessageContaining("refill")
+        .hasMessageNotContaining("Delete it");
+  }
+
   @Test
   void thirdRepairWaitsForTenMinutesAndTwoLogsAreKept() throws IOException {
     Owner owner = new Owner(new MemoryDisk(), true);
