@@ -45,6 +45,18 @@ final class ServerConfigTest {
         .isEqualTo(BootstrapQuorum.MAJORITY);
   }
 
+  /** The bootstrap record prevents a second cluster, so a pod that can't be scheduled needn't delay the first start. */
+  @Test
+  void statefulSetBootstrapsWithAMajorityDespiteTheRefillFlag() {
+    ServerConfig pod =
+        config(
+            "--balsa-stateful-set=kv",
+            "--balsa-refill-empty-directory",
+            "--name=kv-0",
+            "--initial-advertise-peer-urls=http://kv-0.kv:2380");
+    assertThat(pod.raft().bootstrapQuorum()).isEqualTo(BootstrapQuorum.MAJORITY);
+  }
+
   @Test
   void sizesHaveBinaryUnits() {
     assertThat(config("--balsa-min-list-bytes-per-second=3GiB").listBytesPerSecondMin())
