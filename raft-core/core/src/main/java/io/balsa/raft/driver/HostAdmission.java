@@ -17,6 +17,7 @@ import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.protocol.Input;
+import io.balsa.raft.protocol.SettingNames;
 import io.balsa.raft.protocol.bootstrap.Bootstrap;
 import io.balsa.raft.protocol.bootstrap.Cluster;
 import io.balsa.raft.protocol.bootstrap.DirectoryState;
@@ -290,11 +291,12 @@ public final class HostAdmission {
     warnedAt.values().removeIf(at -> now - at >= WARNING_PAUSE_NANOS);
     if (warnedAt.putIfAbsent(peer, now) == null) {
       log.warn(
-          "{}: ignoring {}, because {}; this host uses {}. Correct the address, or start the wrong host with an empty directory",
+          "{}: ignoring {}, because {}; this host uses {}. Correct the address, or start the wrong host with an empty directory and {}",
           host.self(),
           peer,
           reason,
-          state.identity());
+          state.identity(),
+          SettingNames.REFILL_SETTING);
     }
   }
 

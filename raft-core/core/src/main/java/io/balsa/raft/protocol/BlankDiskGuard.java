@@ -112,8 +112,8 @@ final class BlankDiskGuard {
         heartbeat.directory() != NO_DIRECTORY && heartbeat.directory() != state.host.directory();
     if (hadOtherDirectory && !state.config.refillEmptyDirectory()) {
       state.reportProblem(
-          "this voter has run with directory %s, but its present directory is empty. If its volume isn't mounted, mount it. If the data is lost, restart with the setting refill-empty-directory (in Java, refillEmptyDirectory on the builder) to copy it from the other members"
-              .formatted(HostIdentity.format(heartbeat.directory())));
+          "this voter has run with directory %s, but its present directory is empty. If its volume isn't mounted, mount it. If the data is lost, restart with %s to copy it from the other members"
+              .formatted(HostIdentity.format(heartbeat.directory()), SettingNames.REFILL_SETTING));
       return;
     }
     Optional<Sponsor> newSponsor =

@@ -317,8 +317,8 @@ final class ContradictionGuard {
 
   private void reportSplit(Object other, List<NodeId> supporters, Membership own) {
     state.reportProblem(
-        "%s. %s follow that history, but are no majority of this node's voters %s. To keep that history, start this node with an empty directory. To keep this one, stop those members; if no leader appears, recover the cluster from this node"
-            .formatted(finding(other), supporters, own.voters()));
+        "%s. %s follow that history, but are no majority of this node's voters %s. To keep that history, start this node with an empty directory and %s. To keep this one, stop those members; if no leader appears, recover the cluster from this node"
+            .formatted(finding(other), supporters, own.voters(), SettingNames.REFILL_SETTING));
   }
 
   private String finding(Object other) {

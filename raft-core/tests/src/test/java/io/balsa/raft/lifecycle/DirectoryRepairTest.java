@@ -68,7 +68,7 @@ final class DirectoryRepairTest {
     owner.disk().replace(DATA, "repair", new byte[1]);
 
     assertThatThrownBy(() -> owner.repair().state())
-        .hasMessageContaining("refill")
+        .hasMessageContainingAll("majority", "refill-empty-directory")
         .hasMessageNotContaining("Delete it");
   }
 
