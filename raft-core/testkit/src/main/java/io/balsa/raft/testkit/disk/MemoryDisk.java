@@ -5,7 +5,9 @@ import java.io.Closeable;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -329,21 +331,32 @@ public final class MemoryDisk implements Disk {
   public synchronized void force(Path directory) {
     change();
     forceMovesIn(directory);
-    pending.removeIf(
-        step -> {
-          boolean isInDirectory =
-              step.names().keySet().stream().anyMatch(p -> parent(p).equals(directory));
-          if (isInDirectory) {
-            step.names().forEach((path, inode) -> put(durableNames, path, inode));
-          }
-          return isInDirectory;
-        });
+    for (Step step : takePendingFor(directory)) {
+      step.names().forEach((path, inode) -> put(durableNames, path, inode));
+    }
     for (Path deleted : List.copyOf(durableDirectories)) {
       if (parent(deleted).equals(directory) && !directories.contains(deleted)) {
         durableDirectories.removeIf(path -> path.startsWith(deleted));
         durableNames.keySet().removeIf(path -> path.startsWith(deleted));
       }
     }
+  }
+
+  /**
+   * Removes and returns the pending changes that a flush of the directory makes durable, in their order. A rename from or to another
+   * directory includes the earlier changes of its name there, which can't reach the disk after it.
+   */
+  private Deque<Step> takePendingFor(Path directory) {
+    Deque<Step> steps = new ArrayDeque<>();
+    Set<Path> changedLater = new HashSet<>();
+    for (int i = pending.size() - 1; i >= 0; i--) {
+      Set<Path> paths = pending.get(i).names().keySet();
+      if (paths.stream().anyMatch(p -> parent(p).equals(directory) || changedLater.contains(p))) {
+        changedLater.addAll(paths);
+        steps.addFirst(pending.remove(i));
+      }
+    }
+    return steps;
   }
 
   @Override

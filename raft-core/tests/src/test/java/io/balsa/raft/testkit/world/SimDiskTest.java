@@ -59,6 +59,24 @@ final class SimDiskTest {
         .containsOnly("data 1", "data 2", "moved 1", "moved 2");
   }
 
+  /** Otherwise, the file's earlier creation would reach the disk after its move, and give it two names. */
+  @Test
+  void flushedMoveOfANewFileLeavesNoFileAtItsFormerName() throws IOException {
+    Path folder = DIRECTORY.resolve("folder");
+    Path created = DIRECTORY.resolve("created");
+    mounted.createDirectories(folder);
+    mounted.open(created, Disk.Access.CREATE).close();
+    mounted.rename(created, folder.resolve("moved"));
+    mounted.force(folder);
+    MemoryDisk flushed = disk.copy();
+
+    for (int i = 0; i < 50; i++) {
+      disk.restore(flushed);
+      disk.losePower();
+      assertThat(disk.files().files()).containsExactly(FILE, folder.resolve("moved"));
+    }
+  }
+
   private List<String> afterPowerFailures(MemoryDisk before) throws IOException {
     List<String> outcomes = new ArrayList<>();
     for (int i = 0; i < 50; i++) {
