@@ -17,7 +17,7 @@ import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.protocol.Input;
-import io.balsa.raft.protocol.SettingNames;
+import io.balsa.raft.protocol.RefillAdvice;
 import io.balsa.raft.protocol.bootstrap.Bootstrap;
 import io.balsa.raft.protocol.bootstrap.Cluster;
 import io.balsa.raft.protocol.bootstrap.DirectoryState;
@@ -296,7 +296,7 @@ public final class HostAdmission {
           peer,
           reason,
           state.identity(),
-          SettingNames.REFILL_SETTING);
+          RefillAdvice.SETTING);
     }
   }
 

@@ -2,7 +2,7 @@ package io.balsa.raft.lifecycle;
 
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.HostIdentity;
-import io.balsa.raft.protocol.SettingNames;
+import io.balsa.raft.protocol.RefillAdvice;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -267,7 +267,7 @@ public final class DirectoryRepair {
       String advice =
           name.equals(REPAIR)
               ? "It may have recorded that the data is damaged. If a majority runs without this member, move the data directory away, and start with "
-                  + SettingNames.REFILL_SETTING
+                  + RefillAdvice.SETTING
                   + ". If no such majority can return, delete only this file, to continue with the data"
               : "Delete it, and start again";
       throw new IOException(file + " is invalid. " + advice);

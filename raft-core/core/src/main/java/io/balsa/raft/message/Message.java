@@ -170,7 +170,10 @@ public sealed interface Message {
     }
   }
 
-  /** Tells the leader of {@code term} that its log contradicts the sender's committed entries. A disk was rolled back. */
+  /**
+   * Tells a node that its log contradicts the sender's committed entries. A disk was rolled back. The receiver is the leader of
+   * {@code term}, or has said in this term that the sender is no member.
+   */
   record Contradiction(long term) implements Message {}
 
   /**

@@ -113,7 +113,7 @@ final class BlankDiskGuard {
     if (hadOtherDirectory && !state.config.refillEmptyDirectory()) {
       state.reportProblem(
           "this voter has run with directory %s, but its present directory is empty. If its volume isn't mounted, mount it. If the data is lost, restart with %s to copy it from the other members"
-              .formatted(HostIdentity.format(heartbeat.directory()), SettingNames.REFILL_SETTING));
+              .formatted(HostIdentity.format(heartbeat.directory()), RefillAdvice.SETTING));
       return;
     }
     Optional<Sponsor> newSponsor =

@@ -24,6 +24,7 @@ import io.balsa.raft.protocol.membership.Epochs;
 import io.balsa.raft.protocol.quorum.JointQuorum;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -50,11 +51,14 @@ final class ContradictionGuard {
    * The follower's other voters may be a quorum without it, and then both histories continue. Only this follower hears both
    * leaders. If its own history has committed an entry since an earlier Outvoted message, it therefore tells all members of the
    * smaller quorum to stop campaigning.
+   *
+   * A history without a quorum has no leader that could notice the other one. Its nodes notice it in the responses to their
+   * pre-votes, and send a Contradiction too. A leader that hears from more of these outsiders than it has members gives way.
    */
 
   /**
    * For this many election timeouts after another history has claimed a quorum ({@link Outvoted}), a commit in a later term shows
-   * that this node's history has a quorum too.
+   * that this node's history has a quorum too. An outsider's {@link Contradiction} counts equally long.
    */
   private static final int RECENT_TIMEOUTS = 10;
 
@@ -209,7 +213,7 @@ final class ContradictionGuard {
 
   /**
    * Returns whether the message tells this node that it was removed, but comes from a contradicting history. Such a removal is
-   * valid only after a recovery, which begins a new epoch.
+   * valid only after a recovery, which begins a new epoch. Tells the sender about the contradiction.
    */
   boolean excludesFromOtherHistory(NodeId from, Message message) {
     if (!(message instanceof PreVoteResponse response)
@@ -227,9 +231,11 @@ final class ContradictionGuard {
     if (state.quorum().isMetBy(excluders::contains)) {
       stopCampaigning();
     }
+    // The message has the sender's term, because this node's could depose a healthy leader.
+    state.outbox.send(from, new Contradiction(response.term()));
     state.reportProblem(
-        finding(from)
-            + ". This node is no member in that history. To keep that history, add this node there with an empty directory. To keep this one, recover the cluster from this node");
+        "%s. This node is no member in that history. To keep that history, add this node there, and start it with an empty directory and %s. To keep this one, recover the cluster from this node"
+            .formatted(finding(from), RefillAdvice.SETTING));
     return true;
   }
 
@@ -254,8 +260,7 @@ final class ContradictionGuard {
               .formatted(finding(leader), supporters));
     }
     refuseLeader();
-    if (outvotedInTerm > state.term()
-        || state.now - outvotedAt > RECENT_TIMEOUTS * state.config.electionTimeoutNanos()) {
+    if (outvotedInTerm > state.term() || !isRecent(outvotedAt)) {
       outvotedInTerm = state.term();
       outvotedAt = state.now;
     }
@@ -289,20 +294,27 @@ final class ContradictionGuard {
         .forEach(member -> state.outbox.send(member, verdict));
   }
 
-  /**
-   * Gives way to the quorum of another history: steps down, and starts no more elections. A leader also tells its followers. If a
-   * follower misses the message and is elected, the member that is in contact with both leaders sends it again.
-   */
   private void onQuorumOutvoted(NodeId from, Outvoted verdict) {
-    if (!state.membership().contains(from) || refusedTerm == state.term()) {
-      return;
+    if (state.membership().contains(from) && refusedTerm != state.term()) {
+      giveWay(verdict);
     }
+  }
+
+  private boolean isRecent(long time) {
+    return state.now - time <= RECENT_TIMEOUTS * state.config.electionTimeoutNanos();
+  }
+
+  /**
+   * Gives way to another history: steps down, and starts no more elections. A leader also tells its followers. If a follower misses
+   * the message and is elected, the nodes that know both histories repeat their reports.
+   */
+  private void giveWay(Outvoted verdict) {
     if (state.role instanceof LeaderState) {
       tellMembers(verdict);
     }
     roles.clearLeader(roles.becomeFollower(state.term(), Optional.empty()));
     stopCampaigning();
-    reportSplit("another quorum", verdict.supporters(), state.membership());
+    reportSplit("other nodes", verdict.supporters(), state.membership());
   }
 
   /**
@@ -318,7 +330,7 @@ final class ContradictionGuard {
   private void reportSplit(Object other, List<NodeId> supporters, Membership own) {
     state.reportProblem(
         "%s. %s follow that history, but are no majority of this node's voters %s. To keep that history, start this node with an empty directory and %s. To keep this one, stop those members; if no leader appears, recover the cluster from this node"
-            .formatted(finding(other), supporters, own.voters(), SettingNames.REFILL_SETTING));
+            .formatted(finding(other), supporters, own.voters(), RefillAdvice.SETTING));
   }
 
   private String finding(Object other) {
@@ -329,6 +341,10 @@ final class ContradictionGuard {
   // ---- At the leader
 
   private boolean admitsMember(LeaderState leader, NodeId from, long directory, Message message) {
+    if (message instanceof Contradiction && !state.membership().contains(from)) {
+      onOutsiderContradicts(leader, from);
+      return false;
+    }
     Long dissenting = leader.dissents.get(from);
     if (dissenting != null && dissenting == directory && !isFromBlankNode(message)) {
       List<NodeId> supporters = supporters(leader);
@@ -345,6 +361,20 @@ final class ContradictionGuard {
     }
     leader.dissents.remove(from);
     return true;
+  }
+
+  /**
+   * Gives way if more nodes of another history are running than this one has members, learners included. A single node with an
+   * abandoned history therefore stops nothing.
+   */
+  private void onOutsiderContradicts(LeaderState leader, NodeId from) {
+    Map<NodeId, Long> outsiders = leader.contradictingOutsiders;
+    outsiders.put(from, state.now);
+    outsiders.keySet().removeIf(state.membership()::contains);
+    outsiders.values().removeIf(reportedAt -> !isRecent(reportedAt));
+    if (outsiders.size() > state.membership().members().size()) {
+      giveWay(new Outvoted(state.term(), Outvoted.WHOLE_QUORUM, List.copyOf(outsiders.keySet())));
+    }
   }
 
   private static boolean isFromBlankNode(Message message) {

@@ -471,7 +471,8 @@ public final class RaftCore {
         && Epochs.areRivals(message.term(), state.term())) {
       return; // The sender's history comes from a separate recovery.
     }
-    if (!contradictionGuard.excludesFromOtherHistory(from, message)) {
+    boolean isFromOtherHistory = contradictionGuard.excludesFromOtherHistory(from, message);
+    if (!isFromOtherHistory) {
       detectRemoval(message);
     }
     if (blankDiskGuard.isPending() && !blankDiskGuard.admits(from, message)) {
@@ -486,6 +487,9 @@ public final class RaftCore {
     }
     if (adoptsTerm(message) && message.term() > state.term()) {
       roles.becomeFollower(message.term(), Optional.empty());
+    }
+    if (isFromOtherHistory) {
+      return; // The sender may have forgotten committed entries, so its pre-vote must not count.
     }
     if (countsForQuorum(message) && !state.isVotersDirectory(from, directory)) {
       if (message.term() == state.term() && state.role instanceof LeaderState leader) {

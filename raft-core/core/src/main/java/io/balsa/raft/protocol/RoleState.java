@@ -122,6 +122,9 @@ sealed interface RoleState {
     /** The members whose log history contradicts this leader's, each with the id of the data directory that holds that history. */
     final Map<NodeId, Long> dissents = new TreeMap<>();
 
+    /** The nodes outside the membership that have reported a contradicting history, and when they last did. */
+    final Map<NodeId, Long> contradictingOutsiders = new TreeMap<>();
+
     final LeaderLease lease;
     final UncommittedBytes uncommitted;
 
