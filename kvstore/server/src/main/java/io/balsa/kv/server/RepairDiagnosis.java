@@ -9,6 +9,10 @@ import java.util.Optional;
 
 /** Explains from the member lists of the peers why no leader confirms a {@link SelfRepair}. Thread-safe. */
 final class RepairDiagnosis {
+  private static final String UNKNOWN_MEMBER =
+      "the cluster doesn't know this member. To join it without this data, move the directory away, add a new member"
+          + " (etcdctl member add) and start it with --initial-cluster-state=existing";
+
   private final MemberIdentity self;
   private final long raftCluster;
   private volatile Optional<String> finding = Optional.empty();
@@ -45,7 +49,7 @@ final class RepairDiagnosis {
                           + String.join(" or ", member.getPeerURLsList())
                           + ". If the member runs elsewhere, this directory is a copy. If it has moved, run 'etcdctl member update'")
               .findFirst()
-              .or(() -> Optional.of("the cluster doesn't know this member"));
+              .or(() -> Optional.of(UNKNOWN_MEMBER));
     }
   }
 

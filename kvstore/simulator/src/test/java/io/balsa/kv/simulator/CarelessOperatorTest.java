@@ -9,11 +9,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The first seeds of {@code simulate --workload store-careless}. */
+/** A few seeds of {@code simulate --workload store-careless}. */
 @Tag("slow")
 final class CarelessOperatorTest {
+  /** In seed 100592, the cluster has forgotten a member whose log is damaged. */
   static LongStream seeds() {
-    return LongStream.rangeClosed(1, 8);
+    return LongStream.concat(LongStream.rangeClosed(1, 8), LongStream.of(100592));
   }
 
   @ParameterizedTest(name = "seed {0}")

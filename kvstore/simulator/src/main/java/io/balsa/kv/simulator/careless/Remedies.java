@@ -66,6 +66,7 @@ final class Remedies {
   private void allowRefill(SimMember member) {
     if (!member.isReady()
         && advises(member, "refill-empty-directory")
+        && !advises(member, "with an empty directory")
         && supervisor.allowRefill(member)) {
       run.reach("advice: refill");
       supervisor.kill(List.of(member));
@@ -93,6 +94,12 @@ final class Remedies {
 
   private void joinEmpty(SimMember member, SimMember via) {
     run.reach("advice: join with an empty directory");
+    run.check(
+        advises(member, "refill-empty-directory", "member add", "disk is probably failing"),
+        "ErrorsAdvise",
+        "the advice doesn't say how %s joins: %s",
+        member,
+        supervisor.complaint(member));
     supervisor.kill(List.of(member));
     member.wipe();
     supervisor.add(member, via);
