@@ -65,6 +65,11 @@ final class Churn implements AutoCloseable {
     thread.close();
   }
 
+  /** Waits for the current change, which may still write to files that the caller is about to delete. */
+  void awaitEnd() {
+    thread.stop(Duration.ofMinutes(2));
+  }
+
   @Override
   public String toString() {
     return String.format(

@@ -112,6 +112,7 @@ public final class SoakMain implements Callable<Integer> {
           cluster.keepFiles();
           narrator.failure("FAILED; the members' files and logs are in " + cluster.dir());
         }
+        churns.forEach(Churn::awaitEnd);
       }
     }
   }
