@@ -234,7 +234,7 @@ final class ContradictionGuard {
     // The message has the sender's term, because this node's could depose a healthy leader.
     state.outbox.send(from, new Contradiction(response.term()));
     state.reportProblem(
-        "%s. This node is no member in that history. To keep that history, add this node there, and start it with an empty directory and %s. To keep this one, recover the cluster from this node"
+        "%s. This node is no member in that history. To keep that history, stop this node, and recover the cluster from that one if it has no leader; then add this node there, and start it with an empty directory and %s. To keep this history, recover the cluster from this node"
             .formatted(finding(from), RefillAdvice.SETTING));
     return true;
   }
