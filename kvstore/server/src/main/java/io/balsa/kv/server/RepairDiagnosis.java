@@ -2,6 +2,7 @@ package io.balsa.kv.server;
 
 import io.balsa.kv.proto.members.MembersResponse;
 import io.balsa.kv.server.directory.MemberIdentity;
+import io.balsa.kv.server.directory.RemovedException;
 import io.balsa.raft.model.HostIdentity;
 import java.net.URI;
 import java.util.Collection;
@@ -10,8 +11,8 @@ import java.util.Optional;
 /** Explains from the member lists of the peers why no leader confirms a {@link SelfRepair}. Thread-safe. */
 final class RepairDiagnosis {
   private static final String UNKNOWN_MEMBER =
-      "the cluster doesn't know this member. To join it without this data, move the directory away, add a new member"
-          + " (etcdctl member add) and start it with --initial-cluster-state=existing";
+      "the cluster doesn't know this member. To join it without this data, "
+          + RemovedException.stepsToJoin("the directory");
 
   private final MemberIdentity self;
   private final long raftCluster;

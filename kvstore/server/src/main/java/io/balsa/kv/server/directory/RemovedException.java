@@ -9,10 +9,15 @@ public final class RemovedException extends StartupException {
   /** The message starts with etcd's text. */
   public RemovedException(java.nio.file.Path dataDir) {
     super(
-        "the member has been permanently removed from the cluster. The other members hold the data. To use"
-            + " this host again, move the data directory "
-            + dataDir
-            + " away, add a new member (etcdctl member add) and start it with --initial-cluster-state=existing."
-            + " With --balsa-stateful-set, the next start does this by itself");
+        "the member has been permanently removed from the cluster. The other members hold the data. To use this host again, "
+            + stepsToJoin("the data directory " + dataDir)
+            + ". With --balsa-stateful-set, the next start does this by itself");
+  }
+
+  /** Returns the advice on how a host whose directory belongs to no member joins the cluster again. */
+  public static String stepsToJoin(String directory) {
+    return "move "
+        + directory
+        + " away, add a new member (etcdctl member add) and start it with --initial-cluster-state=existing";
   }
 }
