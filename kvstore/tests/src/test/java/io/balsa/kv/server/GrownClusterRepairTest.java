@@ -7,8 +7,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.Trees;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.HostIdentity;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -40,6 +42,43 @@ final class GrownClusterRepairTest {
       Disk.ofSystem().deleteAll(grown.member(0).filesDir().resolve("log"));
       try (KvServer repaired = KvServer.start(firstFlags)) {
         repaired.ready().get(30, TimeUnit.SECONDS);
+      }
+    }
+  }
+
+  /**
+   * The first member returns to the time when it was alone. Two of the other three are running, and have no quorum, so only their
+   * pre-votes reach it (decision 85).
+   */
+  @Test
+  void rolledBackMemberStopsLeadingAlthoughTheOthersHaveNoLeader() throws Exception {
+    try (Cluster grown =
+        TestClusters.start(dir, 1, "--heartbeat-interval=50", "--election-timeout=500")) {
+      ClusterMember first = grown.member(0);
+      ServerConfig firstFlags = first.config();
+      Path earlier = dir.resolve("earlier");
+      first.stop();
+      Trees.copy(first.dataDir(), earlier);
+      first.start();
+      for (int i = 1; i < 4; i++) {
+        try (MemberClient client = new MemberClient(grown, 0)) {
+          var unused = client.memberAdd(grown.newMember().peerUrl(), false);
+        }
+        grown.member(i).launch(ClusterMember.JOIN);
+        grown.member(i).awaitReady();
+      }
+      grown.stopAll();
+      Disk.ofSystem().deleteAll(first.dataDir());
+      Files.move(earlier, first.dataDir());
+
+      try (KvServer rolledBack = KvServer.start(firstFlags)) {
+        rolledBack.ready().get(30, TimeUnit.SECONDS);
+        grown.member(1).launch(ClusterMember.JOIN);
+        grown.member(2).launch(ClusterMember.JOIN);
+
+        grown.await(() -> rolledBack.node().problem().isPresent());
+        assertThat(rolledBack.node().problem().orElseThrow()).contains("those of other nodes");
+        grown.await(() -> rolledBack.node().status().leader().isEmpty());
       }
     }
   }

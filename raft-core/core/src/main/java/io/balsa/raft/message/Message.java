@@ -39,8 +39,8 @@ public sealed interface Message {
    * proposed term of 0, the message isn't a response, and only tells the receiver that it was removed.
    *
    * @param excludedBy the id of the newest committed membership if it doesn't contain the receiver; otherwise empty
-   * @param lineage the {@linkplain SnapshotMeta#lineage lineage} of the sender's committed entries if the receiver isn't a member, so that
-   *     another history removes no node; otherwise empty
+   * @param lineage the {@linkplain SnapshotMeta#lineage lineage} of the sender's committed entries, so that another history
+   *     neither elects nor removes a node; for a member, only its latest terms
    */
   record PreVoteResponse(
       long term, long proposedTerm, boolean granted, Optional<EntryId> excludedBy, Bytes lineage)
@@ -172,7 +172,7 @@ public sealed interface Message {
 
   /**
    * Tells a node that its log contradicts the sender's committed entries. A disk was rolled back. The receiver is the leader of
-   * {@code term}, or has said in this term that the sender is no member.
+   * {@code term}, or has responded in this term to the sender's pre-vote.
    */
   record Contradiction(long term) implements Message {}
 

@@ -53,7 +53,8 @@ final class ContradictionGuard {
    * smaller quorum to stop campaigning.
    *
    * A history without a quorum has no leader that could notice the other one. Its nodes notice it in the responses to their
-   * pre-votes, and send a Contradiction too. A leader that hears from more of these outsiders than it has members gives way.
+   * pre-votes, and send a Contradiction too, unless they have yielded. A leader that hears from more of these outsiders than it has
+   * members gives way.
    */
 
   /**
@@ -76,8 +77,8 @@ final class ContradictionGuard {
 
   private long outvotedAt;
 
-  /** The peers with a contradicting history that have told this node, since its last commit, that it isn't a member. */
-  private final Set<NodeId> excluders = new TreeSet<>();
+  /** The peers whose pre-vote responses have shown a contradicting history since this node's last commit. */
+  private final Set<NodeId> contradictingPeers = new TreeSet<>();
 
   ContradictionGuard(CoreState state, RoleTransitions roles) {
     this.state = state;
@@ -130,9 +131,7 @@ final class ContradictionGuard {
       return true;
     }
     if (refusedTerm != state.term() && state.problem().isEmpty()) {
-      state.reportProblem(
-          finding(from)
-              + ". Start all members: if a majority agrees, the others set their data aside and are refilled. If this lasts, no history has a majority: recover the cluster from the member whose data you want to keep");
+      reportUndecided(from);
     }
     refuseLeader();
     state.outbox.sendAfterPersist(from, new Contradiction(state.term()));
@@ -212,31 +211,41 @@ final class ContradictionGuard {
   }
 
   /**
-   * Returns whether the message tells this node that it was removed, but comes from a contradicting history. Such a removal is
-   * valid only after a recovery, which begins a new epoch. Tells the sender about the contradiction.
+   * Returns whether the sender's committed entries contradict this node's. Such a response neither removes this node nor counts as
+   * a pre-vote, because its sender may have forgotten committed entries. Real votes need no comparison: the pre-vote has already
+   * found a quorum without the sender. After a recovery, which begins a new epoch, the histories may differ.
    */
-  boolean excludesFromOtherHistory(NodeId from, Message message) {
-    if (!(message instanceof PreVoteResponse response)
-        || Epochs.of(message.term()) != Epochs.of(state.term())) {
-      return false;
-    }
+  boolean isFromOtherHistory(PreVoteResponse response) {
     Lineage other = Lineage.decode(response.lineage());
-    if (!contradicts(other.latestStart(), other)) {
-      return false;
+    return Epochs.of(response.term()) == Epochs.of(state.term())
+        && contradicts(other.latestStart(), other);
+  }
+
+  /**
+   * Handles a response {@linkplain #isFromOtherHistory from another history}. This node yields if a quorum of its own voters has
+   * that history. Until it has yielded, it tells the sender about the contradiction.
+   */
+  void onOtherHistory(NodeId from, PreVoteResponse response) {
+    boolean isExcluded = response.excludedBy().isPresent();
+    if (!isExcluded && state.role.leader().isPresent()) {
+      return; // The election is over, and its winner deals with the sender.
     }
     if (state.problem().isEmpty()) {
-      excluders.clear();
+      contradictingPeers.clear();
     }
-    excluders.add(from);
-    if (state.quorum().isMetBy(excluders::contains)) {
+    contradictingPeers.add(from);
+    if (state.quorum().isMetBy(contradictingPeers::contains)) {
       stopCampaigning();
     }
-    // The message has the sender's term, because this node's could depose a healthy leader.
-    state.outbox.send(from, new Contradiction(response.term()));
-    state.reportProblem(
-        "%s. This node is no member in that history. To keep that history, stop this node, and recover the cluster from that one if it has no leader; then add this node there, and start it with an empty directory and %s. To keep this history, recover the cluster from this node"
-            .formatted(finding(from), RefillAdvice.SETTING));
-    return true;
+    if (state.hasRecoveredLog()) {
+      // The message has the sender's term, because this node's could depose a healthy leader.
+      state.outbox.send(from, new Contradiction(response.term()));
+    }
+    if (isExcluded) {
+      reportExclusion(from);
+    } else if (state.problem().isEmpty()) {
+      reportUndecided(from);
+    }
   }
 
   /**
@@ -306,7 +315,7 @@ final class ContradictionGuard {
 
   /**
    * Gives way to another history: steps down, and starts no more elections. A leader also tells its followers. If a follower misses
-   * the message and is elected, the nodes that know both histories repeat their reports.
+   * the message and is elected, it gives way too once the other history reaches it.
    */
   private void giveWay(Outvoted verdict) {
     if (state.role instanceof LeaderState) {
@@ -325,6 +334,18 @@ final class ContradictionGuard {
     if (state.hasRecoveredLog()) {
       state.recordLostThrough(new EntryId(state.term(), state.log.lastIndex() + 1));
     }
+  }
+
+  private void reportUndecided(NodeId other) {
+    state.reportProblem(
+        finding(other)
+            + ". Start all members: if a majority agrees, the others set their data aside and are refilled. If this lasts, no history has a majority: recover the cluster from the member whose data you want to keep");
+  }
+
+  private void reportExclusion(NodeId other) {
+    state.reportProblem(
+        "%1$s. This node is no member in that history. To keep that history, stop this node. If %2$s then has no leader, recover the cluster from %2$s. Then add this node there, and start it with an empty directory and %3$s. To keep this history, recover the cluster from this node"
+            .formatted(finding(other), other, RefillAdvice.SETTING));
   }
 
   private void reportSplit(Object other, List<NodeId> supporters, Membership own) {

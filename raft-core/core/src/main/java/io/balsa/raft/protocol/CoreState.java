@@ -3,7 +3,6 @@ package io.balsa.raft.protocol;
 import static io.balsa.raft.model.HostIdentity.NO_DIRECTORY;
 
 import io.balsa.raft.invariant.Invariant;
-import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
@@ -196,8 +195,8 @@ final class CoreState {
         term);
   }
 
-  Bytes committedLineage() {
-    return lineage.through(positions.commitIndex()).encode();
+  Lineage committedLineage() {
+    return lineage.through(positions.commitIndex());
   }
 
   void reportProblem(String description) {

@@ -365,6 +365,7 @@ final class MembershipChanger {
     exclusion.ifPresent(
         by ->
             state.outbox.send(
-                member, PreVoteResponse.excluded(state.term(), by, state.committedLineage())));
+                member,
+                PreVoteResponse.excluded(state.term(), by, state.committedLineage().encode())));
   }
 }

@@ -471,10 +471,13 @@ public final class RaftCore {
         && Epochs.areRivals(message.term(), state.term())) {
       return; // The sender's history comes from a separate recovery.
     }
-    boolean isFromOtherHistory = contradictionGuard.excludesFromOtherHistory(from, message);
-    if (!isFromOtherHistory) {
-      detectRemoval(message);
+    if (message instanceof PreVoteResponse response
+        && contradictionGuard.isFromOtherHistory(response)) {
+      contradictionGuard.onOtherHistory(from, response);
+      adoptHigherTerm(message);
+      return;
     }
+    detectRemoval(message);
     if (blankDiskGuard.isPending() && !blankDiskGuard.admits(from, message)) {
       return;
     }
@@ -485,12 +488,7 @@ public final class RaftCore {
       state.removal.onExcluded(new EntryId(message.term(), Long.MAX_VALUE), false);
       return;
     }
-    if (adoptsTerm(message) && message.term() > state.term()) {
-      roles.becomeFollower(message.term(), Optional.empty());
-    }
-    if (isFromOtherHistory) {
-      return; // The sender may have forgotten committed entries, so its pre-vote must not count.
-    }
+    adoptHigherTerm(message);
     if (countsForQuorum(message) && !state.isVotersDirectory(from, directory)) {
       if (message.term() == state.term() && state.role instanceof LeaderState leader) {
         membershipChanger.demoteLostVoter(leader, from);
@@ -528,8 +526,11 @@ public final class RaftCore {
    * This rule has two exceptions: a pre-vote request only proposes a term, and the term of a vote request must be
    * ignored while a leader is active.
    */
-  private static boolean adoptsTerm(Message message) {
-    return !(message instanceof PreVoteRequest) && !(message instanceof VoteRequest);
+  private void adoptHigherTerm(Message message) {
+    boolean isException = message instanceof PreVoteRequest || message instanceof VoteRequest;
+    if (!isException && message.term() > state.term()) {
+      roles.becomeFollower(message.term(), Optional.empty());
+    }
   }
 
   /** Handles a message. This node has already adopted any higher term. Most messages with a lower term are ignored. */

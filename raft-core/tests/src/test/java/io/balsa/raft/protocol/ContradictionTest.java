@@ -61,5 +61,7 @@ final class ContradictionTest {
     assertThat(decoded.nonceAt(19)).isEqualTo(Lineage.UNKNOWN);
     assertThat(decoded.nonceAt(20)).isEqualTo(102);
     assertThat(decoded.through(39).latestStart()).isEqualTo(id(30, 3));
+    assertThat(decoded.through(49).latest(2).nonceAt(29)).isEqualTo(Lineage.UNKNOWN);
+    assertThat(decoded.through(49).latest(2).nonceAt(30)).isEqualTo(103);
   }
 }

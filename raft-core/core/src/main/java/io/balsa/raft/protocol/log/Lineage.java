@@ -85,6 +85,12 @@ public final class Lineage {
     return new Lineage(Arrays.copyOf(starts, latestAtMost(INDEX, index) + FIELDS));
   }
 
+  /** Returns the lineage of at most this many of the latest terms. */
+  public Lineage latest(int terms) {
+    int from = Math.max(0, starts.length - terms * FIELDS);
+    return new Lineage(Arrays.copyOfRange(starts, from, starts.length));
+  }
+
   /** Returns the nonce of the latest term that begins at or before this index, or {@link #UNKNOWN}. */
   public long nonceAt(long index) {
     int at = latestAtMost(INDEX, index);
