@@ -40,7 +40,7 @@ public sealed interface Message {
    *
    * @param excludedBy the id of the newest committed membership if it doesn't contain the receiver; otherwise empty
    * @param lineage the {@linkplain SnapshotMeta#lineage lineage} of the sender's committed entries, so that another history
-   *     neither elects nor removes a node; for a member, only its latest terms
+   *     neither elects nor removes a node. May omit terms that the comparison doesn't need
    */
   record PreVoteResponse(
       long term, long proposedTerm, boolean granted, Optional<EntryId> excludedBy, Bytes lineage)

@@ -211,7 +211,7 @@ final class ContradictionGuard {
   }
 
   /**
-   * Returns whether the sender's committed entries contradict this node's. Such a response neither removes this node nor counts as
+   * Returns whether the sender has committed a term that contradicts this node's history. Such a response neither removes this node nor counts as
    * a pre-vote, because its sender may have forgotten committed entries. Real votes need no comparison: the pre-vote has already
    * found a quorum without the sender. After a recovery, which begins a new epoch, the histories may differ.
    */

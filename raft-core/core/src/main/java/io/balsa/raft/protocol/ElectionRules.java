@@ -12,19 +12,12 @@ import io.balsa.raft.protocol.RoleState.CandidateState;
 import io.balsa.raft.protocol.RoleState.FollowerState;
 import io.balsa.raft.protocol.RoleState.LeaderState;
 import io.balsa.raft.protocol.election.VoteRules;
-import io.balsa.raft.protocol.log.Lineage;
 import java.util.Optional;
 
 /** The rules for candidates and voters (paper §5.2; thesis §4.2.3, §9.6). */
 final class ElectionRules {
   /** The number of disk writes for which an election allows extra time: a voter's write in flight, its vote, and one as a margin. */
   private static final int VOTE_WRITES = 3;
-
-  /**
-   * The number of committed terms that a pre-vote response shows to a member. A member that can win has a log at least as new as
-   * the voter's, so the latest terms suffice to compare them. The whole lineage would make the elections of many groups expensive.
-   */
-  private static final int MEMBER_TERMS = 4;
 
   private final CoreState state;
   private final RoleTransitions roles;
@@ -100,9 +93,7 @@ final class ElectionRules {
             && !state.stickiness.blocksVoteFor(from, state.now)
             && !takesPrecedenceOver(from, request);
     Optional<EntryId> exclusion = state.removal.exclusionOf(from, state.positions.commitIndex());
-    Lineage committed = state.committedLineage();
-    Bytes lineage =
-        (state.membership().contains(from) ? committed.latest(MEMBER_TERMS) : committed).encode();
+    Bytes lineage = state.committedLineage().forComparisonWith(request.last()).encode();
     state.outbox.send(
         from, new PreVoteResponse(state.term(), request.term(), granted, exclusion, lineage));
   }

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.message.Message.AppendRequest;
 import io.balsa.raft.model.DataCorruptionException;
+import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.protocol.log.Lineage;
 import java.util.List;
@@ -61,7 +62,14 @@ final class ContradictionTest {
     assertThat(decoded.nonceAt(19)).isEqualTo(Lineage.UNKNOWN);
     assertThat(decoded.nonceAt(20)).isEqualTo(102);
     assertThat(decoded.through(39).latestStart()).isEqualTo(id(30, 3));
-    assertThat(decoded.through(49).latest(2).nonceAt(29)).isEqualTo(Lineage.UNKNOWN);
-    assertThat(decoded.through(49).latest(2).nonceAt(30)).isEqualTo(103);
+  }
+
+  @Test
+  void logThatEndsInTheSameTermIsComparedByThisTermAlone() {
+    Entry latest = Lineage.firstEntry(id(5, 2), 102);
+    Lineage lineage = Lineage.EMPTY.with(Lineage.firstEntry(id(1, 1), 101)).with(latest);
+
+    assertThat(lineage.forComparisonWith(id(9, 2))).isEqualTo(Lineage.EMPTY.with(latest));
+    assertThat(lineage.forComparisonWith(id(9, 3))).isEqualTo(lineage);
   }
 }

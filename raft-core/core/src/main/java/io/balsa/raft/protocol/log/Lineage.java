@@ -85,10 +85,16 @@ public final class Lineage {
     return new Lineage(Arrays.copyOf(starts, latestAtMost(INDEX, index) + FIELDS));
   }
 
-  /** Returns the lineage of at most this many of the latest terms. */
-  public Lineage latest(int terms) {
-    int from = Math.max(0, starts.length - terms * FIELDS);
-    return new Lineage(Arrays.copyOfRange(starts, from, starts.length));
+  /**
+   * Returns the terms that another node needs to compare its history with this one. If its log ends in this lineage's latest term,
+   * as in most elections, this term suffices: equal nonces prove that all earlier terms are equal too. This keeps the elections of
+   * many groups cheap.
+   */
+  public Lineage forComparisonWith(EntryId otherLast) {
+    int at = starts.length - FIELDS;
+    return at > 0 && starts[at + TERM] == otherLast.term()
+        ? new Lineage(Arrays.copyOfRange(starts, at, starts.length))
+        : this;
   }
 
   /** Returns the nonce of the latest term that begins at or before this index, or {@link #UNKNOWN}. */
