@@ -23,6 +23,11 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
   /** The minimum heap that must remain to be divided among the parts. With less, a member couldn't serve a few dozen clients. */
   private static final long SHARED_BYTES_MIN = 4 * MIB;
 
+  private static final long MEMTABLE_BYTES_MAX = 16 * MIB;
+
+  /** The approximate memory that RocksDB needs for an open file, outside the heap and the block cache. */
+  private static final long OPEN_FILE_BYTES = 4 << 10;
+
   /** The heap size of a lease: about 224 bytes in the leader's queue, and a reserve for the growth of its table. */
   public static final int LEASE_BYTES = 256;
 
@@ -239,7 +244,17 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
    * a crash.
    */
   public long memtableBytes() {
-    return Math.min(16 * MIB, heapBytes / 16);
+    return Math.min(MEMTABLE_BYTES_MAX, heapBytes / 16);
+  }
+
+  /**
+   * The number of files that RocksDB may keep open, so that they take at most an eighth as much memory as the block cache. Small
+   * memtables make many small files: a thousand for each GiB with the smallest heap. Memtables of the full size need no limit.
+   */
+  public int stateFilesMax() {
+    return memtableBytes() == MEMTABLE_BYTES_MAX
+        ? Integer.MAX_VALUE
+        : Math.toIntExact(blockCacheBytes() / 8 / OPEN_FILE_BYTES);
   }
 
   public long blockCacheBytes() {

@@ -1,5 +1,6 @@
 package io.balsa.kv.server.config;
 
+import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.model.UsageException;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.raft.transport.netty.NettyTransport;
@@ -52,10 +53,9 @@ public record DescriptorPlan(int limit) {
   }
 
   /** The files that RocksDB may keep open, or -1 for all. Only with -1 does RocksDB check every file at the start. */
-  int stateFiles() {
-    return limit / STORAGE_FRACTION < STATE_FILES_AMPLE
-        ? limit / STORAGE_FRACTION
-        : KvStateConfig.UNLIMITED_OPEN_FILES;
+  int stateFiles(MemoryPlan memory) {
+    int files = Math.min(limit / STORAGE_FRACTION, memory.stateFilesMax());
+    return files < STATE_FILES_AMPLE ? files : KvStateConfig.UNLIMITED_OPEN_FILES;
   }
 
   /**

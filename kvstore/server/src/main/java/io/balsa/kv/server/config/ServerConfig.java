@@ -307,7 +307,7 @@ public record ServerConfig(
 
   public KvStateConfig state() {
     return tuning.state(
-        KvStateConfig.of(memory, descriptors.stateFiles()).withCompaction(compaction));
+        KvStateConfig.of(memory, descriptors.stateFiles(memory)).withCompaction(compaction));
   }
 
   @Override

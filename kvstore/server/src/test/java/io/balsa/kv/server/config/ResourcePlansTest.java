@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.model.MemoryPlan.Part;
 import io.balsa.kv.model.UsageException;
+import io.balsa.kv.state.KvStateConfig;
 import io.balsa.raft.transport.netty.NettyTransport;
 import java.util.List;
 import java.util.TreeMap;
@@ -38,12 +39,21 @@ final class ResourcePlansTest {
     for (int limit : List.of(1024, 4096, 65_536)) {
       DescriptorPlan plan = new DescriptorPlan(limit);
       assertThat(plan.clientConnections()).isGreaterThanOrEqualTo(256);
-      assertThat(plan.stateFiles()).isPositive();
-      assertThat(
-              limit - plan.clientConnections() - NettyTransport.STRANGERS_MAX - plan.stateFiles())
+      int stateFiles = plan.stateFiles(MemoryPlan.DEFAULT);
+      assertThat(stateFiles).isPositive();
+      assertThat(limit - plan.clientConnections() - NettyTransport.STRANGERS_MAX - stateFiles)
           .isGreaterThanOrEqualTo(320);
     }
     assertThatThrownBy(() -> new DescriptorPlan(256)).hasMessageContaining("ulimit -n");
+  }
+
+  /** Each open file takes native memory, so the smallest members grew by about 4 MiB for each GiB of data. */
+  @Test
+  void smallMemberKeepsFewFilesOpenAlthoughItMayOpenMany() {
+    DescriptorPlan ample = new DescriptorPlan(1 << 20);
+
+    assertThat(ample.stateFiles(config("--balsa-memory=32MiB").memory())).isEqualTo(128);
+    assertThat(ample.stateFiles(MemoryPlan.DEFAULT)).isEqualTo(KvStateConfig.UNLIMITED_OPEN_FILES);
   }
 
   private static ServerConfig config(String... flags) {
