@@ -77,7 +77,7 @@ final class ContradictionGuard {
 
   private long outvotedAt;
 
-  /** The peers whose pre-vote responses have shown a contradicting history since this node's last commit. */
+  /** The peers whose pre-vote responses have shown a contradicting history since this node's last election timeout. */
   private final Set<NodeId> contradictingPeers = new TreeSet<>();
 
   ContradictionGuard(CoreState state, RoleTransitions roles) {
@@ -230,9 +230,6 @@ final class ContradictionGuard {
     if (!isExcluded && state.role.leader().isPresent()) {
       return; // The election is over, and its winner deals with the sender.
     }
-    if (state.problem().isEmpty()) {
-      contradictingPeers.clear();
-    }
     contradictingPeers.add(from);
     if (state.quorum().isMetBy(contradictingPeers::contains)) {
       stopCampaigning();
@@ -246,6 +243,11 @@ final class ContradictionGuard {
     } else if (state.problem().isEmpty()) {
       reportUndecided(from);
     }
+  }
+
+  /** Forgets the responses to the previous pre-vote, because their senders may have been repaired since then. */
+  void onElectionTimeout() {
+    contradictingPeers.clear();
   }
 
   /**
@@ -315,7 +317,7 @@ final class ContradictionGuard {
 
   /**
    * Gives way to another history: steps down, and starts no more elections. A leader also tells its followers. If a follower misses
-   * the message and is elected, it gives way too once the other history reaches it.
+   * the message and is elected, it gives way only when it has received the same evidence itself.
    */
   private void giveWay(Outvoted verdict) {
     if (state.role instanceof LeaderState) {

@@ -440,6 +440,7 @@ public final class RaftCore {
     if (blankDiskGuard.isPending()) {
       state.electionTimer.restart(state.now); // only a leader can admit this node
     } else {
+      contradictionGuard.onElectionTimeout();
       electionRules.onTimeout();
     }
   }
