@@ -269,7 +269,10 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
     return Math.max(MIB, (baseBytes - 32 * MIB) / 5);
   }
 
-  /** The memory outside the heap, without the JVM itself. Network buffers hold copies of requests and responses. */
+  /**
+   * The memory outside the heap, without the JVM itself and {@linkplain #stateFilesMax RocksDB's open files}, whose number depends
+   * on the data. Network buffers hold copies of requests and responses.
+   */
   public long offHeapBytes() {
     return 2 * memtableBytes() + blockCacheBytes() + valueCacheBytes() + networkBytes();
   }

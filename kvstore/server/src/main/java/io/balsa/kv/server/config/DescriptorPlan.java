@@ -30,7 +30,7 @@ public record DescriptorPlan(int limit) {
   /** The Raft log and the state each get the limit of open files divided by this number. */
   private static final int STORAGE_FRACTION = 8;
 
-  /** More files than RocksDB ever has. If its share of the descriptors reaches this number, it needs no limit. */
+  /** More files than RocksDB ever has. If both the descriptors and the memory suffice for this number, it needs no limit. */
   private static final int STATE_FILES_AMPLE = 32_768;
 
   /** @throws UsageException if the limit is too low */
