@@ -34,6 +34,12 @@ final class LogErrors {
    */
   private static final String REFUSED = "connection refused";
 
+  /** The usual text of an expired deadline. */
+  private static final String DEADLINE = "context deadline exceeded";
+
+  /** What the client's rate limiter says instead of {@link #DEADLINE}, if a call comes in the last moment before the deadline. */
+  private static final String IMMINENT_DEADLINE = "Wait(n=1) would exceed context deadline";
+
   private LogErrors() {}
 
   /** Returns the number of lines in a log, which is where the next error will be. */
@@ -62,7 +68,7 @@ final class LogErrors {
     if (text.contains(FORBIDDEN)) {
       return "forbidden";
     }
-    String last = text.substring(text.lastIndexOf(": ") + 1);
+    String last = text.substring(text.lastIndexOf(": ") + 1).replace(IMMINENT_DEADLINE, DEADLINE);
     return DETAILS.matcher(last).replaceAll("…").strip();
   }
 

@@ -29,4 +29,19 @@ final class LogErrorsTest {
         .containsExactly("connection refused", "reflector.go: forbidden");
     assertThat(LogErrors.since(log, LogErrors.lines(log))).isEmpty();
   }
+
+  /** The lines are from kube-scheduler 1.34.3, whose last attempt to renew its lease coincides with the deadline. */
+  @Test
+  void deadlineInTheRateLimiterIsOneKindInBothWordings() throws IOException {
+    Path log =
+        Files.writeString(
+            dir.resolve("log"),
+            """
+            E0106 06:32:58.869428    1000 leaderelection.go:448] error retrieving resource lock a/b: client rate limiter Wait returned an error: context deadline exceeded
+            E0106 06:34:36.767236    1000 leaderelection.go:448] error retrieving resource lock a/b: client rate limiter Wait returned an error: rate: Wait(n=1) would exceed context deadline
+            """);
+
+    assertThat(LogErrors.since(log, 0))
+        .containsExactly("leaderelection.go: context deadline exceeded");
+  }
 }
