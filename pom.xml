@@ -45,6 +45,7 @@
   </modules>
 
   <properties>
+    <!-- Applications on Java 17 embed Balsa. See docs/decisions/0103-java-and-library-versions.md. -->
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-20T00:00:00Z</project.build.outputTimestamp>
@@ -94,32 +95,29 @@
     <!-- Libraries, each pinned once. .github/dependabot.yml repeats the limits that the comments name. -->
     <archunit.version>1.5.1</archunit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awssdk.version>2.61.5</awssdk.version>
+    <awssdk.version>2.61.10</awssdk.version>
     <bcrypt.version>0.10.2</bcrypt.version>
-    <clojure.version>1.12.7</clojure.version>
+    <clojure.version>1.12.8</clojure.version>
     <data.json.version>2.5.2</data.json.version>
     <!-- 1.86 needs a newer Netty than Spring Boot 3.5 has. -->
     <grpc.version>1.85.1</grpc.version>
-    <!-- The stub generator for linux-x86_64 isn't published for 1.84 and 1.85; stubs run on any later runtime. -->
-    <grpc.generator.version>1.83.0</grpc.generator.version>
     <!-- protobuf-java-util's and gRPC's: their newest common one. -->
     <gson.version>2.15.0</gson.version>
     <guava.version>33.8.0-jre</guava.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <!-- 2.21.10 can't read a map key with a lone surrogate (CodecTest). -->
-    <jackson.version>2.21.4</jackson.version>
+    <jackson.version>2.23.1</jackson.version>
     <jetcd.version>0.8.7</jetcd.version>
     <jspecify.version>1.0.1</jspecify.version>
-    <spring-boot-3.version>3.5.16</spring-boot-3.version>
-    <shedlock.version>6.10.0</shedlock.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
+    <shedlock.version>7.12.0</shedlock.version>
     <junit.version>6.1.3</junit.version>
     <lincheck.version>3.7</lincheck.version>
-    <!-- The minor versions of Spring Boot 3.5, as for Jackson: the library must run with them. -->
-    <logback.version>1.5.38</logback.version>
+    <logback.version>1.6.10</logback.version>
+    <!-- Optional, so the application chooses the version. Balsa compiles against the oldest supported one, that of Spring Boot 3.5. -->
     <micrometer.version>1.15.12</micrometer.version>
     <!-- The native epoll libraries must be of the same version as the rest, and aren't published for every version. -->
     <netty.version>4.2.22.Final</netty.version>
-    <nimbus.version>10.11.1</nimbus.version>
+    <nimbus.version>10.11.2</nimbus.version>
     <!-- The sender for gRPC channels must be of the same version, and isn't published for 1.69.1. -->
     <opentelemetry.version>1.68.0</opentelemetry.version>
     <picocli.version>4.7.7</picocli.version>
@@ -127,16 +125,15 @@
     <protobuf.version>4.37.1</protobuf.version>
     <!-- Generated code refuses an older runtime, and frameworks set the runtime's version. Quarkus 3.33 has this one. -->
     <protoc.version>4.33.2</protoc.version>
-    <rocksdb.version>11.8.1</rocksdb.version>
-    <zstd.version>1.6.0-1</zstd.version>
+    <rocksdb.version>11.14.0</rocksdb.version>
+    <zstd.version>1.6.0-3</zstd.version>
     <slf4j.version>2.0.20</slf4j.version>
     <snakeyaml.version>3.2</snakeyaml.version>
 
-    <!-- Static checks: the newest that run on JDK 17. -->
-    <errorprone.version>2.42.0</errorprone.version>
-    <errorprone.annotations.version>2.54.0</errorprone.annotations.version>
-    <googlejavaformat.version>1.28.0</googlejavaformat.version>
-    <nullaway.version>0.13.8</nullaway.version>
+    <!-- Static checks. -->
+    <errorprone.version>2.54.0</errorprone.version>
+    <googlejavaformat.version>2.0.0</googlejavaformat.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <errorprone.argument>-Xplugin:ErrorProne -XepDisableAllWarnings -XepExcludedPaths:.*/target/generated.*/.* -Xep:MissingCasesInEnumSwitch:ERROR -Xep:FutureReturnValueIgnored:ERROR -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:CheckReturnValue:ERROR -Xep:StreamResourceLeak:ERROR -Xep:EmptyCatch:ERROR -Xep:CatchAndPrintStackTrace:ERROR -Xep:DefaultCharset:ERROR -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:TreatGeneratedAsUnannotated=true</errorprone.argument>
     <spotless.goal>check</spotless.goal>
     <scenario.rewrite>false</scenario.rewrite>
@@ -370,7 +367,7 @@
       <dependency>
         <groupId>com.google.errorprone</groupId>
         <artifactId>error_prone_annotations</artifactId>
-        <version>${errorprone.annotations.version}</version>
+        <version>${errorprone.version}</version>
       </dependency>
       <dependency>
         <groupId>org.assertj</groupId>
@@ -472,7 +469,7 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.6.4</version>
+          <version>3.8.1</version>
         </plugin>
         <plugin>
           <groupId>org.xolstice.maven.plugins</groupId>
@@ -481,7 +478,7 @@
           <configuration>
             <protocArtifact>com.google.protobuf:protoc:${protoc.version}:exe:${os.detected.classifier}</protocArtifact>
             <pluginId>grpc-java</pluginId>
-            <pluginArtifact>io.grpc:protoc-gen-grpc-java:${grpc.generator.version}:exe:${os.detected.classifier}</pluginArtifact>
+            <pluginArtifact>io.grpc:protoc-gen-grpc-java:${grpc.version}:exe:${os.detected.classifier}</pluginArtifact>
             <pluginParameter>@generated=omit</pluginParameter>
             <checkStaleness>true</checkStaleness>
           </configuration>
@@ -522,7 +519,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.5.6</version>
+          <version>3.7.0</version>
           <configuration>
             <argLine>-Xmx512m ${quick.jvm}</argLine>
             <systemPropertyVariables>
@@ -541,7 +538,7 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>license-maven-plugin</artifactId>
-          <version>2.7.1</version>
+          <version>2.11.1</version>
           <executions>
             <execution>
               <id>third-party</id>
@@ -580,7 +577,7 @@
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
-          <version>3.11.0</version>
+          <version>3.12.0</version>
           <configuration>
             <java>
               <includes>
@@ -608,7 +605,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.7.0</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>house-rules</id>
@@ -618,10 +615,11 @@
             <configuration>
               <rules>
                 <requireMavenVersion>
-                  <version>[3.8.7,)</version>
+                  <version>[3.10,)</version>
                 </requireMavenVersion>
                 <requireJavaVersion>
-                  <version>[17,)</version>
+                  <version>[25,)</version>
+                  <message>Building Balsa needs JDK 25 or newer: set JAVA_HOME to one. The result also runs on Java 17.</message>
                 </requireJavaVersion>
                 <banDuplicatePomDependencyVersions/>
                 <requireUpperBoundDeps/>
@@ -657,7 +655,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.5.6</version>
+        <version>3.7.0</version>
         <configuration>
           <useModulePath>false</useModulePath>
           <trimStackTrace>false</trimStackTrace>
@@ -966,7 +964,7 @@
           <plugin>
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>flatten-maven-plugin</artifactId>
-            <version>1.8.0</version>
+            <version>1.10.2</version>
             <configuration>
               <skip>${publishing.skip}</skip>
               <flattenMode>ossrh</flattenMode>
@@ -987,7 +985,7 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-source-plugin</artifactId>
-            <version>3.4.0</version>
+            <version>3.5.0</version>
             <configuration>
               <skipSource>${publishing.skip}</skipSource>
             </configuration>
@@ -1077,28 +1075,6 @@
           </plugin>
         </plugins>
       </build>
-    </profile>
-
-    <!-- The formatter that runs on JDK 17 doesn't run on JDK 25, and another version could format differently. -->
-    <profile>
-      <id>no-formatter</id>
-      <activation>
-        <jdk>[25,)</jdk>
-      </activation>
-      <properties>
-        <spotless.skip>true</spotless.skip>
-      </properties>
-    </profile>
-
-    <!-- Error Prone and NullAway: their newest releases that run on JDK 17 don't promise to run on every later JDK. -->
-    <profile>
-      <id>no-error-prone</id>
-      <activation>
-        <jdk>[22,)</jdk>
-      </activation>
-      <properties>
-        <errorprone.argument />
-      </properties>
     </profile>
   </profiles>
 </project>

@@ -13,27 +13,7 @@ updates:
       libraries:
         update-types: [minor, patch]
     ignore:
-      # The newest static checks that run on JDK 17.
-      - dependency-name: com.google.errorprone:error_prone_core
-        versions: [">= 2.43"]
-      - dependency-name: com.uber.nullaway:nullaway
-        update-types: [version-update:semver-major, version-update:semver-minor]
-      # Later versions need Maven 3.9.
-      - dependency-name: org.apache.maven.plugins:maven-enforcer-plugin
-        versions: [">= 3.8"]
-      - dependency-name: org.apache.maven.plugins:maven-failsafe-plugin
-        versions: [">= 3.7"]
-      - dependency-name: org.apache.maven.plugins:maven-surefire-plugin
-        versions: [">= 3.7"]
-      - dependency-name: org.codehaus.mojo:exec-maven-plugin
-        versions: [">= 3.7"]
-      - dependency-name: org.codehaus.mojo:flatten-maven-plugin
-        versions: [">= 1.9"]
       # The library must run with the versions of Spring Boot 3.5.
-      - dependency-name: ch.qos.logback:*
-        update-types: [version-update:semver-major, version-update:semver-minor]
-      - dependency-name: com.fasterxml.jackson*
-        update-types: [version-update:semver-major, version-update:semver-minor]
       - dependency-name: io.grpc:*
         versions: [">= 1.86"]
       - dependency-name: io.micrometer:*
@@ -45,7 +25,6 @@ updates:
       # Generated code refuses a runtime that is older than its generator. The BOMs bring the updates of the runtimes.
       - dependency-name: com.google.protobuf:protoc
       - dependency-name: com.google.protobuf:protobuf-java
-      - dependency-name: io.grpc:protoc-gen-grpc-java
       # The tests name the oldest supported Netty. netty-bom sets the version that Balsa uses.
       - dependency-name: io.netty:netty-all
       - dependency-name: io.netty:netty-buffer

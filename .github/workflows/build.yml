@@ -1,4 +1,4 @@
-# Runs the full build on each supported JDK, and builds the documentation site.
+# Runs the full build with its tests on each supported Java, and builds the documentation site.
 name: Build
 on:
   push:
@@ -11,7 +11,7 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 jobs:
   test:
-    name: JDK ${{ matrix.jdk }}
+    name: Java ${{ matrix.jdk }}
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     strategy:
@@ -25,13 +25,15 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: ${{ matrix.jdk }}
+          java-version: | # the tests run on the first, and Maven on the last
+            ${{ matrix.jdk }}
+            25
           cache: maven
       - uses: actions/setup-go@v6 # .ci/run builds etcd, with which tests compare the store
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache: false
-      - run: .ci/run
+      - run: .ci/run -Djvm="$JAVA_HOME_${{ matrix.jdk }}_X64/bin/java"
       - if: failure()
         uses: actions/upload-artifact@v6
         with:
@@ -47,8 +49,14 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
           cache: maven
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
       - uses: mamba-org/setup-micromamba@v2 # docs/site/build installs its generator with it
       - run: docs/site/build
       - uses: actions/upload-artifact@v6

@@ -15,7 +15,7 @@ jobs:
       - name: Install the programs that the commands need
         run: |
           apt-get update
-          apt-get install --yes --no-install-recommends binutils ca-certificates curl git jq mmdebstrap npm python3 umoci unzip zip
+          apt-get install --yes --no-install-recommends binutils ca-certificates curl git jq mmdebstrap umoci unzip zip
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
         with:
@@ -23,10 +23,14 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: | # the packages contain the runtime of the first; Maven runs on the last
-            25
-            17
-      - run: RUNTIME_JDK="$JAVA_HOME_25_X64" examples/tools/run release --twice
+          java-version: 25
+      - run: examples/tools/run release --twice
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
       - uses: mamba-org/setup-micromamba@v2 # docs/site/build installs its generator with it
       - run: docs/site/build --javadoc target/release/balsa-*-javadoc.zip
       - uses: actions/upload-artifact@v6

@@ -1,11 +1,12 @@
 # Sourced by examples/bin/* and examples/tools/run. Finds Java, builds missing or outdated modules, and starts the JVM.
 # Requires $root, the repository's root. POSIX sh.
 #
-#   JAVA_HOME          the JDK, version 17 or newer, if java isn't on the PATH
-#   BALSA_BUILD=never  runs the existing build, even if it is outdated
+#   JAVA_HOME          the JDK, version 25 or newer, if java isn't on the PATH
+#   BALSA_BUILD=never  runs the existing build, even if it is outdated; then Java 17 is enough
 #   NO_COLOR           disables colours
 
-java_min=17
+java_min=25
+[ "${BALSA_BUILD:-}" != never ] || java_min=17
 
 # Defaults that a script may override: the module with the main class, and the JVM options.
 module=quickstart

@@ -14,7 +14,7 @@
   <description>A Spring Boot service with a lock and a job.</description>
 
   <properties>
-    <!-- As in an application, Spring Boot determines the version of Netty, which is 4.1. -->
+    <!-- As in an application, Spring Boot determines the versions of the libraries. -->
     <enforcer.skip>true</enforcer.skip>
   </properties>
 
@@ -30,7 +30,7 @@
       <dependency>
         <groupId>org.springframework.boot</groupId>
         <artifactId>spring-boot-dependencies</artifactId>
-        <version>${spring-boot-3.version}</version>
+        <version>${spring-boot.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -45,7 +45,7 @@
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-starter-web</artifactId>
+      <artifactId>spring-boot-starter-webmvc</artifactId>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>

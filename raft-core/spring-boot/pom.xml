@@ -16,7 +16,9 @@
 
   <properties>
     <publishing.skip>false</publishing.skip>
-    <spring-boot-4.version>4.2.1</spring-boot-4.version>
+    <!-- The starter compiles against the oldest supported versions, and is tested with these and with the latest. -->
+    <spring-boot-3.version>3.5.16</spring-boot-3.version>
+    <shedlock-6.version>6.10.0</shedlock-6.version>
     <spring-integration-6.version>6.5.10</spring-integration-6.version>
     <spring-integration-7.version>7.2.1</spring-integration-7.version>
     <!-- As in an application, Spring Boot determines the version of Netty, which is 4.1. -->
@@ -85,7 +87,7 @@
     <dependency>
       <groupId>net.javacrumbs.shedlock</groupId>
       <artifactId>shedlock-core</artifactId>
-      <version>${shedlock.version}</version>
+      <version>${shedlock-6.version}</version>
       <optional>true</optional>
     </dependency>
     <!-- Annotations of Spring Boot's health classes, without which the compiler warns. -->
@@ -98,7 +100,7 @@
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-health</artifactId>
-      <version>${spring-boot-4.version}</version>
+      <version>${spring-boot.version}</version>
       <scope>provided</scope>
       <exclusions>
         <exclusion>
@@ -204,17 +206,17 @@
                     <additionalClasspathDependency>
                       <groupId>org.springframework.boot</groupId>
                       <artifactId>spring-boot-health</artifactId>
-                      <version>${spring-boot-4.version}</version>
+                      <version>${spring-boot.version}</version>
                     </additionalClasspathDependency>
                     <additionalClasspathDependency>
                       <groupId>org.springframework.boot</groupId>
                       <artifactId>spring-boot-autoconfigure</artifactId>
-                      <version>${spring-boot-4.version}</version>
+                      <version>${spring-boot.version}</version>
                     </additionalClasspathDependency>
                     <additionalClasspathDependency>
                       <groupId>io.micrometer</groupId>
                       <artifactId>micrometer-core</artifactId>
-                      <version>1.18.0</version>
+                      <version>1.18.1</version>
                     </additionalClasspathDependency>
                     <additionalClasspathDependency>
                       <groupId>io.netty</groupId>
@@ -234,7 +236,7 @@
                     <additionalClasspathDependency>
                       <groupId>net.javacrumbs.shedlock</groupId>
                       <artifactId>shedlock-core</artifactId>
-                      <version>7.2.1</version>
+                      <version>${shedlock.version}</version>
                     </additionalClasspathDependency>
                   </additionalClasspathDependencies>
                 </configuration>

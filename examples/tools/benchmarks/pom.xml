@@ -15,6 +15,7 @@
   <description>Measures Balsa and its peers: the only module that needs them.</description>
 
   <properties>
+    <!-- ratis-metrics-default isn't published for 3.3.1. -->
     <ratis.version>3.3.0</ratis.version>
   </properties>
 
@@ -101,7 +102,7 @@
     <dependency>
       <groupId>org.apache.zookeeper</groupId>
       <artifactId>zookeeper</artifactId>
-      <version>3.9.6</version>
+      <version>3.10.0</version>
       <scope>provided</scope>
       <exclusions>
         <exclusion>
@@ -126,13 +127,13 @@
     <dependency>
       <groupId>io.dropwizard.metrics</groupId>
       <artifactId>metrics-core</artifactId>
-      <version>4.1.12.1</version>
+      <version>4.2.40</version>
       <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>org.xerial.snappy</groupId>
       <artifactId>snappy-java</artifactId>
-      <version>1.1.10.5</version>
+      <version>1.1.10.13</version>
       <scope>provided</scope>
     </dependency>
     <dependency>

@@ -511,11 +511,10 @@ class LessorTest {
     CompletableFuture<Void> first =
         lessor
             .renew(7, "", PERMITTED)
-            .thenRun(
-                () -> {
-                  replica.holdProposals(true);
-                  advance(Duration.ofMinutes(6).toMillis());
-                });
+            .thenRun(() -> {
+              replica.holdProposals(true);
+              advance(Duration.ofMinutes(6).toMillis());
+            });
     CompletableFuture<Long> delayed = lessor.renew(7, "", PERMITTED);
     replica.holdProposals(false);
     CompletableFuture<Long> last = lessor.renew(7, "", PERMITTED);
@@ -649,7 +648,8 @@ class LessorTest {
       } else if (action < 55 && !ttls.isEmpty()) {
         long id = nextId - 1 - random.nextInt(ttls.size());
         long ttl = lessor.renew(id, "", PERMITTED).join();
-        assertThat(ttl).as("%s: lease %d", name, id).isEqualTo(exists(id) ? ttls.get(id) : 0L);
+        Long expected = exists(id) ? ttls.get(id) : Long.valueOf(0);
+        assertThat(ttl).as("%s: lease %d", name, id).isEqualTo(expected);
         if (ttl > 0) {
           guarantee(id, ttl);
         }

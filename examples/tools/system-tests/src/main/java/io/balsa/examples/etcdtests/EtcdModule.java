@@ -43,11 +43,10 @@ final class EtcdModule {
     this.progress = progress;
     go =
         Programs.onPath("go")
-            .orElseThrow(
-                () ->
-                    new HarnessException(
-                        "etcd's tests are written in Go, but there is no go on the PATH:"
-                            + " install it from https://go.dev/dl"));
+            .orElseThrow(() ->
+                new HarnessException(
+                    "etcd's tests are written in Go, but there is no go on the PATH:"
+                        + " install it from https://go.dev/dl"));
     cache = cacheDir(System.getenv()).resolve("balsa/etcd-tests-" + VERSION);
   }
 
@@ -118,7 +117,7 @@ final class EtcdModule {
     progress.show("downloading " + TESTS + "@" + VERSION);
     try {
       Trees.create(cache);
-      Files.writeString(cache.resolve("go.mod"), "module etcdtests\n\ngo 1.26\n");
+      Files.writeString(cache.resolve("go.mod"), "module etcdtests\n\ngo 1.27\n");
       List<String> arguments = new ArrayList<>(List.of("get", "-t"));
       Stream.of(Suite.values())
           .map(suite -> TESTS + "/" + suite.path() + "@" + VERSION)

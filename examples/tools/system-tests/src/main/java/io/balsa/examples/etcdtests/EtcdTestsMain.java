@@ -30,7 +30,7 @@ import picocli.CommandLine.Spec;
     name = "etcd-tests",
     description = {
       "Runs etcd's own tests with Balsa in place of etcd. The first run downloads the tests as a Go"
-          + " module and builds them, which requires Go 1.26 or newer and takes a few minutes. They"
+          + " module and builds them, which requires Go 1.27 or newer and takes a few minutes. They"
           + " are kept in ~/.cache/balsa.",
       "",
       "All tests together take long: select some with --run or --package. They use ports from 20000"
