@@ -65,11 +65,10 @@ final class MemberTraining {
   /** Halts the process if the calling thread ends with an exception. Otherwise, the other threads would keep it alive. */
   static void haltAfterFailure() {
     Thread.currentThread()
-        .setUncaughtExceptionHandler(
-            (thread, failure) -> {
-              failure.printStackTrace();
-              Runtime.getRuntime().halt(1);
-            });
+        .setUncaughtExceptionHandler((thread, failure) -> {
+          failure.printStackTrace();
+          Runtime.getRuntime().halt(1);
+        });
   }
 
   private void serveApplications(String balsactl) throws Exception {

@@ -85,21 +85,20 @@ final class ArchitectureTest {
   @TestFactory
   Stream<DynamicTest> dependenciesPointDown() {
     return IntStream.range(0, LAYERS.size() - 1)
-        .mapToObj(
-            layer ->
-                DynamicTest.dynamicTest(
-                    LAYERS.get(layer),
-                    () ->
-                        noClasses()
-                            .that()
-                            .resideInAPackage(within(LAYERS.get(layer)))
-                            .should()
-                            .dependOnClassesThat()
-                            .resideInAnyPackage(
-                                LAYERS.subList(layer + 1, LAYERS.size()).stream()
-                                    .map(ArchitectureTest::within)
-                                    .toArray(String[]::new))
-                            .check(CLASSES)));
+        .mapToObj(layer ->
+            DynamicTest.dynamicTest(
+                LAYERS.get(layer),
+                () ->
+                    noClasses()
+                        .that()
+                        .resideInAPackage(within(LAYERS.get(layer)))
+                        .should()
+                        .dependOnClassesThat()
+                        .resideInAnyPackage(
+                            LAYERS.subList(layer + 1, LAYERS.size()).stream()
+                                .map(ArchitectureTest::within)
+                                .toArray(String[]::new))
+                        .check(CLASSES)));
   }
 
   @Test

@@ -74,10 +74,8 @@ public final class RaftHost implements AutoCloseable {
     return driver
         .admission()
         .joined()
-        .thenApply(
-            cluster ->
-                Membership.ofVoters(cluster.founders().keySet())
-                    .withDirectories(cluster.founders()));
+        .thenApply(cluster ->
+            Membership.ofVoters(cluster.founders().keySet()).withDirectories(cluster.founders()));
   }
 
   /** Returns the ids of this host's directory and cluster. Doesn't block. */

@@ -442,11 +442,10 @@ public final class RaftNode<R> implements AutoCloseable {
   @Internal
   public CompletableFuture<Long> compactLog(long throughIndex) {
     return takeSnapshot()
-        .thenApply(
-            saved -> {
-              driver.removeEntries(Math.min(saved, throughIndex));
-              return saved;
-            });
+        .thenApply(saved -> {
+          driver.removeEntries(Math.min(saved, throughIndex));
+          return saved;
+        });
   }
 
   /**
@@ -515,15 +514,14 @@ public final class RaftNode<R> implements AutoCloseable {
     try {
       return driver
           .await(CoreStatus::leader, timeout.toNanos())
-          .orElseThrow(
-              () ->
-                  new IllegalStateException(
-                      "no leader was elected within "
-                          + timeout.toMillis()
-                          + " ms"
-                          + (identity().cluster() == NO_CLUSTER
-                              ? ". The cluster isn't bootstrapped; see RaftNode.bootstrap"
-                              : "")));
+          .orElseThrow(() ->
+              new IllegalStateException(
+                  "no leader was elected within "
+                      + timeout.toMillis()
+                      + " ms"
+                      + (identity().cluster() == NO_CLUSTER
+                          ? ". The cluster isn't bootstrapped; see RaftNode.bootstrap"
+                          : "")));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("interrupted while waiting for a leader", e);
@@ -559,12 +557,11 @@ public final class RaftNode<R> implements AutoCloseable {
   public void onRemoved(Runnable handler) {
     driver.expectRemoval();
     AtomicBoolean isCalled = new AtomicBoolean();
-    addListener(
-        status -> {
-          if (status.participation() == Participation.REMOVED && !isCalled.getAndSet(true)) {
-            handler.run();
-          }
-        });
+    addListener(status -> {
+      if (status.participation() == Participation.REMOVED && !isCalled.getAndSet(true)) {
+        handler.run();
+      }
+    });
   }
 
   /**

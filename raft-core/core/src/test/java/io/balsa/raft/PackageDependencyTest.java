@@ -86,11 +86,10 @@ final class PackageDependencyTest {
   @TestFactory
   Stream<DynamicTest> packagesHaveOnlyAllowedDependencies() {
     return ALLOWED_DEPENDENCIES.entrySet().stream()
-        .map(
-            arrow ->
-                DynamicTest.dynamicTest(
-                    arrow.getKey(),
-                    () -> dependencyRule(arrow.getKey(), arrow.getValue()).check(CLASSES)));
+        .map(arrow ->
+            DynamicTest.dynamicTest(
+                arrow.getKey(),
+                () -> dependencyRule(arrow.getKey(), arrow.getValue()).check(CLASSES)));
   }
 
   private static ArchRule dependencyRule(String from, List<String> to) {

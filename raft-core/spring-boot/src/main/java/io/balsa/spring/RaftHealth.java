@@ -30,9 +30,8 @@ final class RaftHealth {
     Map<String, String> groups = server.unhealthyGroups();
     return server
         .whyNotReady()
-        .map(
-            reason ->
-                new Report("OUT_OF_SERVICE", Map.of("reason", reason, "unhealthyGroups", groups)))
+        .map(reason ->
+            new Report("OUT_OF_SERVICE", Map.of("reason", reason, "unhealthyGroups", groups)))
         .orElse(new Report("UP", Map.of("unhealthyGroups", groups)));
   }
 }

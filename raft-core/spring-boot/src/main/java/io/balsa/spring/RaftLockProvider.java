@@ -33,12 +33,11 @@ public class RaftLockProvider implements ExtensibleLockProvider {
   /** @param context once it is closing, calls give up after a second: Spring waits for its jobs, and the majority may be gone */
   public RaftLockProvider(JobLeases leases, ConfigurableApplicationContext context) {
     this.leases = leases;
-    context.addApplicationListener(
-        event -> {
-          if (event instanceof ContextClosedEvent && context.equals(event.getSource())) {
-            closing.complete(null);
-          }
-        });
+    context.addApplicationListener(event -> {
+      if (event instanceof ContextClosedEvent && context.equals(event.getSource())) {
+        closing.complete(null);
+      }
+    });
   }
 
   @Override

@@ -127,14 +127,13 @@ final class DistributedLockStarterTest {
 
   @Test
   void enteringAgainDoesNotShortenTheTtl() {
-    onThread(
-        () -> {
-          DistributedLock lock = registry.obtain("x");
-          lock.lock(ofSeconds(100));
-          lock.lock(ofSeconds(1));
-          lock.lock();
-          registry.renewLock("x");
-        });
+    onThread(() -> {
+      DistributedLock lock = registry.obtain("x");
+      lock.lock(ofSeconds(100));
+      lock.lock(ofSeconds(1));
+      lock.lock();
+      registry.renewLock("x");
+    });
     hangs = true;
     var next = rival.acquire("x");
     runtime.advance(ofSeconds(40));

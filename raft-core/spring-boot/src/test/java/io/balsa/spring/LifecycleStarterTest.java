@@ -199,11 +199,10 @@ final class LifecycleStarterTest {
         .web(WebApplicationType.NONE)
         .properties(properties)
         .listeners(listener)
-        .initializers(
-            context -> {
-              var factory = context.getBeanFactory();
-              List.of(beans).forEach(bean -> factory.registerSingleton(bean.toString(), bean));
-            })
+        .initializers(context -> {
+          var factory = context.getBeanFactory();
+          List.of(beans).forEach(bean -> factory.registerSingleton(bean.toString(), bean));
+        })
         .run();
   }
 }

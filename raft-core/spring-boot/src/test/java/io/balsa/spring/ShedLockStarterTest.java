@@ -69,11 +69,10 @@ final class ShedLockStarterTest {
   @Test
   void applicationsCanCreateTheAdapters() {
     assertThat(List.of(RaftLockProvider.class, RaftLockRegistry.class))
-        .allSatisfy(
-            adapter -> {
-              assertThat(adapter).isPublic();
-              assertThat(adapter.getConstructors()).as("public constructors").isNotEmpty();
-            });
+        .allSatisfy(adapter -> {
+          assertThat(adapter).isPublic();
+          assertThat(adapter.getConstructors()).as("public constructors").isNotEmpty();
+        });
   }
 
   @Test

@@ -93,12 +93,11 @@ final class ApiTest {
         .matcher(listing)
         .results()
         .map(name -> "." + name.group())
-        .map(
-            name ->
-                imports.stream()
-                    .filter(each -> each.endsWith(name))
-                    .findAny()
-                    .orElse(ownPackage + name))
+        .map(name ->
+            imports.stream()
+                .filter(each -> each.endsWith(name))
+                .findAny()
+                .orElse(ownPackage + name))
         .collect(Collectors.toSet());
   }
 

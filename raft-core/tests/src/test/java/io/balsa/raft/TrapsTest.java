@@ -63,12 +63,11 @@ final class TrapsTest {
   @Test
   void everyTrapIsListed() throws IOException {
     Set<String> expected = new TreeSet<>();
-    TRAPS.forEach(
-        (letter, count) -> {
-          for (int number = 1; number <= count; number++) {
-            expected.add(letter + number);
-          }
-        });
+    TRAPS.forEach((letter, count) -> {
+      for (int number = 1; number <= count; number++) {
+        expected.add(letter + number);
+      }
+    });
     assertThat(testsByTrap().keySet()).isEqualTo(expected).hasSize(117);
   }
 
@@ -76,12 +75,11 @@ final class TrapsTest {
   void everyTrapNamesTestsOrExplainsWhyItCannotApply() throws IOException {
     Set<String> untested = new TreeSet<>();
     testsByTrap()
-        .forEach(
-            (trap, tests) -> {
-              if (code(tests).isEmpty() && !tests.startsWith("Can't apply here: ")) {
-                untested.add(trap);
-              }
-            });
+        .forEach((trap, tests) -> {
+          if (code(tests).isEmpty() && !tests.startsWith("Can't apply here: ")) {
+            untested.add(trap);
+          }
+        });
     assertThat(untested).isEmpty();
   }
 

@@ -33,9 +33,8 @@ final class Membership {
     return cluster.members().stream()
         .filter(ClusterMember::isHealthy)
         .min(Comparator.comparing(avoided::equals))
-        .orElseThrow(
-            () ->
-                new HarnessException("no member is healthy: start a majority of the members first"))
+        .orElseThrow(() ->
+            new HarnessException("no member is healthy: start a majority of the members first"))
         .client();
   }
 
@@ -66,24 +65,21 @@ final class Membership {
     return client.members().stream()
         .filter(known -> known.getPeerURLsList().contains(member.peerUrl()))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new HarnessException(
-                    "the cluster has no member with peer URL " + member.peerUrl()));
+        .orElseThrow(() ->
+            new HarnessException("the cluster has no member with peer URL " + member.peerUrl()));
   }
 
   static void print(List<Member> members, PrintWriter out) {
     Table table = new Table(HEADINGS);
-    members.forEach(
-        member ->
-            table.add(
-                List.of(
-                    Long.toHexString(member.getID()),
-                    member.getName().isEmpty() ? "unstarted" : "started",
-                    member.getName(),
-                    String.join(",", member.getPeerURLsList()),
-                    String.join(",", member.getClientURLsList()),
-                    member.getIsLearner())));
+    members.forEach(member ->
+        table.add(
+            List.of(
+                Long.toHexString(member.getID()),
+                member.getName().isEmpty() ? "unstarted" : "started",
+                member.getName(),
+                String.join(",", member.getPeerURLsList()),
+                String.join(",", member.getClientURLsList()),
+                member.getIsLearner())));
     table.print(out, false);
   }
 }

@@ -67,11 +67,10 @@ public abstract class ServiceCommand {
 
   protected final void executeAndExit(String[] args) {
     CommandLine parser = new CommandLine(this).setExpandAtFiles(false);
-    parser.setExecutionExceptionHandler(
-        (e, command, parsed) -> {
-          System.err.println(e.getMessage());
-          return ExitCode.SOFTWARE;
-        });
+    parser.setExecutionExceptionHandler((e, command, parsed) -> {
+      System.err.println(e.getMessage());
+      return ExitCode.SOFTWARE;
+    });
     System.exit(parser.execute(args));
   }
 }

@@ -63,10 +63,8 @@ class JobQueueTest {
                       return super.add(context.version() >= 1 ? task.strip() : task);
                     }
                   };
-          cluster.upgradeWithFaults(
-              host ->
-                  host.group(
-                      "jobs", ReplicatedObject.hosting(JobQueue.class, next, Codec.json(), 1)));
+          cluster.upgradeWithFaults(host ->
+              host.group("jobs", ReplicatedObject.hosting(JobQueue.class, next, Codec.json(), 1)));
           // example:end
         });
   }
@@ -74,39 +72,36 @@ class JobQueueTest {
   @Test
   void changedCommandFailsTheRun() {
     assertThat(
-            failureOf(
-                cluster -> {
-                  start(cluster, JobService::host);
-                  cluster.upgradeWithFaults(rewritingTasks(String::strip));
-                }))
+            failureOf(cluster -> {
+              start(cluster, JobService::host);
+              cluster.upgradeWithFaults(rewritingTasks(String::strip));
+            }))
         .contains("has computed");
   }
 
   @Test
   void commandThatReadsTheClockFailsTheRun() {
     assertThat(
-            failureOf(
-                cluster -> {
-                  start(cluster, rewritingTasks(task -> task + System.nanoTime()));
-                  cluster.runWithFaults();
-                }))
+            failureOf(cluster -> {
+              start(cluster, rewritingTasks(task -> task + System.nanoTime()));
+              cluster.runWithFaults();
+            }))
         .contains("has computed");
   }
 
   @Test
   void assertionOfAWorkerFailsTheRun() {
     assertThat(
-            failureOf(
-                cluster -> {
-                  start(cluster, JobService::host);
-                  cluster.startClient(
-                      "worker",
-                      process ->
-                          JobService.work(
-                              process.client(),
-                              job -> assertThat(job.task()).as("the task").isEmpty()));
-                  cluster.runWithFaults();
-                }))
+            failureOf(cluster -> {
+              start(cluster, JobService::host);
+              cluster.startClient(
+                  "worker",
+                  process ->
+                      JobService.work(
+                          process.client(),
+                          job -> assertThat(job.task()).as("the task").isEmpty()));
+              cluster.runWithFaults();
+            }))
         .contains("the task");
   }
 

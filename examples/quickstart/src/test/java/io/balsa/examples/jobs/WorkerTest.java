@@ -69,148 +69,134 @@ class WorkerTest {
 
   @Test
   void idleWorkersAreSilentAndFewOfThemAskForANewJob() {
-    simulate(
-        cluster -> {
-          for (int i = 0; i < 30; i++) {
-            cluster.startClient(
-                "worker",
-                process -> JobService.work(process.client(), job -> steps.add(job.task())));
-          }
-          cluster.call(
-              client -> {
-                sleep(client, 10);
-                assertThat(takes / 3).as("one at each start").isEqualTo(30);
-                assertThat(endedSessions).hasSize(30);
-                takes = 0;
-                for (int i = 1; i <= 10; i++) {
-                  add(client);
-                  sleep(client, 1);
-                  assertThat(steps).hasSize(i);
-                }
-                assertThat(takes / 3).isBetween(10, 30);
-              });
-        });
+    simulate(cluster -> {
+      for (int i = 0; i < 30; i++) {
+        cluster.startClient(
+            "worker", process -> JobService.work(process.client(), job -> steps.add(job.task())));
+      }
+      cluster.call(client -> {
+        sleep(client, 10);
+        assertThat(takes / 3).as("one at each start").isEqualTo(30);
+        assertThat(endedSessions).hasSize(30);
+        takes = 0;
+        for (int i = 1; i <= 10; i++) {
+          add(client);
+          sleep(client, 1);
+          assertThat(steps).hasSize(i);
+        }
+        assertThat(takes / 3).isBetween(10, 30);
+      });
+    });
   }
 
   @Test
   void jobsOfABurstRunAtTheSameTime() {
-    simulate(
-        cluster -> {
-          for (int i = 0; i < 5; i++) {
-            cluster.startClient("worker", process -> work(process, HOUR));
-          }
-          cluster.call(
-              client -> {
-                sleep(client, 1);
-                IntStream.range(0, 5).forEach(i -> add(client));
-                sleep(client, 2);
-              });
-        });
+    simulate(cluster -> {
+      for (int i = 0; i < 5; i++) {
+        cluster.startClient("worker", process -> work(process, HOUR));
+      }
+      cluster.call(client -> {
+        sleep(client, 1);
+        IntStream.range(0, 5).forEach(i -> add(client));
+        sleep(client, 2);
+      });
+    });
     assertThat(steps).hasSize(5).containsOnly("attempt 1");
   }
 
   @Test
   void closedWorkerIsInterruptedAndAnotherFinishesItsJob() {
-    simulateOneJob(
-        process -> {
-          Subscription worker = work(process, HOUR);
-          sleep(process.client(), 1);
-          worker.close();
-          sleep(process.client(), 1);
-          work(process, Duration.ZERO);
-        });
+    simulateOneJob(process -> {
+      Subscription worker = work(process, HOUR);
+      sleep(process.client(), 1);
+      worker.close();
+      sleep(process.client(), 1);
+      work(process, Duration.ZERO);
+    });
     assertThat(steps).containsExactly("attempt 1", "interrupted", "attempt 2", "finished");
   }
 
   @Test
   void failedJobIsRepeated() {
-    simulateOneJob(
-        process ->
-            JobService.work(
-                process.client(),
-                job -> {
-                  steps.add("attempt " + job.attempt());
-                  if (job.attempt() <= 2) {
-                    throw new IllegalStateException("planned");
-                  }
-                }));
+    simulateOneJob(process ->
+        JobService.work(
+            process.client(),
+            job -> {
+              steps.add("attempt " + job.attempt());
+              if (job.attempt() <= 2) {
+                throw new IllegalStateException("planned");
+              }
+            }));
     assertThat(steps).containsExactly("attempt 1", "attempt 2", "attempt 3");
   }
 
   @Test
   void jobThatTheTaskLeavesUnfinishedIsRepeated() {
-    simulateOneJob(
-        process ->
-            JobService.queue(process.client())
-                .work(
-                    JobQueue.WAITING,
-                    JobQueue::take,
-                    (jobs, job) -> steps.add("attempt " + job.attempt())));
+    simulateOneJob(process ->
+        JobService.queue(process.client())
+            .work(
+                JobQueue.WAITING,
+                JobQueue::take,
+                (jobs, job) -> steps.add("attempt " + job.attempt())));
     assertThat(steps).startsWith("attempt 1", "attempt 2", "attempt 3");
   }
 
   @Test
   void queriesOfAClosedWorkerFail() {
-    simulateOneJob(
-        process -> {
-          Subscription worker =
-              JobService.queue(process.client())
-                  .work(
-                      JobQueue.WAITING,
-                      JobQueue::take,
-                      (jobs, job) -> {
-                        assertThatThrownBy(() -> process.sleep(HOUR))
-                            .isInstanceOf(InterruptedException.class);
-                        assertThatThrownBy(jobs::unfinished).isInstanceOf(SessionException.class);
-                        steps.add("refused");
-                      });
-          sleep(process.client(), 1);
-          worker.close();
-        });
+    simulateOneJob(process -> {
+      Subscription worker =
+          JobService.queue(process.client())
+              .work(
+                  JobQueue.WAITING,
+                  JobQueue::take,
+                  (jobs, job) -> {
+                    assertThatThrownBy(() -> process.sleep(HOUR))
+                        .isInstanceOf(InterruptedException.class);
+                    assertThatThrownBy(jobs::unfinished).isInstanceOf(SessionException.class);
+                    steps.add("refused");
+                  });
+      sleep(process.client(), 1);
+      worker.close();
+    });
     assertThat(steps).containsExactly("refused");
   }
 
   @Test
   void closingTheClientWaitsForAllStuckWorkersAtOnce() {
-    simulateOneJob(
-        process -> {
-          for (int i = 0; i < 8; i++) {
-            add(process.client());
-            JobService.work(process.client(), job -> sleep(process.client(), 60));
-          }
-          sleep(process.client(), 1);
-          process.client().close();
-          steps.add("closed within nine seconds");
-        });
+    simulateOneJob(process -> {
+      for (int i = 0; i < 8; i++) {
+        add(process.client());
+        JobService.work(process.client(), job -> sleep(process.client(), 60));
+      }
+      sleep(process.client(), 1);
+      process.client().close();
+      steps.add("closed within nine seconds");
+    });
     assertThat(steps).hasSize(1);
   }
 
   @ParameterizedTest
   @CsvSource({"5, finished", "60, interrupted"})
   void closingTheClientGivesAJobSixSeconds(int seconds, String end) {
-    simulateOneJob(
-        process -> {
-          work(process, Duration.ofSeconds(seconds));
-          sleep(process.client(), 1);
-          add(process.client());
-          process.client().close();
-          steps.add("closed");
-        });
+    simulateOneJob(process -> {
+      work(process, Duration.ofSeconds(seconds));
+      sleep(process.client(), 1);
+      add(process.client());
+      process.client().close();
+      steps.add("closed");
+    });
     assertThat(steps).containsExactly("attempt 1", end, "closed");
   }
 
   /** A command must not call a replicated object, because every replica would send that nested call. */
   @Test
   void commandCannotCallReplicatedObjects() {
-    simulate(
-        cluster ->
-            cluster.call(
-                client -> {
-                  ReplicatedObject<JobQueue> queue = JobService.queue(client);
-                  onTake = () -> queue.sync().add("nested");
-                  assertThatThrownBy(queue.sync()::take)
-                      .hasMessageContaining("has called jobs.add");
-                }));
+    simulate(cluster ->
+        cluster.call(client -> {
+          ReplicatedObject<JobQueue> queue = JobService.queue(client);
+          onTake = () -> queue.sync().add("nested");
+          assertThatThrownBy(queue.sync()::take).hasMessageContaining("has called jobs.add");
+        }));
   }
 
   /** Starts a worker that tries to finish its job even after an interrupt. */
@@ -240,12 +226,11 @@ class WorkerTest {
   }
 
   private void simulateOneJob(SimClient.Program program) {
-    simulate(
-        cluster -> {
-          cluster.call(WorkerTest::add);
-          cluster.startClient("worker", program);
-          cluster.call(client -> sleep(client, 10));
-        });
+    simulate(cluster -> {
+      cluster.call(WorkerTest::add);
+      cluster.startClient("worker", program);
+      cluster.call(client -> sleep(client, 10));
+    });
   }
 
   private void simulate(Consumer<SimCluster> script) {

@@ -52,11 +52,8 @@ class CodeBlocksTest {
   @Test
   void everyBlockNamesItsLanguage() {
     assertThat(BLOCKS)
-        .filteredOn(
-            block ->
-                !block
-                    .language()
-                    .matches("sh|text|java|kotlin|xml|yaml|properties|sql|promql|mermaid"))
+        .filteredOn(block ->
+            !block.language().matches("sh|text|java|kotlin|xml|yaml|properties|sql|promql|mermaid"))
         .as("blocks without a known language; commands are 'sh', and output is 'text'")
         .isEmpty();
   }

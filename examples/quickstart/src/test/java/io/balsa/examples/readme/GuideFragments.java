@@ -49,12 +49,11 @@ final class GuideFragments {
     @Override
     public Optional<LongSupplier> captureDigest(int version) {
       Map<Bytes, Bytes> copy = Map.copyOf(map); // on the apply thread
-      return Optional.of(
-          () ->
-              copy.entrySet().stream() // in the background
-                  .mapToLong(
-                      row -> Digests.combine(Digests.of(row.getKey()), Digests.of(row.getValue())))
-                  .sum()); // a sum doesn't depend on the order
+      return Optional.of(() ->
+          copy.entrySet().stream() // in the background
+              .mapToLong(
+                  row -> Digests.combine(Digests.of(row.getKey()), Digests.of(row.getValue())))
+              .sum()); // a sum doesn't depend on the order
     }
   }
 

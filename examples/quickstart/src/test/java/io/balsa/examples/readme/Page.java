@@ -37,10 +37,8 @@ record Page(String path, String text) {
     return BLOCK
         .matcher(text)
         .results()
-        .map(
-            match ->
-                new Block(
-                    path, Objects.toString(match.group(1), ""), match.group(2), match.group(3)));
+        .map(match ->
+            new Block(path, Objects.toString(match.group(1), ""), match.group(2), match.group(3)));
   }
 
   /** Returns the code within sentences and tables. */

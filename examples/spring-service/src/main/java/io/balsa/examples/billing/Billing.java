@@ -45,11 +45,10 @@ public class Billing {
     return locks
         .tryAcquire(customer, Duration.ofSeconds(10))
         .thenApply(hold -> hold.orElseThrow(() -> new ResponseStatusException(SERVICE_UNAVAILABLE)))
-        .thenCompose(
-            hold ->
-                CompletableFuture.completedFuture(hold.token())
-                    .thenCompose(token -> bank.charge(customer, token))
-                    .whenComplete((receipt, failure) -> hold.close()));
+        .thenCompose(hold ->
+            CompletableFuture.completedFuture(hold.token())
+                .thenCompose(token -> bank.charge(customer, token))
+                .whenComplete((receipt, failure) -> hold.close()));
   }
 
   /** Runs on one pod each time. */

@@ -40,34 +40,32 @@ final class BillingTest {
 
   @Test
   void chargesNeverOverlapThroughScalingAndLostVolume() {
-    world.runAndClose(
-        () -> {
-          IntStream.range(0, 5).forEach(pod -> start(pod, 3));
-          pod(0).admin().bootstrap();
-          awaitCharges();
-          rollOut(5);
-          rollOut(3);
-          Stream.of(3, 4).forEach(pod -> volume(pod).losePower());
-          volume(0).wipe();
-          start(0, 3);
-          pod(0).admin().awaitReady(PATIENCE);
-          volume(1).losePower(); // The majority now needs the replaced pod.
-          awaitCharges();
-        });
+    world.runAndClose(() -> {
+      IntStream.range(0, 5).forEach(pod -> start(pod, 3));
+      pod(0).admin().bootstrap();
+      awaitCharges();
+      rollOut(5);
+      rollOut(3);
+      Stream.of(3, 4).forEach(pod -> volume(pod).losePower());
+      volume(0).wipe();
+      start(0, 3);
+      pod(0).admin().awaitReady(PATIENCE);
+      volume(1).losePower(); // The majority now needs the replaced pod.
+      awaitCharges();
+    });
     assertThat(tokens).isSorted().doesNotHaveDuplicates();
   }
 
   @Test
   void chargeGivesUpWhileTheCustomerIsLocked() {
-    world.runAndClose(
-        () -> {
-          start(0, 1);
-          pod(0).admin().bootstrap();
-          world.join(pod(0).locks().acquire("bob"));
-          var charge = new Billing(pod(0).locks(), Billing.bank()).charge("bob");
-          world.sleep(11 * SECOND);
-          assertThat(charge).isCompletedExceptionally();
-        });
+    world.runAndClose(() -> {
+      start(0, 1);
+      pod(0).admin().bootstrap();
+      world.join(pod(0).locks().acquire("bob"));
+      var charge = new Billing(pod(0).locks(), Billing.bank()).charge("bob");
+      world.sleep(11 * SECOND);
+      assertThat(charge).isCompletedExceptionally();
+    });
   }
 
   /**

@@ -104,11 +104,10 @@ final class ClusterChannel extends Channel {
     return member
         .token()
         .thenAccept(token -> {})
-        .exceptionallyCompose(
-            failure ->
-                otherMembers > 0 && StoreErrors.concernsMember(failure)
-                    ? logIn(leave(member), otherMembers - 1)
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            otherMembers > 0 && StoreErrors.concernsMember(failure)
+                ? logIn(leave(member), otherMembers - 1)
+                : CompletableFuture.failedFuture(failure));
   }
 
   /** Connects to the first member that serves clients. Returns each member's failure if none does; see {@link StoreClient#connect}. */

@@ -140,13 +140,12 @@ public final class Lease implements AutoCloseable {
         client
             .renewLease(id)
             .whenComplete((renewal, failure) -> onRenewal(renewal, failure, sentAt));
-    scheduleRenewal(
-        () -> {
-          if (!answered.isDone()) {
-            var unused = channel.leave(member); // The call's timeout may be longer than the TTL.
-          }
-          renew();
-        });
+    scheduleRenewal(() -> {
+      if (!answered.isDone()) {
+        var unused = channel.leave(member); // The call's timeout may be longer than the TTL.
+      }
+      renew();
+    });
   }
 
   /** @param renewal null if the renewal has failed; the next one may still be in time */

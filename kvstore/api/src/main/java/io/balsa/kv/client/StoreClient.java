@@ -279,12 +279,11 @@ public final class StoreClient implements AutoCloseable {
     long requestedAt = System.nanoTime();
     LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setTTL(seconds).build();
     return UnaryResponseFuture.call(LeaseGrpc.newStub(channel)::leaseGrant, request)
-        .thenApply(
-            granted -> {
-              Lease lease = new Lease(this, channel, timer, leases, granted, requestedAt);
-              lease.start();
-              return lease;
-            });
+        .thenApply(granted -> {
+          Lease lease = new Lease(this, channel, timer, leases, granted, requestedAt);
+          lease.start();
+          return lease;
+        });
   }
 
   /** Renews a lease once. If it doesn't exist, the TTL in the response is 0. */

@@ -67,11 +67,10 @@ public final class StoreClientBuilder {
     AuthGrpc.AuthStub auth = AuthGrpc.newStub(member).withDeadlineAfter(LOGIN_TIMEOUT);
     return UnaryResponseFuture.call(auth::authenticate, request)
         .thenApply(AuthenticateResponse::getToken)
-        .exceptionallyCompose(
-            failure ->
-                StoreErrors.is(failure, KvError.AUTH_NOT_ENABLED)
-                    ? CompletableFuture.completedFuture("")
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            StoreErrors.is(failure, KvError.AUTH_NOT_ENABLED)
+                ? CompletableFuture.completedFuture("")
+                : CompletableFuture.failedFuture(failure));
   }
 
   /** Sets the token of an external issuer, instead of a user. */

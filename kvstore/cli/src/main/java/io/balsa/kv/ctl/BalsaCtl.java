@@ -143,12 +143,11 @@ public final class BalsaCtl implements Invocation.Source {
         .registerConverter(Duration.class, BalsaCtl::duration)
         .setDefaultValueProvider(new EnvironmentDefaults(invocation.environment()))
         .setParameterExceptionHandler((exception, args) -> reject(exception))
-        .setExecutionExceptionHandler(
-            (exception, command, parsed) -> {
-              command.getErr().println(program.error(describe(exception)));
-              return failureCode(
-                  command, exception instanceof CtlException failure ? failure.exitCode() : FAILED);
-            });
+        .setExecutionExceptionHandler((exception, command, parsed) -> {
+          command.getErr().println(program.error(describe(exception)));
+          return failureCode(
+              command, exception instanceof CtlException failure ? failure.exitCode() : FAILED);
+        });
   }
 
   /**

@@ -101,14 +101,13 @@ final class MemberCommand {
           .getMembersList()
           .stream()
           .filter(MemberStatus::getPendingVoter)
-          .forEach(
-              member ->
-                  command
-                      .commandLine()
-                      .getErr()
-                      .println(
-                          MemberId.nameOf(member.getMember())
-                              + " is a pending voter: it counts towards no quorum until it has caught up"));
+          .forEach(member ->
+              command
+                  .commandLine()
+                  .getErr()
+                  .println(
+                      MemberId.nameOf(member.getMember())
+                          + " is a pending voter: it counts towards no quorum until it has caught up"));
     } catch (StatusRuntimeException e) {
       return; // The server is etcd, or the user may not read the status.
     }
@@ -162,29 +161,26 @@ final class MemberCommand {
     long id = response.getMember().getID();
     String initialCluster =
         response.getMembersList().stream()
-            .flatMap(
-                member ->
-                    member.getPeerURLsList().stream()
-                        .map(url -> (member.getID() == id ? name : member.getName()) + "=" + url))
+            .flatMap(member ->
+                member.getPeerURLsList().stream()
+                    .map(url -> (member.getID() == id ? name : member.getName()) + "=" + url))
             .collect(Collectors.joining(","));
     client.print(
         Reply.of(response, response.getHeader())
             .withMemberIds()
-            .simple(
-                text -> {
-                  text.line(
-                      "Member %16x added%sto cluster %16x"
-                          .formatted(
-                              id,
-                              isLearner ? " as learner " : " ",
-                              response.getHeader().getClusterId()));
-                  text.line("");
-                  text.line("ETCD_NAME=\"" + name + "\"");
-                  text.line("ETCD_INITIAL_CLUSTER=\"" + initialCluster + "\"");
-                  text.line(
-                      "ETCD_INITIAL_ADVERTISE_PEER_URLS=\"" + String.join(",", peerUrls) + "\"");
-                  text.line("ETCD_INITIAL_CLUSTER_STATE=\"existing\"");
-                }));
+            .simple(text -> {
+              text.line(
+                  "Member %16x added%sto cluster %16x"
+                      .formatted(
+                          id,
+                          isLearner ? " as learner " : " ",
+                          response.getHeader().getClusterId()));
+              text.line("");
+              text.line("ETCD_NAME=\"" + name + "\"");
+              text.line("ETCD_INITIAL_CLUSTER=\"" + initialCluster + "\"");
+              text.line("ETCD_INITIAL_ADVERTISE_PEER_URLS=\"" + String.join(",", peerUrls) + "\"");
+              text.line("ETCD_INITIAL_CLUSTER_STATE=\"existing\"");
+            }));
     return BalsaCtl.SUCCESS;
   }
 

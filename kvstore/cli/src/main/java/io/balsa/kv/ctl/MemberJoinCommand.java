@@ -45,7 +45,8 @@ import picocli.CommandLine.Spec;
       """
       Run it before every start of a member, with the member's own settings. If the member has \
       data, or is already in the member list, nothing is changed. The defaults of the options are \
-      the server's environment variables, such as ETCD_NAME."""
+      the server's environment variables, such as ETCD_NAME.\
+      """
     })
 final class MemberJoinCommand implements Callable<Integer> {
   private static final Duration UNSTABLE_MAX = Duration.ofSeconds(30);

@@ -93,11 +93,10 @@ final class KubernetesApi implements StatefulSetApi {
         record
             .field("data", KEY)
             .filter(text -> text.equals(LOST) || text.matches("[0-9a-f]{1,16}"))
-            .orElseThrow(
-                () ->
-                    new StartupException(
-                        "%s in the ConfigMap %s must be a cluster's id or '%s'"
-                            .formatted(KEY, name, LOST)));
+            .orElseThrow(() ->
+                new StartupException(
+                    "%s in the ConfigMap %s must be a cluster's id or '%s'"
+                        .formatted(KEY, name, LOST)));
     return Optional.of(
         new Recorded(
             id.equals(LOST) ? Optional.empty() : Optional.of(Long.parseUnsignedLong(id, 16)),

@@ -42,12 +42,11 @@ final class ListOptionsTest {
         .extracting(OptionSpec::longestName)
         .contains("--endpoints", "--peer-urls", "--from-cluster");
     assertThat(lists)
-        .allSatisfy(
-            option ->
-                assertThat(option.converters())
-                    .as(option.longestName())
-                    .singleElement()
-                    .isInstanceOf(CsvField.class));
+        .allSatisfy(option ->
+            assertThat(option.converters())
+                .as(option.longestName())
+                .singleElement()
+                .isInstanceOf(CsvField.class));
   }
 
   private static Stream<OptionSpec> options(CommandLine command) {

@@ -159,9 +159,8 @@ final class HeapSizerTest {
         heap.collect(isBusy);
         ManagementFactory.getMemoryPoolMXBeans().stream()
             .filter(pool -> pool.getName().equals("Eden Space"))
-            .forEach(
-                eden ->
-                    System.out.println("eden " + eden.getUsage().getCommitted() / MIB + " MiB"));
+            .forEach(eden ->
+                System.out.println("eden " + eden.getUsage().getCommitted() / MIB + " MiB"));
       }
     }
   }

@@ -77,13 +77,12 @@ final class AdminService {
     Caller caller = call.caller();
     return collector
         .status()
-        .thenApply(
-            views ->
-                (maySeeAll(caller, context.state().auth(), views)
-                        ? Redaction.forRoot(views)
-                        : Redaction.forUser(views))
-                    .setHeader(header(context.state().events().currentRevision()))
-                    .build());
+        .thenApply(views ->
+            (maySeeAll(caller, context.state().auth(), views)
+                    ? Redaction.forRoot(views)
+                    : Redaction.forUser(views))
+                .setHeader(header(context.state().events().currentRevision()))
+                .build());
   }
 
   /**

@@ -56,10 +56,9 @@ public final class LogLevelService implements Feature {
     LogLevelOverride.check(request);
     List<CompletableFuture<MemberLogLevel>> answers =
         context.members().members().stream()
-            .filter(
-                member ->
-                    request.getMember().isEmpty()
-                        || request.getMember().equals(MemberId.nameOf(member)))
+            .filter(member ->
+                request.getMember().isEmpty()
+                    || request.getMember().equals(MemberId.nameOf(member)))
             .sorted(Comparator.comparing(MemberId::nameOf))
             .map(member -> ask(member, request, call.caller()))
             .toList();
@@ -71,11 +70,8 @@ public final class LogLevelService implements Feature {
         LogLevelResponse.newBuilder()
             .setHeader(context.router().header(context.state().events().currentRevision()));
     return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
-        .thenApply(
-            done ->
-                response
-                    .addAllMembers(answers.stream().map(CompletableFuture::join).toList())
-                    .build());
+        .thenApply(done ->
+            response.addAllMembers(answers.stream().map(CompletableFuture::join).toList()).build());
   }
 
   private CompletableFuture<MemberLogLevel> ask(
@@ -86,11 +82,10 @@ public final class LogLevelService implements Feature {
             ? applyLocally(request, caller)
             : peers.call(id.toNodeId(), PeerMethod.LOG_LEVEL, request, caller, TIMEOUT);
     return answer
-        .exceptionally(
-            failure ->
-                MemberLogLevel.newBuilder()
-                    .setError(String.valueOf(KvException.unwrap(failure).getMessage()))
-                    .build())
+        .exceptionally(failure ->
+            MemberLogLevel.newBuilder()
+                .setError(String.valueOf(KvException.unwrap(failure).getMessage()))
+                .build())
         .thenApply(level -> level.toBuilder().setName(MemberId.nameOf(member)).build());
   }
 

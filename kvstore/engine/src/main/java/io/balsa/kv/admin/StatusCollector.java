@@ -63,17 +63,15 @@ final class StatusCollector {
   private CompletableFuture<MemberStatus.Builder> ask(Member member) {
     return views
         .viewOf(new MemberId(member.getID()))
-        .handle(
-            (answer, failure) -> {
-              MemberStatus.Builder status =
-                  MemberStatus.newBuilder()
-                      .setMember(member.toBuilder().setName(context.members().nameOf(member)))
-                      .setPendingVoter(
-                          context.members().isPendingVoter(new MemberId(member.getID())));
-              return failure == null
-                  ? status.setDetails(answer)
-                  : status.setError(String.valueOf(KvException.unwrap(failure).getMessage()));
-            });
+        .handle((answer, failure) -> {
+          MemberStatus.Builder status =
+              MemberStatus.newBuilder()
+                  .setMember(member.toBuilder().setName(context.members().nameOf(member)))
+                  .setPendingVoter(context.members().isPendingVoter(new MemberId(member.getID())));
+          return failure == null
+              ? status.setDetails(answer)
+              : status.setError(String.valueOf(KvException.unwrap(failure).getMessage()));
+        });
   }
 
   private ClusterStatusResponse summarize(List<MemberStatus.Builder> members) {
@@ -85,9 +83,8 @@ final class StatusCollector {
     long leaderId = leaderOf(answers);
     Optional<MemberDetails> leader =
         answers.stream().filter(view -> view.getId() == leaderId).findFirst();
-    leader.ifPresent(
-        details ->
-            members.forEach(member -> entriesBehind(member, details).ifPresent(member::setBehind)));
+    leader.ifPresent(details ->
+        members.forEach(member -> entriesBehind(member, details).ifPresent(member::setBehind)));
     ClusterStatusResponse.Builder status = ClusterStatusResponse.newBuilder().setLeader(leaderId);
     members.stream()
         .sorted(Comparator.comparing(member -> member.getMember().getName()))
@@ -122,14 +119,12 @@ final class StatusCollector {
     return views.stream()
         .filter(view -> view.getLeader() != 0)
         .max(Comparator.comparingLong(MemberDetails::getTerm))
-        .filter(
-            latest ->
-                views.stream()
-                    .noneMatch(
-                        own ->
-                            own.getId() == latest.getLeader()
-                                && own.getTerm() >= latest.getTerm()
-                                && own.getRole() != MemberDetails.Role.LEADER))
+        .filter(latest ->
+            views.stream()
+                .noneMatch(own ->
+                    own.getId() == latest.getLeader()
+                        && own.getTerm() >= latest.getTerm()
+                        && own.getRole() != MemberDetails.Role.LEADER))
         .map(MemberDetails::getLeader)
         .orElse(0L);
   }

@@ -55,20 +55,17 @@ final class Upgrades {
         .node()
         .finalizeUpgrade()
         .thenAccept(Upgrades::requireFinalized)
-        .thenCompose(
-            done ->
-                raiseStateVersion(version)
-                    .exceptionally(
-                        failure -> {
-                          throw unconfirmed(version, failure);
-                        }))
-        .thenApply(
-            done ->
-                FinalizeUpgradeResponse.newBuilder()
-                    .setHeader(context.router().header(context.state().events().currentRevision()))
-                    .setPreviousVersion(status.getStoreVersion())
-                    .setStoreVersion(version)
-                    .build());
+        .thenCompose(done ->
+            raiseStateVersion(version)
+                .exceptionally(failure -> {
+                  throw unconfirmed(version, failure);
+                }))
+        .thenApply(done ->
+            FinalizeUpgradeResponse.newBuilder()
+                .setHeader(context.router().header(context.state().events().currentRevision()))
+                .setPreviousVersion(status.getStoreVersion())
+                .setStoreVersion(version)
+                .build());
   }
 
   /**

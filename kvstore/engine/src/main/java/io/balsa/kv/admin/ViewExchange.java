@@ -73,12 +73,11 @@ final class ViewExchange {
             .exceptionallyCompose(failure -> relay(member, view))
             .exceptionally(failure -> null)
             .thenCompose(relayed -> direct)
-            .whenComplete(
-                (done, failure) -> {
-                  if (failure != null) {
-                    view.completeExceptionally(failure);
-                  }
-                });
+            .whenComplete((done, failure) -> {
+              if (failure != null) {
+                view.completeExceptionally(failure);
+              }
+            });
     return view;
   }
 
@@ -92,12 +91,10 @@ final class ViewExchange {
         context.members().members().stream()
             .map(member -> new MemberId(member.getID()))
             .filter(via -> !via.equals(target) && !via.equals(context.self()))
-            .map(
-                via ->
-                    peers
-                        .call(
-                            via.toNodeId(), PeerMethod.RELAY_DETAILS, request, null, RELAY_TIMEOUT)
-                        .thenAccept(view::complete))
+            .map(via ->
+                peers
+                    .call(via.toNodeId(), PeerMethod.RELAY_DETAILS, request, null, RELAY_TIMEOUT)
+                    .thenAccept(view::complete))
             .toArray(CompletableFuture[]::new));
   }
 

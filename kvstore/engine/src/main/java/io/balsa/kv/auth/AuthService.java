@@ -139,26 +139,24 @@ final class AuthService {
             ? passwords.matchesUnknownUser(call.client(), request.getPassword(), call::isClosed)
             : passwords.matches(
                 call.client(), request.getPassword(), user.getPassword(), call::isClosed);
-    return matches.thenApply(
-        matched -> {
-          if (!matched) {
-            throw KvError.AUTH_FAILED.exception();
-          }
-          return Caller.newBuilder().setUserBytes(name).setAuthRevision(revision).build();
-        });
+    return matches.thenApply(matched -> {
+      if (!matched) {
+        throw KvError.AUTH_FAILED.exception();
+      }
+      return Caller.newBuilder().setUserBytes(name).setAuthRevision(revision).build();
+    });
   }
 
   /** Requires no token, because clients call this method to find out whether they must authenticate. */
   private CompletableFuture<AuthStatusResponse> authStatus(AuthStatusRequest request, Call call) {
     return router
         .queryBarrier()
-        .thenApply(
-            index ->
-                AuthStatusResponse.newBuilder()
-                    .setHeader(header())
-                    .setEnabled(state.auth().enabled())
-                    .setAuthRevision(state.auth().revision())
-                    .build());
+        .thenApply(index ->
+            AuthStatusResponse.newBuilder()
+                .setHeader(header())
+                .setEnabled(state.auth().enabled())
+                .setAuthRevision(state.auth().revision())
+                .build());
   }
 
   private CompletableFuture<Done> userAdd(AuthUserAddRequest request, Call call) {
@@ -266,15 +264,14 @@ final class AuthService {
     Caller caller = call.caller();
     return router
         .queryBarrier()
-        .thenApply(
-            index -> {
-              AuthState auth = state.auth();
-              T response = reader.apply(auth, Permissions.of(auth, caller));
-              if (!call.memory().tryKeep(response.getSerializedSize())) {
-                throw new LimitException(Reason.UNREAD_RESPONSES);
-              }
-              return response;
-            });
+        .thenApply(index -> {
+          AuthState auth = state.auth();
+          T response = reader.apply(auth, Permissions.of(auth, caller));
+          if (!call.memory().tryKeep(response.getSerializedSize())) {
+            throw new LimitException(Reason.UNREAD_RESPONSES);
+          }
+          return response;
+        });
   }
 
   /** Returns a handler that proposes its request as it is. */

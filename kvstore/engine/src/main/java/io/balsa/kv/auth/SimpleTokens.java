@@ -109,11 +109,10 @@ final class SimpleTokens implements Tokens {
             .build();
     return router
         .propose(KvCommand.newBuilder().setTokenIssue(issue))
-        .thenApply(
-            result -> {
-              CommandDone unused = CommandResults.of(result, CommandDone.class);
-              return secret + "." + appliedIndex.getAsLong();
-            });
+        .thenApply(result -> {
+          CommandDone unused = CommandResults.of(result, CommandDone.class);
+          return secret + "." + appliedIndex.getAsLong();
+        });
   }
 
   @Override
@@ -138,9 +137,8 @@ final class SimpleTokens implements Tokens {
   private void sweep(long now) {
     record Use(ByteString digest, long idleNanos, long bytes) {}
     List<Use> uses = new ArrayList<>();
-    sessions.forEach(
-        (digest, session) ->
-            uses.add(new Use(digest, now - session.lastUsed, bytesOf(session.caller))));
+    sessions.forEach((digest, session) ->
+        uses.add(new Use(digest, now - session.lastUsed, bytesOf(session.caller))));
     uses.sort(Comparator.comparingLong(Use::idleNanos));
     sweepAt = now + ttlNanos;
     usedBytes = 0;

@@ -147,11 +147,10 @@ public final class ArchiveFollower {
   }
 
   private void send(FollowedChanges.Builder command) {
-    batchLeases.forEach(
-        (id, ttl) ->
-            ttl.ifPresentOrElse(
-                seconds -> batch.addGrantedLeasesBuilder().setID(id).setTTL(seconds),
-                () -> batch.addRevokedLeases(id)));
+    batchLeases.forEach((id, ttl) ->
+        ttl.ifPresentOrElse(
+            seconds -> batch.addGrantedLeasesBuilder().setID(id).setTTL(seconds),
+            () -> batch.addRevokedLeases(id)));
     standby.accept(command.mergeFrom(batch.build()).setPosition(position).build());
     batch.clear().setAfterIndex(position.getIndex());
     batchLeases.clear();

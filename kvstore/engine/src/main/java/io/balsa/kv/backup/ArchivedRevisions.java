@@ -150,10 +150,9 @@ public final class ArchivedRevisions {
   public static Optional<String> describeMove(TimelineReader timeline) throws IOException {
     return timeline
         .movedTo()
-        .map(
-            url ->
-                "later changes may be missing, because this cluster or a copy of it has moved its archive to "
-                    + url);
+        .map(url ->
+            "later changes may be missing, because this cluster or a copy of it has moved its archive to "
+                + url);
   }
 
   /** Returns the timeline. Fails if its cluster has moved its archive to another location, which then has the latest state. */
@@ -178,14 +177,13 @@ public final class ArchivedRevisions {
 
   static ArchivedObject snapshotFor(TimelineReader timeline, long revision) throws IOException {
     return findSnapshot(timeline, revision)
-        .orElseThrow(
-            () ->
-                new IOException(
-                    "timeline "
-                        + timeline.id()
-                        + " has no readable snapshot at or before revision "
-                        + revision
-                        + ". See 'balsactl backup status' and 'verify'"));
+        .orElseThrow(() ->
+            new IOException(
+                "timeline "
+                    + timeline.id()
+                    + " has no readable snapshot at or before revision "
+                    + revision
+                    + ". See 'balsactl backup status' and 'verify'"));
   }
 
   /**

@@ -73,15 +73,14 @@ public final class BackupFeature implements Feature {
   public void start() {
     config
         .archive()
-        .ifPresent(
-            archive ->
-                archiver =
-                    Archiver.start(
-                        member.node(),
-                        archive,
-                        config.archiver(),
-                        this::target,
-                        () -> Checkpoint.of(member.state()).encode()));
+        .ifPresent(archive ->
+            archiver =
+                Archiver.start(
+                    member.node(),
+                    archive,
+                    config.archiver(),
+                    this::target,
+                    () -> Checkpoint.of(member.state()).encode()));
     member
         .timers()
         .repeat(
@@ -167,9 +166,8 @@ public final class BackupFeature implements Feature {
   private Optional<Archiver.Status> archiverStatus() {
     return Optional.ofNullable(archiver)
         .map(Archiver::status)
-        .filter(
-            status ->
-                current().isEmpty() || status.timeline().equals(current().map(TimelineRow::getId)));
+        .filter(status ->
+            current().isEmpty() || status.timeline().equals(current().map(TimelineRow::getId)));
   }
 
   /** Returns the archiver's error, with advice, if {@code balsactl backup claim} can resolve it. */
@@ -215,29 +213,27 @@ public final class BackupFeature implements Feature {
     return member
         .router()
         .propose(command.setTimelineStart(start))
-        .thenAccept(
-            result -> {
-              var unused = CommandResults.of(result, CommandDone.class);
-              TimelineRow row = member.state().timeline();
-              if (!row.getParent().isEmpty() && !row.getTakesOver()) {
-                config
-                    .archive()
-                    .ifPresent(archive -> consultations.execute(() -> reportLoss(archive, row)));
-              }
-            });
+        .thenAccept(result -> {
+          var unused = CommandResults.of(result, CommandDone.class);
+          TimelineRow row = member.state().timeline();
+          if (!row.getParent().isEmpty() && !row.getTakesOver()) {
+            config
+                .archive()
+                .ifPresent(archive -> consultations.execute(() -> reportLoss(archive, row)));
+          }
+        });
   }
 
   private static void reportLoss(Archive archive, TimelineRow row) {
     try {
       NewHistory.loss(archive, row)
-          .ifPresent(
-              loss ->
-                  log.warn(
-                      "archive: this cluster continues timeline {} after entry {}, but {}. They remain"
-                          + " restorable with --timeline, and 'balsactl audit' lists them",
-                      row.getParent(),
-                      row.getBranchIndex(),
-                      loss));
+          .ifPresent(loss ->
+              log.warn(
+                  "archive: this cluster continues timeline {} after entry {}, but {}. They remain"
+                      + " restorable with --timeline, and 'balsactl audit' lists them",
+                  row.getParent(),
+                  row.getBranchIndex(),
+                  loss));
     } catch (IOException e) {
       log.warn(
           "archive: can't tell whether this cluster lacks archived changes: {}", e.getMessage());
@@ -282,27 +278,24 @@ public final class BackupFeature implements Feature {
               }
             },
             consultations)
-        .thenCompose(
-            found -> {
-              Optional<String> owner = found.map(Owner::timeline);
-              boolean isOwn =
-                  owner.equals(current().map(TimelineRow::getId))
-                      && found.filter(Owner::isUncontested).isPresent()
-                      && status().getError().isEmpty();
-              TimelineStart.Builder start = newTimeline().setTakesOver(true);
-              CompletableFuture<?> begun =
-                  isOwn || call.isClosed()
-                      ? CompletableFuture.completedFuture(null)
-                      : begin(call.command(), start);
-              return begun.thenApply(
-                  done ->
-                      response
-                          .setHeader(
-                              member.router().header(member.state().events().currentRevision()))
-                          .setTimeline(isOwn ? owner.get() : start.getId())
-                          .setFormerOwner(owner.orElse(""))
-                          .build());
-            });
+        .thenCompose(found -> {
+          Optional<String> owner = found.map(Owner::timeline);
+          boolean isOwn =
+              owner.equals(current().map(TimelineRow::getId))
+                  && found.filter(Owner::isUncontested).isPresent()
+                  && status().getError().isEmpty();
+          TimelineStart.Builder start = newTimeline().setTakesOver(true);
+          CompletableFuture<?> begun =
+              isOwn || call.isClosed()
+                  ? CompletableFuture.completedFuture(null)
+                  : begin(call.command(), start);
+          return begun.thenApply(done ->
+              response
+                  .setHeader(member.router().header(member.state().events().currentRevision()))
+                  .setTimeline(isOwn ? owner.get() : start.getId())
+                  .setFormerOwner(owner.orElse(""))
+                  .build());
+        });
   }
 
   /**
@@ -365,30 +358,26 @@ public final class BackupFeature implements Feature {
                   isOff ? "the leader" : "this member", isOff ? "this member" : "the leader"));
     }
     return row.filter(now -> now.getHasDiverged() && !isOff)
-        .map(
-            now ->
-                "timeline %s was also written by a copy of this cluster, or this cluster is the copy"
-                        .formatted(now.getId())
-                    + CLAIM);
+        .map(now ->
+            "timeline %s was also written by a copy of this cluster, or this cluster is the copy"
+                    .formatted(now.getId())
+                + CLAIM);
   }
 
   public BackupStatus status() {
     BackupStatus.Builder status = BackupStatus.newBuilder().setUrl(config.url());
     current().map(TimelineRow::getId).ifPresent(status::setTimeline);
     archiverStatus()
-        .ifPresent(
-            now ->
-                status
-                    .setArchivedIndex(now.restorable().index())
-                    .setArchivedUnixMs(now.restorable().timeMillis())
-                    .setLagMs(now.lag().toMillis())
-                    .setProofAgeMs(now.proofAge().toMillis())
-                    .setIsReached(
-                        now.isReached() && now.timeline().equals(Optional.of(status.getTimeline())))
-                    .setError(
-                        now.error()
-                            .map(error -> now.isRefused() ? error + CLAIM : error)
-                            .orElse("")));
+        .ifPresent(now ->
+            status
+                .setArchivedIndex(now.restorable().index())
+                .setArchivedUnixMs(now.restorable().timeMillis())
+                .setLagMs(now.lag().toMillis())
+                .setProofAgeMs(now.proofAge().toMillis())
+                .setIsReached(
+                    now.isReached() && now.timeline().equals(Optional.of(status.getTimeline())))
+                .setError(
+                    now.error().map(error -> now.isRefused() ? error + CLAIM : error).orElse("")));
     wrongSetting().ifPresent(status::setError);
     return status.build();
   }

@@ -75,11 +75,10 @@ public final class CancelledCalls {
     return readBarrier
         .get()
         .exceptionally(failure -> null)
-        .thenRun(
-            () -> {
-              count(rpc, -1);
-              takeAdmitted().forEach(Runnable::run);
-            });
+        .thenRun(() -> {
+          count(rpc, -1);
+          takeAdmitted().forEach(Runnable::run);
+        });
   }
 
   private synchronized void count(Rpc rpc, int change) {
@@ -89,13 +88,12 @@ public final class CancelledCalls {
 
   private synchronized List<Runnable> takeAdmitted() {
     List<Runnable> starts = new ArrayList<>();
-    waiting.forEach(
-        (rpc, calls) -> {
-          if (hasRoom(rpc)) {
-            calls.forEach((call, start) -> starts.add(() -> call.run(start)));
-            calls.clear();
-          }
-        });
+    waiting.forEach((rpc, calls) -> {
+      if (hasRoom(rpc)) {
+        calls.forEach((call, start) -> starts.add(() -> call.run(start)));
+        calls.clear();
+      }
+    });
     return starts;
   }
 }

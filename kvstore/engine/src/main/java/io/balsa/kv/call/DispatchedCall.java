@@ -122,14 +122,13 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
   /** Runs a step when a future has completed. Fails the call if either fails. */
   void after(CompletableFuture<?> future, Runnable step) {
     var unused =
-        future.whenComplete(
-            (result, failure) -> {
-              if (failure == null) {
-                run(step);
-              } else {
-                fail(failure);
-              }
-            });
+        future.whenComplete((result, failure) -> {
+          if (failure == null) {
+            run(step);
+          } else {
+            fail(failure);
+          }
+        });
   }
 
   /** Cancels the future if this call ends first. Otherwise, the result completes on the call's event loop. */

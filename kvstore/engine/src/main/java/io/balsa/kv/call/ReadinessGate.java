@@ -72,18 +72,16 @@ public final class ReadinessGate {
         timer.schedule(
             Duration.ofMillis(isGoClient(transport) ? GO_CLIENT_HOLD_MILLIS : HOLD_MILLIS),
             () -> released.complete(null));
-    call.onEnd(
-        () -> {
-          timeout.cancel();
-          held.remove(released);
-        });
-    return released.thenRun(
-        () -> {
-          held.remove(released);
-          if (!isOpen()) {
-            throw refusal(State.STARTING, call.rpc(), transport);
-          }
-        });
+    call.onEnd(() -> {
+      timeout.cancel();
+      held.remove(released);
+    });
+    return released.thenRun(() -> {
+      held.remove(released);
+      if (!isOpen()) {
+        throw refusal(State.STARTING, call.rpc(), transport);
+      }
+    });
   }
 
   /** Throws if the client should use another member. A client in this process has none, and is never sent away. */

@@ -98,14 +98,13 @@ public final class StreamPump<T> {
     call.onReady(pump::signal);
     call.onEnd(pump::signal);
     var unused =
-        precondition.whenComplete(
-            (passed, failure) -> {
-              if (failure != null) {
-                pump.fail(failure);
-              } else {
-                pump.schedule();
-              }
-            });
+        precondition.whenComplete((passed, failure) -> {
+          if (failure != null) {
+            pump.fail(failure);
+          } else {
+            pump.schedule();
+          }
+        });
   }
 
   private void signal() {
@@ -187,11 +186,10 @@ public final class StreamPump<T> {
     var unused =
         memory
             .exchange(messageBytes)
-            .thenRun(
-                () -> {
-                  awaitsMemory = false;
-                  signal();
-                });
+            .thenRun(() -> {
+              awaitsMemory = false;
+              signal();
+            });
     return false;
   }
 

@@ -183,11 +183,10 @@ public final class EtcdExport {
     return sorted(
         EtcdSchema.MEMBERS,
         members.stream()
-            .map(
-                member ->
-                    entry(
-                        Long.toHexString(member.getID()),
-                        EtcdSchema.json(member).toString().getBytes(UTF_8)))
+            .map(member ->
+                entry(
+                    Long.toHexString(member.getID()),
+                    EtcdSchema.json(member).toString().getBytes(UTF_8)))
             .toList());
   }
 

@@ -28,11 +28,10 @@ public final class EtcdImport {
     state.setAuth(database.readAuth().asImported());
     database.readLeases(state::addLease);
     EtcdImport imported = new EtcdImport(progress, database.bytes());
-    database.readHistory(
-        event -> {
-          state.addEvent(event.position(), event.isDelete(), event.keyValue());
-          imported.count(event);
-        });
+    database.readHistory(event -> {
+      state.addEvent(event.position(), event.isDelete(), event.keyValue());
+      imported.count(event);
+    });
     long revision = Math.max(imported.revision, compaction.compacted());
     state.finish(revision, compaction.compacted(), compaction.removed());
   }

@@ -116,11 +116,10 @@ public final class EtcdSnapshot implements StateSource, AutoCloseable {
 
   /** Names the program that has written the file. */
   public String version() throws IOException {
-    return reading(
-        () ->
-            database.isWrittenByEtcd()
-                ? "etcd " + database.readVersion().orElse("before 3.5")
-                : "Balsa");
+    return reading(() ->
+        database.isWrittenByEtcd()
+            ? "etcd " + database.readVersion().orElse("before 3.5")
+            : "Balsa");
   }
 
   /**
@@ -135,11 +134,8 @@ public final class EtcdSnapshot implements StateSource, AutoCloseable {
   /** Returns the CORRUPT alarms. Alarms of type NOSPACE are about the disks of the old members. */
   @Override
   public List<Alarm> alarms() throws IOException {
-    return reading(
-        () ->
-            database.readAlarms().stream()
-                .filter(alarm -> alarm.type() == AlarmType.CORRUPT)
-                .toList());
+    return reading(() ->
+        database.readAlarms().stream().filter(alarm -> alarm.type() == AlarmType.CORRUPT).toList());
   }
 
   /**
@@ -183,16 +179,15 @@ public final class EtcdSnapshot implements StateSource, AutoCloseable {
         requireIntact(runtime, isIntact);
         throw new SnapshotException(path, "can't be read: " + StoreVersion.tooNew("it", version));
       }
-      reading(
-          () -> {
-            try (StateImporter state = StateImporter.create(directory, config)) {
-              state.setVersion(version);
-              database.readTimeline().ifPresent(state::setTimeline);
-              database.readLimits().ifPresent(state::setLimits);
-              EtcdImport.run(database, state, progress);
-            }
-            return directory;
-          });
+      reading(() -> {
+        try (StateImporter state = StateImporter.create(directory, config)) {
+          state.setVersion(version);
+          database.readTimeline().ifPresent(state::setTimeline);
+          database.readLimits().ifPresent(state::setLimits);
+          EtcdImport.run(database, state, progress);
+        }
+        return directory;
+      });
       try {
         return use.get();
       } finally {

@@ -53,12 +53,11 @@ record ConfigurationRules(Views views, Findings findings) {
       return;
     }
     List<String> values = new ArrayList<>();
-    byValue.forEach(
-        (value, group) ->
-            values.add(
-                (value.isEmpty() ? "unset" : value)
-                    + " on "
-                    + Words.list(group.stream().map(View::name).toList())));
+    byValue.forEach((value, group) ->
+        values.add(
+            (value.isEmpty() ? "unset" : value)
+                + " on "
+                + Words.list(group.stream().map(View::name).toList())));
     findings.add(
         cause,
         byValue.values().stream()

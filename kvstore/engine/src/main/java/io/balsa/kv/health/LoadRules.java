@@ -87,15 +87,13 @@ record LoadRules(Views views, Findings findings) {
   private Optional<String> harmToStore(LoadSource client) {
     return views.answering().stream()
         .map(View::details)
-        .filter(
-            member ->
-                member.getDbSizeQuota() > member.getDbSizeInUse()
-                    && client.getWrittenBytesPerSecond() > 0)
-        .map(
-            member ->
-                1000.0
-                    * (member.getDbSizeQuota() - member.getDbSizeInUse())
-                    / client.getWrittenBytesPerSecond())
+        .filter(member ->
+            member.getDbSizeQuota() > member.getDbSizeInUse()
+                && client.getWrittenBytesPerSecond() > 0)
+        .map(member ->
+            1000.0
+                * (member.getDbSizeQuota() - member.getDbSizeInUse())
+                / client.getWrittenBytesPerSecond())
         .min(Comparator.naturalOrder())
         .filter(millis -> millis < TIME_TO_QUOTA_MIN.toMillis())
         .map(millis -> "Without a compaction, it fills the store in " + Words.time(millis) + ".");
@@ -112,16 +110,13 @@ record LoadRules(Views views, Findings findings) {
     double roundTrip =
         views.links().stream().mapToDouble(link -> link.seen().getRoundTripMs()).max().orElse(0);
     return views.answering().stream()
-        .flatMap(
-            member ->
-                mediansAbove(
-                    member, MEDIAN_CALL_MILLIS_MAX + 2 * roundTrip + 4 * flushMillis(member)))
+        .flatMap(member ->
+            mediansAbove(member, MEDIAN_CALL_MILLIS_MAX + 2 * roundTrip + 4 * flushMillis(member)))
         .max(Comparator.naturalOrder())
-        .map(
-            median ->
-                "Other clients share the cluster, and the median call takes "
-                    + Words.time(median)
-                    + ".");
+        .map(median ->
+            "Other clients share the cluster, and the median call takes "
+                + Words.time(median)
+                + ".");
   }
 
   private static Stream<Float> mediansAbove(View member, double millis) {

@@ -73,10 +73,8 @@ record QuorumRules(Views views, Findings findings) {
             .critical();
       }
     } else if (views.answering().stream()
-            .noneMatch(
-                self ->
-                    findings.blames(
-                        self, Cause.MEMBER_ISOLATED, Cause.PEER_TLS, Cause.PEER_REJECTED))
+            .noneMatch(self ->
+                findings.blames(self, Cause.MEMBER_ISOLATED, Cause.PEER_TLS, Cause.PEER_REJECTED))
         || views.answering().size() > 1) {
       findings
           .add(
@@ -183,11 +181,10 @@ record QuorumRules(Views views, Findings findings) {
     }
     List<PeerLink> broken =
         new ArrayList<>(
-            views.linksWhere(
-                link ->
-                    link.isDown()
-                        && Stream.of(link.from(), link.to())
-                            .allMatch(end -> end.isVoter() && works(end))));
+            views.linksWhere(link ->
+                link.isDown()
+                    && Stream.of(link.from(), link.to())
+                        .allMatch(end -> end.isVoter() && works(end))));
     for (; spare > 0 && !broken.isEmpty(); spare--) {
       View dropped = views.suspects(broken).get(0);
       broken.removeIf(link -> link.touches(dropped));

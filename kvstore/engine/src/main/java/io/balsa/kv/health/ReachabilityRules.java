@@ -57,11 +57,10 @@ record ReachabilityRules(Views views, Findings findings) {
   private void checkRunning(View member, List<PeerLink> incoming) {
     List<PeerLink> failed =
         incoming.stream()
-            .filter(
-                link ->
-                    link.isDown()
-                        && Math.min(link.seen().getOutboundAgeMs(), member.uptimeMillis())
-                            >= RECONNECT_MILLIS)
+            .filter(link ->
+                link.isDown()
+                    && Math.min(link.seen().getOutboundAgeMs(), member.uptimeMillis())
+                        >= RECONNECT_MILLIS)
             .toList();
     boolean isClosed = incoming.stream().noneMatch(PeerLink::isUp);
     for (PeerLink link : failed) {

@@ -127,12 +127,8 @@ record StorageRules(Views views, Findings findings) {
   }
 
   private boolean canMajorityStore() {
-    return views.voters(
-            voter ->
-                voter.answers()
-                    && !isFull(voter)
-                    && !isStuck(voter)
-                    && !QuorumRules.isStalled(voter))
+    return views.voters(voter ->
+        voter.answers() && !isFull(voter) && !isStuck(voter) && !QuorumRules.isStalled(voter))
         >= views.majority();
   }
 

@@ -65,11 +65,10 @@ final class LeaderForwarder {
     peers.serve(
         method,
         (request, caller) ->
-            served.admit(
-                () ->
-                    ifTransient(
-                        local.handle(request, caller),
-                        () -> failedFuture(KvError.LEADER_CHANGED.exception()))));
+            served.admit(() ->
+                ifTransient(
+                    local.handle(request, caller),
+                    () -> failedFuture(KvError.LEADER_CHANGED.exception()))));
   }
 
   /** @param local runs the call on this member; fails with NOT_LEADER or LEADER_CHANGED if this member doesn't lead */

@@ -43,13 +43,12 @@ final class LeadershipConfirmation {
     }
     return replica
         .readBarrier()
-        .handle(
-            (index, failure) -> {
-              NodeStatus after = replica.status();
-              if (failure == null && after.isLeader() && after.term() == before.term()) {
-                return before.term();
-              }
-              throw KvError.LEADER_CHANGED.exception();
-            });
+        .handle((index, failure) -> {
+          NodeStatus after = replica.status();
+          if (failure == null && after.isLeader() && after.term() == before.term()) {
+            return before.term();
+          }
+          throw KvError.LEADER_CHANGED.exception();
+        });
   }
 }

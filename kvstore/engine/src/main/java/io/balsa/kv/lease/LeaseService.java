@@ -140,11 +140,10 @@ public final class LeaseService {
             1,
             limit.grantsMax(),
             () -> router.propose(origin.toBuilder().setLeaseGrant(grant), this::granted))
-        .exceptionallyCompose(
-            failure ->
-                isIdGenerated && isLeaseExists(failure)
-                    ? grant(request, origin)
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            isIdGenerated && isLeaseExists(failure)
+                ? grant(request, origin)
+                : CompletableFuture.failedFuture(failure));
   }
 
   private LeaseGrantResponse granted(KvResult result) {
@@ -212,11 +211,10 @@ public final class LeaseService {
     Caller caller = call.caller();
     return forwarder
         .call(PeerMethod.TIME_TO_LIVE, this::timeToLiveLocally, request, caller)
-        .thenCompose(
-            ttl ->
-                request.getKeys() && ttl.getTTL() >= 0
-                    ? withKeys(ttl, call)
-                    : CompletableFuture.completedFuture(ttl))
+        .thenCompose(ttl ->
+            request.getKeys() && ttl.getTTL() >= 0
+                ? withKeys(ttl, call)
+                : CompletableFuture.completedFuture(ttl))
         .thenApply(response -> response.toBuilder().setHeader(header()).build());
   }
 
@@ -226,13 +224,12 @@ public final class LeaseService {
         LeaseTimeToLiveResponse.newBuilder().setID(request.getID()).setTTL(TTL_OF_UNKNOWN_LEASE);
     return lessor
         .timeToLive(request.getID())
-        .thenApply(
-            ttl -> {
-              var unused = Permissions.of(auth.get(), caller); // Throws unless the user is valid.
-              ttl.ifPresent(
-                  t -> response.setTTL(t.remainingSeconds()).setGrantedTTL(t.grantedSeconds()));
-              return response.build();
-            });
+        .thenApply(ttl -> {
+          var unused = Permissions.of(auth.get(), caller); // Throws unless the user is valid.
+          ttl.ifPresent(
+              t -> response.setTTL(t.remainingSeconds()).setGrantedTTL(t.grantedSeconds()));
+          return response.build();
+        });
   }
 
   /** Adds the keys from this member's state, so that responses between members stay small. */

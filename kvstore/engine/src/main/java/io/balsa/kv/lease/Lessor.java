@@ -169,12 +169,11 @@ public final class Lessor implements ApplyListener {
         leadership
             .confirm()
             .thenAcceptAsync(term -> promoteWithLeases(newQueue, term), background)
-            .whenComplete(
-                (done, failure) -> {
-                  synchronized (lock) {
-                    newQueue.isPromoting = false; // After a failure, the next tick retries.
-                  }
-                });
+            .whenComplete((done, failure) -> {
+              synchronized (lock) {
+                newQueue.isPromoting = false; // After a failure, the next tick retries.
+              }
+            });
   }
 
   private void promoteWithLeases(LeaseExpiryQueue newQueue, long confirmedTerm) {
@@ -255,11 +254,10 @@ public final class Lessor implements ApplyListener {
             term -> permission.get().thenApply(permitted -> OptionalLong.of(term)));
     var unused = admitted.whenComplete((term, failure) -> confirmed.cancel(false));
     waiting.add(new WaitingRenewals.Renewal(id, user, permission, admitted));
-    return admitted.thenCompose(
-        term ->
-            term.isPresent()
-                ? renewAsLeader(id, term.getAsLong())
-                : CompletableFuture.completedFuture(0L));
+    return admitted.thenCompose(term ->
+        term.isPresent()
+            ? renewAsLeader(id, term.getAsLong())
+            : CompletableFuture.completedFuture(0L));
   }
 
   /** Reports a renewal that this member was too busy to accept. While that continues, no lease expires. */

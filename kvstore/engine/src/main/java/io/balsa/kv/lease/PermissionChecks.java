@@ -54,11 +54,10 @@ final class PermissionChecks {
   CompletableFuture<Void> run(Runnable body) {
     Check check = new Check(body, new CompletableFuture<>(), ticks.get() + OVERDUE_TICKS);
     try {
-      readThreads.execute(
-          () -> {
-            areReadsLate = ticks.get() >= check.dueTick();
-            check.run();
-          });
+      readThreads.execute(() -> {
+        areReadsLate = ticks.get() >= check.dueTick();
+        check.run();
+      });
       recent.add(check);
       var unused = check.result().whenComplete((done, failure) -> recent.remove(check));
       if (areReadsLate) {

@@ -94,12 +94,11 @@ final class WaitingRenewals {
     var unused =
         renewal
             .admitted()
-            .whenComplete(
-                (term, failure) -> {
-                  synchronized (waiting) {
-                    waiting.remove(renewal);
-                  }
-                });
+            .whenComplete((term, failure) -> {
+              synchronized (waiting) {
+                waiting.remove(renewal);
+              }
+            });
     if (isBehind) {
       lane.execute(this::startRound);
     }
@@ -117,9 +116,8 @@ final class WaitingRenewals {
       // Fail the waiting renewals. Their barrier may wait for a stalled state machine, while the
       // next leader could answer them.
       snapshot()
-          .forEach(
-              renewal ->
-                  renewal.admitted().completeExceptionally(KvError.LEADER_CHANGED.exception()));
+          .forEach(renewal ->
+              renewal.admitted().completeExceptionally(KvError.LEADER_CHANGED.exception()));
     }
 
     // Take the minimum, because the entry at timedIndex may have been truncated.
@@ -212,11 +210,10 @@ final class WaitingRenewals {
         renewals.stream()
             .filter(renewal -> !renewal.admitted().isDone())
             .filter(renewal -> !backlog.mayPreventRenewal(renewal.id(), renewal.user()))
-            .map(
-                renewal ->
-                    CompletableFuture.completedFuture(renewal.permission())
-                        .thenCompose(Supplier::get)
-                        .thenRunAsync(() -> admit(renewal, term), lane))
+            .map(renewal ->
+                CompletableFuture.completedFuture(renewal.permission())
+                    .thenCompose(Supplier::get)
+                    .thenRunAsync(() -> admit(renewal, term), lane))
             .toArray(CompletableFuture<?>[]::new));
   }
 

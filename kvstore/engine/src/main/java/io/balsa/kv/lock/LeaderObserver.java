@@ -80,14 +80,13 @@ final class LeaderObserver {
   /** Continues with the result of a read or a watch, unless the call has ended. */
   private <T> void then(CompletableFuture<T> step, Consumer<T> next) {
     var unused =
-        step.whenComplete(
-            (result, failure) -> {
-              if (failure != null) {
-                call.fail(failure);
-              } else if (!call.isClosed()) {
-                next.accept(result);
-              }
-            });
+        step.whenComplete((result, failure) -> {
+          if (failure != null) {
+            call.fail(failure);
+          } else if (!call.isClosed()) {
+            next.accept(result);
+          }
+        });
   }
 
   /** Finds the next leader. Needs no read barrier, because this member has applied the end of the previous one. */

@@ -73,11 +73,8 @@ final class LocalKvClient {
       return CompletableFuture.failedFuture(e);
     }
     return propose(command, TxnResponse.class)
-        .thenApply(
-            response ->
-                response.toBuilder()
-                    .setHeader(headerAt(response.getHeader().getRevision()))
-                    .build());
+        .thenApply(response ->
+            response.toBuilder().setHeader(headerAt(response.getHeader().getRevision())).build());
   }
 
   /** Completes with a revision that includes every write that was acknowledged before the call. */

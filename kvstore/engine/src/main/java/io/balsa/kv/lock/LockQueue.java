@@ -68,11 +68,10 @@ record LockQueue(LocalKvClient kv, ByteString name) {
                 RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(key)))
             .build();
     return kv.txn(KvCommand.newBuilder().setTxn(create).setTicketClaim(claim))
-        .thenApply(
-            response ->
-                response.getResponsesCount() == 0
-                    ? Optional.empty()
-                    : Optional.of(toEntry(key, value, response)));
+        .thenApply(response ->
+            response.getResponsesCount() == 0
+                ? Optional.empty()
+                : Optional.of(toEntry(key, value, response)));
   }
 
   private static Entry toEntry(ByteString key, ByteString value, TxnResponse response) {
@@ -156,10 +155,9 @@ record LockQueue(LocalKvClient kv, ByteString name) {
     Optional<KeyValue> holder =
         view.range(first, memory).getKvsList().stream()
             .findFirst()
-            .map(
-                kv ->
-                    view.range(RangeRequest.newBuilder().setKey(kv.getKey()).build(), memory)
-                        .getKvs(0));
+            .map(kv ->
+                view.range(RangeRequest.newBuilder().setKey(kv.getKey()).build(), memory)
+                    .getKvs(0));
     return new Holder(holder, view.currentRevision());
   }
 

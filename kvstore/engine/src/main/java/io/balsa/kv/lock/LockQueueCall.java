@@ -226,16 +226,15 @@ final class LockQueueCall<T> {
 
   private <S> void then(CompletableFuture<S> step, Consumer<S> next) {
     var unused =
-        step.whenComplete(
-            (done, failure) -> {
-              if (failure != null) {
-                fail(failure);
-              } else if (response.isDone()) {
-                fail(KvError.REQUEST_CANCELED.exception());
-              } else {
-                runCatching(() -> next.accept(done));
-              }
-            });
+        step.whenComplete((done, failure) -> {
+          if (failure != null) {
+            fail(failure);
+          } else if (response.isDone()) {
+            fail(KvError.REQUEST_CANCELED.exception());
+          } else {
+            runCatching(() -> next.accept(done));
+          }
+        });
   }
 
   private void runCatching(Runnable step) {
@@ -286,21 +285,20 @@ final class LockQueueCall<T> {
     var unused =
         removal
             .get()
-            .whenComplete(
-                (result, failure) -> {
-                  if (failure != null && isTemporary(failure)) {
-                    var unusedRetry =
-                        queue.kv().pause(RETRY_PAUSE).thenRun(() -> release(removal, what));
-                    return;
-                  }
-                  cleanedUp.complete(null);
-                  if (failure != null && !is(KvError.SERVER_STOPPED, failure)) {
-                    log.warn(
-                        "failed to release {}; other clients can't acquire the lock until the lease"
-                            + " expires: {}",
-                        what,
-                        failure.toString());
-                  }
-                });
+            .whenComplete((result, failure) -> {
+              if (failure != null && isTemporary(failure)) {
+                var unusedRetry =
+                    queue.kv().pause(RETRY_PAUSE).thenRun(() -> release(removal, what));
+                return;
+              }
+              cleanedUp.complete(null);
+              if (failure != null && !is(KvError.SERVER_STOPPED, failure)) {
+                log.warn(
+                    "failed to release {}; other clients can't acquire the lock until the lease"
+                        + " expires: {}",
+                    what,
+                    failure.toString());
+              }
+            });
   }
 }

@@ -34,11 +34,10 @@ public final class AutoCompactor {
   public static void start(MemberContext member, AutoCompactionConfig config) {
     config
         .policy()
-        .ifPresent(
-            policy ->
-                member
-                    .timers()
-                    .repeat(policy.checkInterval(), new AutoCompactor(member, policy)::check));
+        .ifPresent(policy ->
+            member
+                .timers()
+                .repeat(policy.checkInterval(), new AutoCompactor(member, policy)::check));
   }
 
   private void check() {

@@ -56,12 +56,11 @@ public final class ConsistencyChecker {
         index > hashes.latest().index()
             ? context.router().readBarrier()
             : CompletableFuture.completedFuture(null);
-    return applied.thenApply(
-        passed -> {
-          StateHashResponse.Builder response = StateHashResponse.newBuilder();
-          hashes.at(index).ifPresent(response::setHash);
-          return response.build();
-        });
+    return applied.thenApply(passed -> {
+      StateHashResponse.Builder response = StateHashResponse.newBuilder();
+      hashes.at(index).ifPresent(response::setHash);
+      return response.build();
+    });
   }
 
   /** Starts to compare the state hashes periodically, with this pause between two comparisons, until the member stops. */
@@ -141,9 +140,8 @@ public final class ConsistencyChecker {
     void start() {
       CompletableFuture<?>[] answers =
           voters.stream()
-              .map(
-                  voter ->
-                      hashOf(voter).thenAccept(hash -> hash.ifPresent(vote -> count(voter, vote))))
+              .map(voter ->
+                  hashOf(voter).thenAccept(hash -> hash.ifPresent(vote -> count(voter, vote))))
               .toArray(CompletableFuture<?>[]::new);
       var unused =
           CompletableFuture.allOf(answers)

@@ -153,10 +153,8 @@ public final class DiskMonitor {
     VolumeObservation wal = observe(volumes.get(1), 0);
     observations =
         Stream.of(state, wal)
-            .filter(
-                volume ->
-                    volume.getTotalBytes() != Long.MAX_VALUE
-                        && volume.getFreeBytes() != Long.MAX_VALUE)
+            .filter(volume ->
+                volume.getTotalBytes() != Long.MAX_VALUE && volume.getFreeBytes() != Long.MAX_VALUE)
             .toList();
     headroomBytes = Math.min(state.getHeadroomBytes(), wal.getHeadroomBytes());
     long usable = headroomBytes + plan.reserveBytes();

@@ -116,17 +116,16 @@ public final class InitialDataCheck {
       }
     }
     Map<String, HashKVResponse> hashes = new TreeMap<>();
-    requests.forEach(
-        (id, request) -> {
-          try {
-            hashes.put(id, member.runtime().join(request));
-          } catch (CompletionException e) {
-            log.info(
-                "skipping member {} in the data comparison: {}",
-                peers.names().inText(id),
-                String.valueOf(e.getCause()));
-          }
-        });
+    requests.forEach((id, request) -> {
+      try {
+        hashes.put(id, member.runtime().join(request));
+      } catch (CompletionException e) {
+        log.info(
+            "skipping member {} in the data comparison: {}",
+            peers.names().inText(id),
+            String.valueOf(e.getCause()));
+      }
+    });
     return hashes;
   }
 

@@ -50,14 +50,13 @@ public final class LeadershipMover {
     }
     return replica
         .transferLeadership(node)
-        .handle(
-            (done, failure) -> {
-              if (failure != null) {
-                throw errorFor(failure);
-              }
-              requireNoOtherLeader(node, replica.status());
-              return MoveLeaderResponse.getDefaultInstance();
-            });
+        .handle((done, failure) -> {
+          if (failure != null) {
+            throw errorFor(failure);
+          }
+          requireNoOtherLeader(node, replica.status());
+          return MoveLeaderResponse.getDefaultInstance();
+        });
   }
 
   /** Fails if a member other than the target has won the election. */

@@ -124,9 +124,8 @@ final class MaintenanceService implements AutoCloseable {
     return router
         .propose(call.command().setAlarm(request))
         .thenApply(result -> CommandResults.of(result, AlarmResponse.class))
-        .thenApply(
-            done ->
-                done.toBuilder().setHeader(router.header(done.getHeader().getRevision())).build());
+        .thenApply(done ->
+            done.toBuilder().setHeader(router.header(done.getHeader().getRevision())).build());
   }
 
   /** Responds when the space has been reclaimed. Reads and writes continue in the meantime. */

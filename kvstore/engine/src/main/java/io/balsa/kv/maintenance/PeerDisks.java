@@ -75,15 +75,14 @@ final class PeerDisks {
         var unused =
             peers
                 .call(peer, PeerMethod.DISK_SPACE, ownReport(), null, TIMEOUT)
-                .whenComplete(
-                    (report, failure) -> {
-                      if (failure == null) {
-                        remember(peer, report);
-                      } else {
-                        silent.add(peer);
-                      }
-                      called.remove(peer);
-                    });
+                .whenComplete((report, failure) -> {
+                  if (failure == null) {
+                    remember(peer, report);
+                  } else {
+                    silent.add(peer);
+                  }
+                  called.remove(peer);
+                });
       }
     }
   }

@@ -138,11 +138,10 @@ public final class QuotaEnforcer {
     }
     List<Alarm> needless =
         state.alarms().active().stream()
-            .filter(
-                alarm ->
-                    alarm.type() == AlarmType.NOSPACE
-                        && alarm.raisedBy() == Alarm.RaisedBy.MEMBER
-                        && config.hasHeadroom(bytes))
+            .filter(alarm ->
+                alarm.type() == AlarmType.NOSPACE
+                    && alarm.raisedBy() == Alarm.RaisedBy.MEMBER
+                    && config.hasHeadroom(bytes))
             .toList();
     needlessAlarms = needless.isEmpty() ? 0 : needlessAlarms + 1;
     for (Alarm alarm : needless) {

@@ -65,12 +65,11 @@ public record BootstrapInfo(Kind kind, SortedMap<MemberId, List<String>> peerUrl
   /** Returns the initial member list, which has no names and no client URLs yet. */
   public List<Member> members() {
     return peerUrls.entrySet().stream()
-        .map(
-            member ->
-                Member.newBuilder()
-                    .setID(member.getKey().value())
-                    .addAllPeerURLs(member.getValue())
-                    .build())
+        .map(member ->
+            Member.newBuilder()
+                .setID(member.getKey().value())
+                .addAllPeerURLs(member.getValue())
+                .build())
         .toList();
   }
 }

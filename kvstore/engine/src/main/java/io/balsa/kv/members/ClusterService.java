@@ -60,12 +60,11 @@ public final class ClusterService {
         request.getLinearizable()
             ? context.router().readBarrier()
             : CompletableFuture.completedFuture(null);
-    return barrier.thenApply(
-        passed ->
-            MemberListResponse.newBuilder()
-                .setHeader(header())
-                .addAllMembers(members.members())
-                .build());
+    return barrier.thenApply(passed ->
+        MemberListResponse.newBuilder()
+            .setHeader(header())
+            .addAllMembers(members.members())
+            .build());
   }
 
   private CompletableFuture<MemberAddResponse> memberAdd(MemberAddRequest request, Call call) {
@@ -78,13 +77,12 @@ public final class ClusterService {
             .build();
     changer.rules(context.replica().status()).checkQuorumForAdding(added.getIsLearner());
     return change(call, rules -> rules.add(added))
-        .thenApply(
-            done ->
-                MemberAddResponse.newBuilder()
-                    .setHeader(header())
-                    .setMember(added)
-                    .addAllMembers(members.members())
-                    .build());
+        .thenApply(done ->
+            MemberAddResponse.newBuilder()
+                .setHeader(header())
+                .setMember(added)
+                .addAllMembers(members.members())
+                .build());
   }
 
   /** Derives a member id from the URLs and the time. If the id is already used, tries again with a later time. */
@@ -102,12 +100,11 @@ public final class ClusterService {
     MemberId id = new MemberId(request.getID());
     changer.rules(context.replica().status()).checkQuorumForRemoving(id);
     return change(call, rules -> rules.remove(id))
-        .thenApply(
-            done ->
-                MemberRemoveResponse.newBuilder()
-                    .setHeader(header())
-                    .addAllMembers(members.members())
-                    .build());
+        .thenApply(done ->
+            MemberRemoveResponse.newBuilder()
+                .setHeader(header())
+                .addAllMembers(members.members())
+                .build());
   }
 
   private CompletableFuture<MemberUpdateResponse> memberUpdate(
@@ -118,23 +115,21 @@ public final class ClusterService {
     }
     List<String> urls = MemberUrls.ofRequest(request.getPeerURLsList());
     return change(call, rules -> rules.update(id, urls))
-        .thenApply(
-            done ->
-                MemberUpdateResponse.newBuilder()
-                    .setHeader(header())
-                    .addAllMembers(members.members())
-                    .build());
+        .thenApply(done ->
+            MemberUpdateResponse.newBuilder()
+                .setHeader(header())
+                .addAllMembers(members.members())
+                .build());
   }
 
   private CompletableFuture<MemberPromoteResponse> memberPromote(
       MemberPromoteRequest request, Call call) {
     return change(call, rules -> rules.promote(new MemberId(request.getID())))
-        .thenApply(
-            done ->
-                MemberPromoteResponse.newBuilder()
-                    .setHeader(header())
-                    .addAllMembers(members.members())
-                    .build());
+        .thenApply(done ->
+            MemberPromoteResponse.newBuilder()
+                .setHeader(header())
+                .addAllMembers(members.members())
+                .build());
   }
 
   /** Changes the member list for a client. Checks the caller's permission at each attempt, after the read barrier. */

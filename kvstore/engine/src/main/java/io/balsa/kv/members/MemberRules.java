@@ -135,9 +135,8 @@ final class MemberRules {
         .filter(ordinal -> !listed.contains(ordinal))
         .mapToObj(pods::peerUrl)
         .findFirst()
-        .map(
-            url ->
-                add(Member.newBuilder().setID(newId.value()).addPeerURLs(url.toString()).build()));
+        .map(url ->
+            add(Member.newBuilder().setID(newId.value()).addPeerURLs(url.toString()).build()));
   }
 
   /**

@@ -118,11 +118,8 @@ public final class MemberUrls {
   /** Returns the URLs as one comma-separated string, as Raft's transport expects them. */
   public static String endpoint(List<URI> urls) {
     return urls.stream()
-        .map(
-            url ->
-                unix(url).isPresent()
-                    ? url.toString()
-                    : url.getScheme() + "://" + HostAndPort.of(url))
+        .map(url ->
+            unix(url).isPresent() ? url.toString() : url.getScheme() + "://" + HostAndPort.of(url))
         .collect(Collectors.joining(","));
   }
 

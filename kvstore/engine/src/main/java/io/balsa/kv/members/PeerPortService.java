@@ -65,21 +65,20 @@ public final class PeerPortService {
         request.getLinearizable()
             ? context.router().readBarrier()
             : CompletableFuture.completedFuture(null);
-    return done.handle(
-        (passed, failure) -> {
-          if (failure != null) {
-            throw new CompletionException(KvException.unwrap(failure).getMessage(), failure);
-          }
-          MemberList list = members.list();
-          return Bytes.wrap(
-              MembersResponse.newBuilder()
-                  .setClusterId(context.clusterId())
-                  .setRaftClusterId(context.node().identity().cluster())
-                  .setTokenHash(tokenHash)
-                  .addAllMembers(list.members())
-                  .addAllRemovedIds(list.removed().stream().map(MemberId::value).toList())
-                  .build()
-                  .toByteArray());
-        });
+    return done.handle((passed, failure) -> {
+      if (failure != null) {
+        throw new CompletionException(KvException.unwrap(failure).getMessage(), failure);
+      }
+      MemberList list = members.list();
+      return Bytes.wrap(
+          MembersResponse.newBuilder()
+              .setClusterId(context.clusterId())
+              .setRaftClusterId(context.node().identity().cluster())
+              .setTokenHash(tokenHash)
+              .addAllMembers(list.members())
+              .addAllRemovedIds(list.removed().stream().map(MemberId::value).toList())
+              .build()
+              .toByteArray());
+    });
   }
 }

@@ -78,13 +78,12 @@ public final class PrefixQuotas implements AdmissionControl.StateRule, AutoClose
   /** Returns all quotas with their used bytes. */
   public List<PrefixUsage> usage() {
     return quotas().entrySet().stream()
-        .map(
-            quota ->
-                PrefixUsage.newBuilder()
-                    .setPrefix(TextFormat.escapeBytes(quota.getKey()))
-                    .setUsedBytes(sizes.bytes(quota.getKey()))
-                    .setQuotaBytes(quota.getValue())
-                    .build())
+        .map(quota ->
+            PrefixUsage.newBuilder()
+                .setPrefix(TextFormat.escapeBytes(quota.getKey()))
+                .setUsedBytes(sizes.bytes(quota.getKey()))
+                .setQuotaBytes(quota.getValue())
+                .build())
         .toList();
   }
 

@@ -98,13 +98,10 @@ public final class PrefixSizes implements ApplyListener, AutoCloseable {
 
   private List<Size> currentSizes() {
     return prefixes.get().stream()
-        .map(
-            prefix ->
-                find(prefix)
-                    .orElseGet(
-                        () ->
-                            new Size(
-                                prefix, new AtomicLong(), new AtomicLong(), new AtomicBoolean())))
+        .map(prefix ->
+            find(prefix)
+                .orElseGet(() ->
+                    new Size(prefix, new AtomicLong(), new AtomicLong(), new AtomicBoolean())))
         .toList();
   }
 

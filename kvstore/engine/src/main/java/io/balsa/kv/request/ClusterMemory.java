@@ -87,10 +87,9 @@ public final class ClusterMemory implements Feature {
    */
   private long smallestVoter(ToLongFunction<MemoryLimits> part) {
     Membership members = context.node().status().membership();
-    return smallest(
-        limits ->
-            part.applyAsLong(
-                members.isVoter(new MemberId(limits.getMemberId()).toNodeId()) ? limits : own));
+    return smallest(limits ->
+        part.applyAsLong(
+            members.isVoter(new MemberId(limits.getMemberId()).toNodeId()) ? limits : own));
   }
 
   private long smallest(ToLongFunction<MemoryLimits> part) {

@@ -175,9 +175,8 @@ public final class RequestRouter implements AutoCloseable {
             });
     // A cancelled call ends the retries of its proposal too.
     var unused =
-        result.whenComplete(
-            (value, failure) ->
-                Optional.ofNullable(latest.get()).ifPresent(attempt -> attempt.cancel(false)));
+        result.whenComplete((value, failure) ->
+            Optional.ofNullable(latest.get()).ifPresent(attempt -> attempt.cancel(false)));
     return result;
   }
 
@@ -205,10 +204,9 @@ public final class RequestRouter implements AutoCloseable {
    */
   public CompletableFuture<Void> commandBarrier() {
     return readBarrier()
-        .exceptionallyCompose(
-            failure ->
-                CompletableFuture.failedFuture(
-                    is(failure, KvError.TIMEOUT) ? KvError.NOT_PROPOSED.exception() : failure));
+        .exceptionallyCompose(failure ->
+            CompletableFuture.failedFuture(
+                is(failure, KvError.TIMEOUT) ? KvError.NOT_PROPOSED.exception() : failure));
   }
 
   private static boolean is(Throwable failure, KvError error) {

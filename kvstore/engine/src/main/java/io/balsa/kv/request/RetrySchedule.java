@@ -63,12 +63,11 @@ final class RetrySchedule implements AutoCloseable {
 
   synchronized void onLeader(long term) {
     leaderTerm = term;
-    pauses.forEach(
-        (pause, oldTerm) -> {
-          if (term > oldTerm) {
-            lane.execute(() -> end(pause));
-          }
-        });
+    pauses.forEach((pause, oldTerm) -> {
+      if (term > oldTerm) {
+        lane.execute(() -> end(pause));
+      }
+    });
   }
 
   boolean isClosed() {

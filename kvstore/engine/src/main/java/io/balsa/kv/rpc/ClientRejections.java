@@ -98,14 +98,13 @@ public final class ClientRejections {
     tally
         .lines
         .admit(nanoClock.getAsLong())
-        .ifPresent(
-            omitted ->
-                LOG.warn(
-                    "limit {}: {}. {}{}",
-                    reason.label(),
-                    event.get(),
-                    reason.advice,
-                    LogLimiter.suffix(omitted)));
+        .ifPresent(omitted ->
+            LOG.warn(
+                "limit {}: {}. {}{}",
+                reason.label(),
+                event.get(),
+                reason.advice,
+                LogLimiter.suffix(omitted)));
   }
 
   /** Like {@link #add(Reason, Supplier)}, if the client is known. */

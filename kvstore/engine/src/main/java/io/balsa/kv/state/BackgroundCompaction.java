@@ -45,12 +45,11 @@ public final class BackgroundCompaction implements ApplyListener {
   }
 
   private void wake() {
-    lane.execute(
-        () -> {
-          if (!isActive) {
-            step();
-          }
-        });
+    lane.execute(() -> {
+      if (!isActive) {
+        step();
+      }
+    });
   }
 
   private void step() {

@@ -265,10 +265,9 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
   }
 
   public CacheSizes cacheSizes() {
-    return publisher.read(
-        now ->
-            new CacheSizes(
-                store.cacheBytes(), now.versionCache().valueBytes(), now.rangeCache().bytes()));
+    return publisher.read(now ->
+        new CacheSizes(
+            store.cacheBytes(), now.versionCache().valueBytes(), now.rangeCache().bytes()));
   }
 
   /**
@@ -455,14 +454,13 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
    */
   @Override
   public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
-    compactor.runExclusively(
-        () -> {
-          synchronized (unpublishedWrite) {
-            store.restore(snapshot, rows -> validate(rows, meta));
-            publishStored(validated -> {});
-            keyTotal.reset();
-          }
-        });
+    compactor.runExclusively(() -> {
+      synchronized (unpublishedWrite) {
+        store.restore(snapshot, rows -> validate(rows, meta));
+        publishStored(validated -> {});
+        keyTotal.reset();
+      }
+    });
     listeners.forEach(ApplyListener::onRestored);
   }
 

@@ -51,11 +51,10 @@ public final class LeaseView {
   /** Runs a check on the keys of a lease, all in the same state. */
   public void checkKeys(long id, Consumer<SeekableKeys> check) {
     var unused =
-        publisher.read(
-            now -> {
-              check.accept(LeaseTable.seekableKeys(now.snapshot(), id));
-              return true;
-            });
+        publisher.read(now -> {
+          check.accept(LeaseTable.seekableKeys(now.snapshot(), id));
+          return true;
+        });
   }
 
   /** All leases, ordered by unsigned id. */

@@ -68,15 +68,14 @@ public final class StateFiles {
   public static Summary summary(Path dir, KvStateConfig config) {
     try (KvStateMachine state = KvStateMachine.open(dir, config)) {
       int hash = hash(state);
-      return state.readRows(
-          (rows, row) ->
-              new Summary(
-                  hash,
-                  row.revision(),
-                  row.compacted(),
-                  count(rows, Tables.allLatest()),
-                  count(rows, Tables.allState()),
-                  row.applied()));
+      return state.readRows((rows, row) ->
+          new Summary(
+              hash,
+              row.revision(),
+              row.compacted(),
+              count(rows, Tables.allLatest()),
+              count(rows, Tables.allState()),
+              row.applied()));
     }
   }
 

@@ -25,16 +25,14 @@ final class DiskReads {
    * @param onDone runs on the hub's lane, unless the hub has stopped. Its argument returns the batch, or throws the read's exception
    */
   void start(Function<EventSource, HistoryBatch> read, Consumer<Supplier<HistoryBatch>> onDone) {
-    threads.execute(
-        () -> {
-          Supplier<HistoryBatch> outcome = outcomeOf(read);
-          var unused =
-              inbox.request(
-                  () -> {
-                    onDone.accept(outcome);
-                    inbox.wake(); // The live feed has had its turn in this iteration.
-                  });
-        });
+    threads.execute(() -> {
+      Supplier<HistoryBatch> outcome = outcomeOf(read);
+      var unused =
+          inbox.request(() -> {
+            onDone.accept(outcome);
+            inbox.wake(); // The live feed has had its turn in this iteration.
+          });
+    });
   }
 
   private Supplier<HistoryBatch> outcomeOf(Function<EventSource, HistoryBatch> read) {

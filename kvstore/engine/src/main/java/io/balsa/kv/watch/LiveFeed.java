@@ -266,14 +266,13 @@ final class LiveFeed {
       return;
     }
     ResponseHeader header = dispatcher.header(complete);
-    pending.drain(
-        (watcher, events) -> {
-          if (watcher.stream.hasRoomForLive() && watcher.stream.tryReserve(events)) {
-            dispatcher.deliver(watcher, header, events, true);
-          } else {
-            leaveBehind(watcher);
-          }
-        });
+    pending.drain((watcher, events) -> {
+      if (watcher.stream.hasRoomForLive() && watcher.stream.tryReserve(events)) {
+        dispatcher.deliver(watcher, header, events, true);
+      } else {
+        leaveBehind(watcher);
+      }
+    });
     position = complete;
   }
 

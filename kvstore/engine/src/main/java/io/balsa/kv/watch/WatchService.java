@@ -29,19 +29,18 @@ public record WatchService(WatchHub hub, WatchAuthorizer authorizer) {
     var unused =
         authorizer
             .identify(call.credentials())
-            .whenComplete(
-                (owner, failure) -> {
-                  if (failure == null) {
-                    stream.onRequest(request, owner);
-                  } else {
-                    // End the whole stream, because only then do clients retry their watches on
-                    // another member.
-                    stream.onFailure(
-                        KvException.unwrap(failure) instanceof KvException refusal
-                            ? refusal.error()
-                            : KvError.SERVER_STOPPED);
-                  }
-                });
+            .whenComplete((owner, failure) -> {
+              if (failure == null) {
+                stream.onRequest(request, owner);
+              } else {
+                // End the whole stream, because only then do clients retry their watches on
+                // another member.
+                stream.onFailure(
+                    KvException.unwrap(failure) instanceof KvException refusal
+                        ? refusal.error()
+                        : KvError.SERVER_STOPPED);
+              }
+            });
   }
 
   private record CallSink(BidiCall<WatchRequest, WatchResponse> call) implements WatchSink {

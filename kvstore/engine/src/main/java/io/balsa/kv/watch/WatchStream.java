@@ -135,11 +135,10 @@ public final class WatchStream {
   /** Called when the sink accepts responses again. */
   public void onReady() {
     if (readyPending.compareAndSet(false, true)) {
-      submit(
-          core -> {
-            readyPending.set(false);
-            core.onReady(this);
-          });
+      submit(core -> {
+        readyPending.set(false);
+        core.onReady(this);
+      });
     }
   }
 

@@ -22,10 +22,9 @@ final class RpcTest {
   @Test
   void onlyServicesOfGrpcAndPublicStatusAreServedBeforeMemberIsReady() {
     assertThat(Rpc.values())
-        .allMatch(
-            rpc ->
-                rpc.has(Rpc.Trait.STATELESS)
-                    == (rpc.service().startsWith("grpc.") || rpc == Rpc.PUBLIC_STATUS));
+        .allMatch(rpc ->
+            rpc.has(Rpc.Trait.STATELESS)
+                == (rpc.service().startsWith("grpc.") || rpc == Rpc.PUBLIC_STATUS));
   }
 
   @Test

@@ -67,15 +67,13 @@ final class EtcdExportTest {
     crc.update("key".getBytes(StandardCharsets.US_ASCII));
     export()
         .entries("key")
-        .forEach(
-            (key, value) -> {
-              RevisionKey revision = RevisionKey.decode(key.array());
-              if (revision.revision() <= throughRevision
-                  && (withDeletions || !revision.isDelete())) {
-                crc.update(key.array());
-                crc.update(value);
-              }
-            });
+        .forEach((key, value) -> {
+          RevisionKey revision = RevisionKey.decode(key.array());
+          if (revision.revision() <= throughRevision && (withDeletions || !revision.isDelete())) {
+            crc.update(key.array());
+            crc.update(value);
+          }
+        });
     return (int) crc.getValue();
   }
 

@@ -166,14 +166,13 @@ final class EtcdSnapshotTest {
   void backupOfFinalizedNewerReleaseIsRefused() throws IOException {
     try (EtcdSnapshot snapshot = EtcdSnapshot.open(saveEmptyState(StoreVersion.supported() + 1));
         ThreadRuntime threads = new ThreadRuntime()) {
-      assertThatThrownBy(
-              () ->
-                  snapshot.createState(
-                      threads,
-                      dir.resolve("state"),
-                      KvStateConfig.DEFAULT,
-                      (bytes, total) -> {},
-                      () -> true))
+      assertThatThrownBy(() ->
+              snapshot.createState(
+                  threads,
+                  dir.resolve("state"),
+                  KvStateConfig.DEFAULT,
+                  (bytes, total) -> {},
+                  () -> true))
           .isInstanceOf(SnapshotException.class)
           .hasMessageContaining("Use the newer release");
     }

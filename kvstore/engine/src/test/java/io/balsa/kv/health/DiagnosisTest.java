@@ -137,11 +137,10 @@ final class DiagnosisTest {
   @Test
   void volumeOfBothLogAndStateIsListedOnce() {
     HealthReport report =
-        report(
-            s ->
-                s.headroom(2, 1)
-                    .observed(2)
-                    .addVolumes(s.observed(2).getVolumes(0).toBuilder().setPath("/log")));
+        report(s ->
+            s.headroom(2, 1)
+                .observed(2)
+                .addVolumes(s.observed(2).getVolumes(0).toBuilder().setPath("/log")));
     assertThat(report.getFindings(0).getDetail()).containsOnlyOnce("free");
   }
 

@@ -58,13 +58,12 @@ final class RequestValidatorTest {
             () -> check.range(get("k").toBuilder().setField(field, value).build()));
       }
     }
-    accepted(
-        () ->
-            check.range(
-                get("k").toBuilder()
-                    .setSortOrder(RangeRequest.SortOrder.DESCEND)
-                    .setSortTarget(RangeRequest.SortTarget.VALUE)
-                    .build()));
+    accepted(() ->
+        check.range(
+            get("k").toBuilder()
+                .setSortOrder(RangeRequest.SortOrder.DESCEND)
+                .setSortTarget(RangeRequest.SortTarget.VALUE)
+                .build()));
   }
 
   @Test
@@ -75,9 +74,8 @@ final class RequestValidatorTest {
     rejected(
         KvError.LEASE_PROVIDED,
         () -> check.put(put("k", "v").toBuilder().setIgnoreLease(true).setLease(7).build()));
-    accepted(
-        () ->
-            check.put(put("k", "").toBuilder().setIgnoreValue(true).setIgnoreLease(true).build()));
+    accepted(() ->
+        check.put(put("k", "").toBuilder().setIgnoreValue(true).setIgnoreLease(true).build()));
   }
 
   @Test

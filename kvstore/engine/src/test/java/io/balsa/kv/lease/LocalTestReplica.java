@@ -65,11 +65,10 @@ public final class LocalTestReplica implements Replica {
       unapplied.add(Entry.command(id, command));
       CompletableFuture<Outcome<KvResult>> outcome = new CompletableFuture<>();
       lastOutcome = outcome;
-      applying.run(
-          () -> {
-            unapplied.remove(0);
-            outcome.complete(new Outcome.Committed<>(id, state.apply(id, command)));
-          });
+      applying.run(() -> {
+        unapplied.remove(0);
+        outcome.complete(new Outcome.Committed<>(id, state.apply(id, command)));
+      });
       return outcome;
     }
 
@@ -161,27 +160,24 @@ public final class LocalTestReplica implements Replica {
     }
     CompletableFuture<Runnable> lost = nextLost.getAndSet(null);
     if (lost != null) {
-      lost.complete(
-          () -> {
-            var unused = log.append(command);
-          });
+      lost.complete(() -> {
+        var unused = log.append(command);
+      });
       return CompletableFuture.completedFuture(new Outcome.Unknown<>());
     }
     CompletableFuture<Outcome<KvResult>> outcome = new CompletableFuture<>();
-    proposals.run(
-        () -> {
-          var unused = log.append(command).thenAccept(outcome::complete);
-        });
+    proposals.run(() -> {
+      var unused = log.append(command).thenAccept(outcome::complete);
+    });
     return outcome;
   }
 
   @Override
   public CompletableFuture<Long> readBarrier() {
     CompletableFuture<Long> passed = new CompletableFuture<>();
-    barriers.run(
-        () -> {
-          var unused = log.lastOutcome.thenRun(() -> passed.complete(log.index.get()));
-        });
+    barriers.run(() -> {
+      var unused = log.lastOutcome.thenRun(() -> passed.complete(log.index.get()));
+    });
     return passed;
   }
 

@@ -21,13 +21,9 @@ final class OpenSnapshotsTest {
   private final List<String> closed = new ArrayList<>();
 
   private Source<SnapshotResponse> open(String name) {
-    return snapshots.open(
-        () ->
-            new SnapshotSource(
-                new ByteArrayInputStream(new byte[1 << 20]),
-                1 << 20,
-                "3.7",
-                () -> closed.add(name)));
+    return snapshots.open(() ->
+        new SnapshotSource(
+            new ByteArrayInputStream(new byte[1 << 20]), 1 << 20, "3.7", () -> closed.add(name)));
   }
 
   private void advance(double minutes) {
@@ -86,12 +82,10 @@ final class OpenSnapshotsTest {
   @Test
   void failureToOpenSnapshotDoesntCountAsOpen() {
     for (int i = 0; i < 3; i++) {
-      assertThatThrownBy(
-              () ->
-                  snapshots.open(
-                      () -> {
-                        throw new IllegalStateException("the disk failed");
-                      }))
+      assertThatThrownBy(() ->
+              snapshots.open(() -> {
+                throw new IllegalStateException("the disk failed");
+              }))
           .hasMessage("the disk failed");
     }
     open("next").close();

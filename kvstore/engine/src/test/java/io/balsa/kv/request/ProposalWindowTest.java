@@ -182,17 +182,16 @@ final class ProposalWindowTest {
       var unused =
           router
               .propose(put)
-              .whenComplete(
-                  (result, failure) -> {
-                    if (failure == null) {
-                      millis.accept(now() - start);
-                    } else {
-                      errors.add(((KvException) failure).error());
-                    }
-                    if (!errors.contains(KvError.SERVER_STOPPED)) {
-                      write();
-                    }
-                  });
+              .whenComplete((result, failure) -> {
+                if (failure == null) {
+                  millis.accept(now() - start);
+                } else {
+                  errors.add(((KvException) failure).error());
+                }
+                if (!errors.contains(KvError.SERVER_STOPPED)) {
+                  write();
+                }
+              });
     }
   }
 }

@@ -11,12 +11,11 @@ import org.junit.jupiter.api.Test;
 final class SharedRoundsTest {
   private final List<CompletableFuture<Integer>> started = new ArrayList<>();
   private final SharedRounds<Integer> rounds =
-      new SharedRounds<>(
-          () -> {
-            CompletableFuture<Integer> round = new CompletableFuture<>();
-            started.add(round);
-            return round;
-          });
+      new SharedRounds<>(() -> {
+        CompletableFuture<Integer> round = new CompletableFuture<>();
+        started.add(round);
+        return round;
+      });
 
   @Test
   void requestsDuringARoundShareTheNextOne() {

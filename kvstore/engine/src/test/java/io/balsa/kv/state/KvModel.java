@@ -173,9 +173,8 @@ final class KvModel {
       List<Event> events =
           entry.getValue().stream()
               .filter(event -> RequestModel.contains(event.getKv().getKey(), key, end))
-              .map(
-                  event ->
-                      entry.getKey() > compacted ? event : event.toBuilder().clearPrevKv().build())
+              .map(event ->
+                  entry.getKey() > compacted ? event : event.toBuilder().clearPrevKv().build())
               .toList();
       if (!events.isEmpty()) {
         seen.put(entry.getKey(), events);

@@ -197,11 +197,10 @@ final class LargeValuesTest {
   void largeValueIsStoredOnce() {
     kv.put("large", LARGE);
     long rows =
-        kv.machine.readRows(
-            (reader, state) -> {
-              byte[] row = reader.get(Tables.latest(KvFixture.bytes("large")));
-              return row == null ? -1L : row.length;
-            });
+        kv.machine.readRows((reader, state) -> {
+          byte[] row = reader.get(Tables.latest(KvFixture.bytes("large")));
+          return row == null ? -1L : row.length;
+        });
     assertThat(rows).isEqualTo(VersionRow.HEADER_BYTES);
     assertThat(kv.value("large").equals(LARGE)).isTrue();
   }

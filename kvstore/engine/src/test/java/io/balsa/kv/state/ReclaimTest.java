@@ -163,14 +163,13 @@ class ReclaimTest {
       AtomicLong runs = new AtomicLong(); // odd while files are rewritten
       AtomicBoolean enough = new AtomicBoolean();
       CompletableFuture<Void> reclaiming =
-          CompletableFuture.runAsync(
-              () -> {
-                while (!enough.get()) {
-                  runs.incrementAndGet();
-                  machine.space().reclaimAll();
-                  runs.incrementAndGet();
-                }
-              });
+          CompletableFuture.runAsync(() -> {
+            while (!enough.get()) {
+              runs.incrementAndGet();
+              machine.space().reclaimAll();
+              runs.incrementAndGet();
+            }
+          });
       boolean wrote = false;
       boolean read = false;
       long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);

@@ -295,15 +295,13 @@ public final class RequestModel {
       return response.build();
     }
     List<KeyValue> passed = new ArrayList<>(found);
-    passed.removeIf(
-        kv ->
-            outside(kv.getModRevision(), request.getMinModRevision(), request.getMaxModRevision()));
-    passed.removeIf(
-        kv ->
-            outside(
-                kv.getCreateRevision(),
-                request.getMinCreateRevision(),
-                request.getMaxCreateRevision()));
+    passed.removeIf(kv ->
+        outside(kv.getModRevision(), request.getMinModRevision(), request.getMaxModRevision()));
+    passed.removeIf(kv ->
+        outside(
+            kv.getCreateRevision(),
+            request.getMinCreateRevision(),
+            request.getMaxCreateRevision()));
     long limit = request.getLimit() > 0 ? request.getLimit() : Long.MAX_VALUE;
     boolean filtered =
         request.getMinModRevision() != 0

@@ -69,13 +69,12 @@ final class StandbyRulesTest {
           new ApplyListener() {
             @Override
             public void onApplied(List<RevisionEvents> applied, long revision) {
-              applied.forEach(
-                  next ->
-                      revisions.add(
-                          FollowedRevision.newBuilder()
-                              .setRevision(next.revision())
-                              .addAllEvents(next.events())
-                              .build()));
+              applied.forEach(next ->
+                  revisions.add(
+                      FollowedRevision.newBuilder()
+                          .setRevision(next.revision())
+                          .addAllEvents(next.events())
+                          .build()));
             }
           });
       for (int i = 0; i < 100; i++) {

@@ -143,11 +143,10 @@ final class StateCorruptionSweepTest {
     try (Stream<Path> found = Files.walk(directory)) {
       found
           .filter(Files::isRegularFile)
-          .filter(
-              file ->
-                  !file.getFileName()
-                      .toString()
-                      .startsWith("LO")) // the lock file and RocksDB's LOG files
+          .filter(file ->
+              !file.getFileName()
+                  .toString()
+                  .startsWith("LO")) // the lock file and RocksDB's LOG files
           .forEach(file -> files.put(directory.relativize(file).toString(), read(file)));
     }
     return files;

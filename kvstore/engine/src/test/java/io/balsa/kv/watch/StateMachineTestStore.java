@@ -86,20 +86,19 @@ final class StateMachineTestStore implements TestStore {
 
   private static TxnRequest txn(Map<String, Optional<String>> changes) {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
-    changes.forEach(
-        (key, value) -> {
-          ByteString bytes = ByteString.copyFromUtf8(key);
-          if (value.isPresent()) {
-            txn.addSuccessBuilder()
-                .setRequestPut(
-                    PutRequest.newBuilder()
-                        .setKey(bytes)
-                        .setValue(ByteString.copyFromUtf8(value.get())));
-          } else {
-            txn.addSuccessBuilder()
-                .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(bytes));
-          }
-        });
+    changes.forEach((key, value) -> {
+      ByteString bytes = ByteString.copyFromUtf8(key);
+      if (value.isPresent()) {
+        txn.addSuccessBuilder()
+            .setRequestPut(
+                PutRequest.newBuilder()
+                    .setKey(bytes)
+                    .setValue(ByteString.copyFromUtf8(value.get())));
+      } else {
+        txn.addSuccessBuilder()
+            .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(bytes));
+      }
+    });
     return txn.build();
   }
 

@@ -195,11 +195,10 @@ class WatchHubTest {
   /** Enables authentication and writes a key just before the next read of the history. */
   private void protectBeforeRead() {
     AuthSettings enabled = AuthSettings.newBuilder().setEnabled(true).build();
-    history.beforeRead(
-        () -> {
-          history.setAuth(AuthState.of(enabled, new TreeMap<>(), new TreeMap<>()));
-          history.put("a", "secret");
-        });
+    history.beforeRead(() -> {
+      history.setAuth(AuthState.of(enabled, new TreeMap<>(), new TreeMap<>()));
+      history.put("a", "secret");
+    });
   }
 
   private void assertCancelledWithoutEvents() {

@@ -51,16 +51,15 @@ final class GatewayCall extends JsonCall implements HttpExchange.BodyReader {
   @Override
   public CompletableFuture<Void> onPart(byte[] json, boolean isLast) {
     CompletableFuture<Void> consumed = new CompletableFuture<>();
-    run(
-        () -> {
-          if (isClosed()) {
-            consumed.complete(null);
-          } else {
-            partConsumed = consumed;
-            hasAllInput = isLast;
-            receive(json);
-          }
-        });
+    run(() -> {
+      if (isClosed()) {
+        consumed.complete(null);
+      } else {
+        partConsumed = consumed;
+        hasAllInput = isLast;
+        receive(json);
+      }
+    });
     return consumed;
   }
 

@@ -30,11 +30,10 @@ public final class HealthEndpoint implements HttpHandler {
         exchange.parameters().getOrDefault("serializable", List.of("")).get(0).equals("true");
     var unused =
         problem(excluded, serializable)
-            .thenAccept(
-                problem -> {
-                  onCheck.accept(problem.isEmpty());
-                  exchange.respond(response(problem));
-                });
+            .thenAccept(problem -> {
+              onCheck.accept(problem.isEmpty());
+              exchange.respond(response(problem));
+            });
   }
 
   /** Returns the reason why the member is unhealthy; empty if it is healthy. */
@@ -55,9 +54,8 @@ public final class HealthEndpoint implements HttpHandler {
     }
     return member
         .read(serializable)
-        .handle(
-            (done, failure) ->
-                failure == null ? Optional.empty() : Optional.of("RANGE ERROR:" + reason(failure)));
+        .handle((done, failure) ->
+            failure == null ? Optional.empty() : Optional.of("RANGE ERROR:" + reason(failure)));
   }
 
   private static String alarmText(AlarmType alarm) {

@@ -153,11 +153,10 @@ public final class HttpConnection extends ChannelDuplexHandler {
 
   private static DefaultHttpHeadersFactory counting(
       DefaultHttpHeadersFactory headers, IncompleteHeaders incomplete) {
-    return headers.withNameValidator(
-        name -> {
-          incomplete.onHeader();
-          headers.getNameValidator().validateName(name);
-        });
+    return headers.withNameValidator(name -> {
+      incomplete.onHeader();
+      headers.getNameValidator().validateName(name);
+    });
   }
 
   @Override

@@ -261,14 +261,13 @@ public final class HttpExchange {
 
   static CompletableFuture<Void> completionOf(ChannelFuture write) {
     CompletableFuture<Void> accepted = new CompletableFuture<>();
-    write.addListener(
-        written -> {
-          if (written.isSuccess()) {
-            accepted.complete(null);
-          } else {
-            accepted.completeExceptionally(written.cause());
-          }
-        });
+    write.addListener(written -> {
+      if (written.isSuccess()) {
+        accepted.complete(null);
+      } else {
+        accepted.completeExceptionally(written.cause());
+      }
+    });
     return accepted;
   }
 
@@ -291,12 +290,11 @@ public final class HttpExchange {
   void openWebSocket(int messageBytesMax, ChannelHandler messages) {
     channel
         .eventLoop()
-        .execute(
-            () -> {
-              if (channel.isActive()) {
-                becomeWebSocket(messageBytesMax, messages);
-              }
-            });
+        .execute(() -> {
+          if (channel.isActive()) {
+            becomeWebSocket(messageBytesMax, messages);
+          }
+        });
   }
 
   private void becomeWebSocket(int messageBytesMax, ChannelHandler messages) {

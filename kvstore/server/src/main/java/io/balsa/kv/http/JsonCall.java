@@ -94,14 +94,13 @@ abstract class JsonCall implements CallTransport {
 
   /** Submits a task. If the task throws an exception, the call fails. Thread-safe. */
   final void run(Runnable task) {
-    tasks.execute(
-        () -> {
-          try {
-            task.run();
-          } catch (RuntimeException | Error e) {
-            closeWith(CallStatus.of(e));
-          }
-        });
+    tasks.execute(() -> {
+      try {
+        task.run();
+      } catch (RuntimeException | Error e) {
+        closeWith(CallStatus.of(e));
+      }
+    });
   }
 
   /** Dispatches the call, unless the first request that was already received is invalid. */
@@ -192,11 +191,10 @@ abstract class JsonCall implements CallTransport {
 
   @Override
   public final void pull(int requests) {
-    run(
-        () -> {
-          pulledRequests += requests;
-          deliver();
-        });
+    run(() -> {
+      pulledRequests += requests;
+      deliver();
+    });
   }
 
   @Override
@@ -207,17 +205,15 @@ abstract class JsonCall implements CallTransport {
   @Override
   public final void send(Object response) {
     unsentResponses.incrementAndGet();
-    run(
-        () -> {
-          if (rpc.isUnary()) {
-            singleResponse = response;
-          } else if (!isClosed) {
-            var unused =
-                write(JsonResponses.ofStream(decode(response), alloc))
-                    .whenComplete(
-                        (sent, failure) -> run(failure == null ? this::onSent : this::end));
-          }
-        });
+    run(() -> {
+      if (rpc.isUnary()) {
+        singleResponse = response;
+      } else if (!isClosed) {
+        var unused =
+            write(JsonResponses.ofStream(decode(response), alloc))
+                .whenComplete((sent, failure) -> run(failure == null ? this::onSent : this::end));
+      }
+    });
   }
 
   private void onSent() {

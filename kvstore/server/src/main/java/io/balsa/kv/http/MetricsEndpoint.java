@@ -38,11 +38,9 @@ public final class MetricsEndpoint implements HttpHandler {
   public void handle(HttpExchange exchange) {
     var unused =
         lane.run(() -> scrape(exchange))
-            .exceptionally(
-                failure ->
-                    HttpReply.text(
-                        HttpResponseStatus.SERVICE_UNAVAILABLE,
-                        HealthEndpoint.reason(failure) + "\n"))
+            .exceptionally(failure ->
+                HttpReply.text(
+                    HttpResponseStatus.SERVICE_UNAVAILABLE, HealthEndpoint.reason(failure) + "\n"))
             .thenAccept(exchange::respond);
   }
 

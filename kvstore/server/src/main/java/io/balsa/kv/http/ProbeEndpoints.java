@@ -108,11 +108,10 @@ public final class ProbeEndpoints {
       HealthSource member, boolean serializable) {
     return member
         .read(serializable)
-        .handle(
-            (done, failure) ->
-                failure == null
-                    ? Optional.empty()
-                    : Optional.of("range error: " + HealthEndpoint.reason(failure)));
+        .handle((done, failure) ->
+            failure == null
+                ? Optional.empty()
+                : Optional.of("range error: " + HealthEndpoint.reason(failure)));
   }
 
   private static CompletableFuture<Optional<String>> nonLearner(HealthSource member) {

@@ -154,11 +154,10 @@ final class WebSocketCall extends JsonCall {
       byte[] json = ByteBufUtil.getBytes(message.content());
       queuedMessages.incrementAndGet();
       ctx.channel().config().setAutoRead(false);
-      run(
-          () -> {
-            queuedMessages.decrementAndGet();
-            receive(json);
-          });
+      run(() -> {
+        queuedMessages.decrementAndGet();
+        receive(json);
+      });
     }
 
     @Override

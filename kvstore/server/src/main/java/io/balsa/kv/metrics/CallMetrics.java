@@ -107,14 +107,12 @@ public final class CallMetrics implements CallObserver {
         .name(name)
         .help(help)
         .labelNames(LABELS)
-        .callback(
-            counter ->
-                methods
-                    .values()
-                    .forEach(
-                        calls ->
-                            counter.call(
-                                value.apply(calls).sum(), calls.type, calls.service, calls.method)))
+        .callback(counter ->
+            methods
+                .values()
+                .forEach(calls ->
+                    counter.call(
+                        value.apply(calls).sum(), calls.type, calls.service, calls.method)))
         .register(registry);
   }
 
@@ -125,15 +123,14 @@ public final class CallMetrics implements CallObserver {
         .name("grpc_server_handled_total")
         .help("Calls completed.")
         .labelNames(withCode)
-        .callback(
-            counter -> {
-              for (MethodCounters calls : methods.values()) {
-                for (Code code : CODES) {
-                  long count = calls.handled[code.number()].sum();
-                  counter.call(count, calls.type, calls.service, calls.method, code.goName());
-                }
-              }
-            })
+        .callback(counter -> {
+          for (MethodCounters calls : methods.values()) {
+            for (Code code : CODES) {
+              long count = calls.handled[code.number()].sum();
+              counter.call(count, calls.type, calls.service, calls.method, code.goName());
+            }
+          }
+        })
         .register(registry);
   }
 

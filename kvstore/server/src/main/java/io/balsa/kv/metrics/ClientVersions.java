@@ -25,11 +25,10 @@ public final class ClientVersions {
         .name("etcd_server_client_requests_total")
         .help("Calls by the API version of the client.")
         .labelNames("type", "client_api_version")
-        .callback(
-            counter -> {
-              unary.forEach((version, calls) -> counter.call(calls.sum(), "unary", version));
-              streams.forEach((version, calls) -> counter.call(calls.sum(), "stream", version));
-            })
+        .callback(counter -> {
+          unary.forEach((version, calls) -> counter.call(calls.sum(), "unary", version));
+          streams.forEach((version, calls) -> counter.call(calls.sum(), "stream", version));
+        })
         .register(registry);
   }
 

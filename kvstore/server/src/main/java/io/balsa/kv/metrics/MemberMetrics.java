@@ -128,13 +128,12 @@ public final class MemberMetrics {
         .name("balsa_operation_duration_seconds")
         .help("Durations of clients' reads and writes and of flushes of the log, in the last 10 s.")
         .labelNames("operation", "quantile")
-        .callback(
-            gauge -> {
-              MemberDetails now = engine.details();
-              reportDurations(gauge, "read", now.getReads());
-              reportDurations(gauge, "write", now.getWrites());
-              reportDurations(gauge, "log_flush", now.getLogFlushes());
-            })
+        .callback(gauge -> {
+          MemberDetails now = engine.details();
+          reportDurations(gauge, "read", now.getReads());
+          reportDurations(gauge, "write", now.getWrites());
+          reportDurations(gauge, "log_flush", now.getLogFlushes());
+        })
         .register(registry);
   }
 
@@ -368,11 +367,10 @@ public final class MemberMetrics {
   private static Optional<Long> awaitKeys(CompletableFuture<Long> keys) {
     return keys.thenApply(Optional::of)
         .completeOnTimeout(Optional.empty(), KEY_SCAN_PATIENCE.toNanos(), TimeUnit.NANOSECONDS)
-        .exceptionally(
-            failure -> {
-              log.warn("can't count the keys; retrying at the next scrape: {}", failure.toString());
-              return Optional.empty();
-            })
+        .exceptionally(failure -> {
+          log.warn("can't count the keys; retrying at the next scrape: {}", failure.toString());
+          return Optional.empty();
+        })
         .join();
   }
 
@@ -421,12 +419,11 @@ public final class MemberMetrics {
         .name("balsa_client_rejections_total")
         .help("Connections and calls that were ended to protect this member.")
         .labelNames("reason")
-        .callback(
-            counter ->
-                memory
-                    .rejections()
-                    .counts()
-                    .forEach((reason, count) -> counter.call(count, reason.label())))
+        .callback(counter ->
+            memory
+                .rejections()
+                .counts()
+                .forEach((reason, count) -> counter.call(count, reason.label())))
         .register(registry);
   }
 
@@ -435,13 +432,12 @@ public final class MemberMetrics {
         .name("balsa_cache_bytes")
         .help("Memory that the caches of the store occupy.")
         .labelNames("kind")
-        .callback(
-            gauge -> {
-              CacheSizes sizes = state.cacheSizes();
-              gauge.call(sizes.blocks(), "blocks");
-              gauge.call(sizes.values(), "values");
-              gauge.call(sizes.ranges(), "ranges");
-            })
+        .callback(gauge -> {
+          CacheSizes sizes = state.cacheSizes();
+          gauge.call(sizes.blocks(), "blocks");
+          gauge.call(sizes.values(), "values");
+          gauge.call(sizes.ranges(), "ranges");
+        })
         .register(registry);
   }
 
@@ -479,12 +475,10 @@ public final class MemberMetrics {
         .name(name)
         .help(help)
         .labelNames("kind")
-        .callback(
-            gauge -> {
-              budgets.forEach((kind, budget) -> gauge.call(ofBudget.applyAsDouble(budget), kind));
-              accounts.forEach(
-                  (kind, account) -> gauge.call(ofAccount.applyAsDouble(account), kind));
-            })
+        .callback(gauge -> {
+          budgets.forEach((kind, budget) -> gauge.call(ofBudget.applyAsDouble(budget), kind));
+          accounts.forEach((kind, account) -> gauge.call(ofAccount.applyAsDouble(account), kind));
+        })
         .register(registry);
   }
 

@@ -56,18 +56,16 @@ public final class PeerMetrics {
         .name("etcd_network_active_peers")
         .help("Whether this member is connected to another member.")
         .labelNames("Local", "Remote")
-        .callback(
-            gauge ->
-                transport
-                    .stats()
-                    .peers()
-                    .keySet()
-                    .forEach(
-                        peer ->
-                            gauge.call(
-                                transport.isConnected(peer) ? 1 : 0,
-                                self.toString(),
-                                MemberId.of(peer).toString())))
+        .callback(gauge ->
+            transport
+                .stats()
+                .peers()
+                .keySet()
+                .forEach(peer ->
+                    gauge.call(
+                        transport.isConnected(peer) ? 1 : 0,
+                        self.toString(),
+                        MemberId.of(peer).toString())))
         .register(registry);
   }
 
@@ -82,14 +80,12 @@ public final class PeerMetrics {
         .name(name)
         .help(help)
         .labelNames(label)
-        .callback(
-            counter ->
-                transport
-                    .stats()
-                    .peers()
-                    .forEach(
-                        (peer, stats) ->
-                            counter.call(value.applyAsLong(stats), MemberId.of(peer).toString())))
+        .callback(counter ->
+            transport
+                .stats()
+                .peers()
+                .forEach((peer, stats) ->
+                    counter.call(value.applyAsLong(stats), MemberId.of(peer).toString())))
         .register(registry);
   }
 

@@ -35,17 +35,15 @@ public final class PrefixMetrics {
         .name("balsa_prefix_quota_bytes")
         .help("Quota of a key prefix.")
         .labelNames("prefix")
-        .callback(
-            gauge ->
-                byLabel(quotas, folders).forEach((label, fill) -> gauge.call(fill.quota, label)))
+        .callback(gauge ->
+            byLabel(quotas, folders).forEach((label, fill) -> gauge.call(fill.quota, label)))
         .register(registry);
     GaugeWithCallback.builder()
         .name("balsa_prefix_used_bytes")
         .help("Size of the current keys and values with a prefix that has a quota.")
         .labelNames("prefix")
-        .callback(
-            gauge ->
-                byLabel(quotas, folders).forEach((label, fill) -> gauge.call(fill.used, label)))
+        .callback(gauge ->
+            byLabel(quotas, folders).forEach((label, fill) -> gauge.call(fill.used, label)))
         .register(registry);
   }
 
@@ -79,16 +77,13 @@ public final class PrefixMetrics {
         .name("balsa_prefix_" + name + "_total")
         .help(help + ", by key prefix.")
         .labelNames("prefix")
-        .callback(
-            counter -> {
-              traffic
-                  .byPrefix()
-                  .forEach(
-                      (prefix, counters) ->
-                          counter.call(
-                              value.applyAsLong(counters), TextFormat.escapeBytes(prefix)));
-              counter.call(value.applyAsLong(traffic.other()), OTHER);
-            })
+        .callback(counter -> {
+          traffic
+              .byPrefix()
+              .forEach((prefix, counters) ->
+                  counter.call(value.applyAsLong(counters), TextFormat.escapeBytes(prefix)));
+          counter.call(value.applyAsLong(traffic.other()), OTHER);
+        })
         .register(registry);
   }
 }

@@ -93,13 +93,12 @@ public final class LocalMember {
       Optional<PodStart> pod =
           config
               .pods()
-              .map(
-                  pods ->
-                      new PodStart(
-                          config,
-                          environment.statefulSet(pods.set()),
-                          runtime,
-                          environment.peerPort(config)));
+              .map(pods ->
+                  new PodStart(
+                      config,
+                      environment.statefulSet(pods.set()),
+                      runtime,
+                      environment.peerPort(config)));
       pod.ifPresent(start -> start.reuseIfRemoved(environment.disk()));
       SelfRepair repair = new SelfRepair(config, environment, runtime, SelfRepair.TIMEOUT);
       repair.resume();
@@ -154,11 +153,10 @@ public final class LocalMember {
     MemberIdentity identity =
         owner
             .or(new EtcdConversion(config, environment, etcd)::run)
-            .orElseGet(
-                () ->
-                    pod.isPresent()
-                        ? pod.get().identify()
-                        : MemberBootstrap.identify(config, environment, peerPort));
+            .orElseGet(() ->
+                pod.isPresent()
+                    ? pod.get().identify()
+                    : MemberBootstrap.identify(config, environment, peerPort));
     Runnable releasePeerPort = peerPort.reserve();
     resources.add("the socket for peers", releasePeerPort);
     this.directory =
@@ -425,17 +423,16 @@ public final class LocalMember {
         engine
             .membership()
             .removed()
-            .thenRun(
-                () -> {
-                  // Mark the directory as removed, except for an initial member that has joined no
-                  // cluster. After losing its data, it may have wrongly derived the removed id from
-                  // its flags; see TentativeIdentity.
-                  if (!directory.identity().origin().isFounder()
-                      || engine.context().node().identity().cluster() != 0) {
-                    directory.markRemoved();
-                  }
-                  stopped.completeExceptionally(new RemovedException(config.dataDir()));
-                });
+            .thenRun(() -> {
+              // Mark the directory as removed, except for an initial member that has joined no
+              // cluster. After losing its data, it may have wrongly derived the removed id from
+              // its flags; see TentativeIdentity.
+              if (!directory.identity().origin().isFounder()
+                  || engine.context().node().identity().cluster() != 0) {
+                directory.markRemoved();
+              }
+              stopped.completeExceptionally(new RemovedException(config.dataDir()));
+            });
     var unusedEnd = engine.context().node().stopped().thenRun(() -> stopped.complete(null));
     engine.failures().forEach(this::stopIfFails);
     stopIfFails(ForceNewCluster.failWithoutMajority(config, engine.context()));

@@ -168,9 +168,8 @@ final class MemberBootstrap {
     }
     Set<String> urls = Set.copyOf(MemberUrls.texts(config.urls().advertisePeer()));
     return cluster.getMembersList().stream()
-        .filter(
-            member ->
-                urls.equals(Set.copyOf(member.getPeerURLsList())) || hasMovedHere(config, member))
+        .filter(member ->
+            urls.equals(Set.copyOf(member.getPeerURLsList())) || hasMovedHere(config, member))
         .filter(member -> !MemberList.isStarted(member) || member.getName().equals(config.name()))
         .findFirst();
   }
@@ -231,12 +230,11 @@ final class MemberBootstrap {
             : "Correct --initial-cluster, or add this member first with 'etcdctl member add'";
     String members =
         existing.stream()
-            .map(
-                member ->
-                    new MemberId(member.getID())
-                        + (member.getName().isEmpty() ? "" : " " + member.getName())
-                        + " "
-                        + member.getPeerURLsList())
+            .map(member ->
+                new MemberId(member.getID())
+                    + (member.getName().isEmpty() ? "" : " " + member.getName())
+                    + " "
+                    + member.getPeerURLsList())
             .collect(Collectors.joining(", "));
     return new StartupException(
         "error validating peerURLs {" + members + "}: " + reason + ". " + advice);

@@ -316,13 +316,12 @@ public final class MemberRestorer {
    */
   private static List<Member> members(InitialCluster cluster) {
     return cluster.peerUrls().keySet().stream()
-        .map(
-            name ->
-                Member.newBuilder()
-                    .setID(cluster.memberId(name).value())
-                    .setName(name)
-                    .addAllPeerURLs(MemberUrls.texts(cluster.peerUrlsOf(name)))
-                    .build())
+        .map(name ->
+            Member.newBuilder()
+                .setID(cluster.memberId(name).value())
+                .setName(name)
+                .addAllPeerURLs(MemberUrls.texts(cluster.peerUrlsOf(name)))
+                .build())
         .toList();
   }
 

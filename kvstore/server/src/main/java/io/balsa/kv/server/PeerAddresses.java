@@ -166,10 +166,9 @@ final class PeerAddresses {
 
   private List<String> differences(MemberList list) {
     return list.members().stream()
-        .filter(
-            member ->
-                !Set.copyOf(MemberUrls.texts(urlsOf(member)))
-                    .equals(Set.copyOf(member.getPeerURLsList())))
+        .filter(member ->
+            !Set.copyOf(MemberUrls.texts(urlsOf(member)))
+                .equals(Set.copyOf(member.getPeerURLsList())))
         .map(member -> member.getName() + "=" + String.join(",", member.getPeerURLsList()))
         .toList();
   }

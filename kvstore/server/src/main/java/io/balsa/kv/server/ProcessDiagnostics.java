@@ -47,10 +47,9 @@ record ProcessDiagnostics(ServerConfig config, MemberMetrics metrics)
 
   private static ProgramFeatures program() {
     return ProgramFeatures.find()
-        .orElseThrow(
-            () ->
-                new IllegalStateException(
-                    "the threads and the log belong to the application that embeds the member"));
+        .orElseThrow(() ->
+            new IllegalStateException(
+                "the threads and the log belong to the application that embeds the member"));
   }
 
   private static String versions() {

@@ -44,11 +44,10 @@ final class RepairDiagnosis {
       finding =
           list.getMembersList().stream()
               .filter(member -> member.getID() == self.member().value())
-              .map(
-                  member ->
-                      "the cluster has a leader, but it doesn't reach this process at the peer URL "
-                          + String.join(" or ", member.getPeerURLsList())
-                          + ". If the member runs elsewhere, this directory is a copy. If it has moved, run 'etcdctl member update'")
+              .map(member ->
+                  "the cluster has a leader, but it doesn't reach this process at the peer URL "
+                      + String.join(" or ", member.getPeerURLsList())
+                      + ". If the member runs elsewhere, this directory is a copy. If it has moved, run 'etcdctl member update'")
               .findFirst()
               .or(() -> Optional.of(UNKNOWN_MEMBER));
     }

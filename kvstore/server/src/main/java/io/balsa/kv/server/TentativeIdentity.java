@@ -109,11 +109,9 @@ final class TentativeIdentity {
     if (mayBeWrong()) {
       askLater(member, found);
     }
-    return found.thenAccept(
-        right -> {
-          throw new StartupException(
-              describe(right) + ". Start it again, so that it takes these ids");
-        });
+    return found.thenAccept(right -> {
+      throw new StartupException(describe(right) + ". Start it again, so that it takes these ids");
+    });
   }
 
   private void askLater(MemberContext member, CompletableFuture<MemberIdentity> found) {
@@ -137,24 +135,20 @@ final class TentativeIdentity {
 
     return CompletableFuture.allOf(
         config.initialCluster().peerUrlsExcept(config.name()).stream()
-            .map(
-                url ->
-                    self.origin().isFounder()
-                        ? askAsFounder(url, found)
-                        : askAsConverted(url, found))
+            .map(url ->
+                self.origin().isFounder() ? askAsFounder(url, found) : askAsConverted(url, found))
             .toArray(CompletableFuture<?>[]::new));
   }
 
   private CompletableFuture<Void> askAsConverted(URI url, CompletableFuture<MemberIdentity> found) {
     return peers
         .requestMembers(url, false, TIMEOUT)
-        .thenAccept(
-            list -> {
-              long id = list.getClusterId();
-              if (id != self.clusterId() && RestoredClusterId.partial(id) == self.clusterId()) {
-                found.complete(new MemberIdentity(id, self.member(), self.name(), self.origin()));
-              }
-            });
+        .thenAccept(list -> {
+          long id = list.getClusterId();
+          if (id != self.clusterId() && RestoredClusterId.partial(id) == self.clusterId()) {
+            found.complete(new MemberIdentity(id, self.member(), self.name(), self.origin()));
+          }
+        });
   }
 
   /**
@@ -164,20 +158,18 @@ final class TentativeIdentity {
   private CompletableFuture<Void> askAsFounder(URI url, CompletableFuture<MemberIdentity> found) {
     return peers
         .requestMembers(url, false, TIMEOUT)
-        .thenCompose(
-            list ->
-                mayJoin() && findUnderOtherIds(list).isPresent()
-                    ? peers.requestMembers(url, true, TIMEOUT)
-                    : CompletableFuture.completedFuture(list))
+        .thenCompose(list ->
+            mayJoin() && findUnderOtherIds(list).isPresent()
+                ? peers.requestMembers(url, true, TIMEOUT)
+                : CompletableFuture.completedFuture(list))
         .thenAccept(
             list -> findUnderOtherIds(list).ifPresent(listed -> decide(list, listed, found)));
   }
 
   private Optional<Member> findUnderOtherIds(MembersResponse list) {
     return MemberBootstrap.findSelf(config, list)
-        .filter(
-            listed ->
-                list.getClusterId() != self.clusterId() || listed.getID() != self.member().value());
+        .filter(listed ->
+            list.getClusterId() != self.clusterId() || listed.getID() != self.member().value());
   }
 
   /**

@@ -429,11 +429,10 @@ final class GatewayCallTest {
       call.receive(
           request -> {
             received.add(request.getID());
-            unanswered.add(
-                () -> {
-                  call.send(LeaseKeepAliveResponse.getDefaultInstance());
-                  call.pull(1);
-                });
+            unanswered.add(() -> {
+              call.send(LeaseKeepAliveResponse.getDefaultInstance());
+              call.pull(1);
+            });
             if (!holdBack) {
               answerAll();
             }

@@ -55,9 +55,8 @@ final class FailedStartTest {
   void refillWithoutPeersCreatesNoEmptyCluster() {
     ServerConfig config = config("--balsa-refill-empty-directory");
 
-    assertThatThrownBy(
-            () ->
-                MemberBootstrap.identify(config, MemberEnvironment.SYSTEM, new TcpPeerPort(config)))
+    assertThatThrownBy(() ->
+            MemberBootstrap.identify(config, MemberEnvironment.SYSTEM, new TcpPeerPort(config)))
         .isInstanceOf(StartupException.class)
         .hasMessageContaining("lists no other member");
   }

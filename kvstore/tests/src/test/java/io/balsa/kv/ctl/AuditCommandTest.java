@@ -103,26 +103,24 @@ class AuditCommandTest {
   private static void awaitArchived(Cluster cluster) {
     var admin = cluster.member(0).client().admin().withWaitForReady();
     long index = cluster.member(0).client().status().getRaftIndex();
-    cluster.await(
-        () ->
-            admin
-                    .clusterStatus(ClusterStatusRequest.getDefaultInstance())
-                    .getMembers(0)
-                    .getDetails()
-                    .getBackup()
-                    .getArchivedIndex()
-                >= index);
+    cluster.await(() ->
+        admin
+                .clusterStatus(ClusterStatusRequest.getDefaultInstance())
+                .getMembers(0)
+                .getDetails()
+                .getBackup()
+                .getArchivedIndex()
+            >= index);
   }
 
   private static void awaitSnapshot(Cluster cluster) {
-    cluster.await(
-        () -> {
-          try {
-            return !ObjectStore.directory(archive).list("snapshots/", "", "").names().isEmpty();
-          } catch (IOException notYet) {
-            return false;
-          }
-        });
+    cluster.await(() -> {
+      try {
+        return !ObjectStore.directory(archive).list("snapshots/", "", "").names().isEmpty();
+      } catch (IOException notYet) {
+        return false;
+      }
+    });
   }
 
   private static void change(StoreClient client) {

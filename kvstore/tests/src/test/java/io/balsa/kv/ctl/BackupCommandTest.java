@@ -123,11 +123,10 @@ final class BackupCommandTest {
       commit(server, put(0));
       // Commit empty commands until revision 6 has a snapshot, which is only due after a further
       // entry.
-      cluster.await(
-          () -> {
-            commit(server, KvCommand.newBuilder().setLeaseExpire(LeaseExpire.getDefaultInstance()));
-            return snapshotRevision(original) == 6;
-          });
+      cluster.await(() -> {
+        commit(server, KvCommand.newBuilder().setLeaseExpire(LeaseExpire.getDefaultInstance()));
+        return snapshotRevision(original) == 6;
+      });
     }
     List<ArchivedObject> snapshots = timeline(original).snapshots();
     for (ArchivedObject snapshot : snapshots.subList(1, snapshots.size() - 1)) {
@@ -263,12 +262,11 @@ final class BackupCommandTest {
         });
     Files.writeString(archive().resolve(head), "damaged");
     assertThat(List.of(Ctl.run(backup("status")), Ctl.run("audit", "--from=" + archive().toUri())))
-        .allSatisfy(
-            result -> {
-              assertThat(result.out()).containsPattern("[ :]6[ ,]").contains("1000000007");
-              assertThat(result.err()).contains(head);
-              assertThat(result.exitCode()).isEqualTo(1);
-            });
+        .allSatisfy(result -> {
+          assertThat(result.out()).containsPattern("[ :]6[ ,]").contains("1000000007");
+          assertThat(result.err()).contains(head);
+          assertThat(result.exitCode()).isEqualTo(1);
+        });
   }
 
   @Test

@@ -31,11 +31,8 @@ final class RandomJsonOperations {
   /** All routes of etcd except that for watches, which doesn't respond to an invalid request. */
   private static final List<Rpc> ROUTES =
       Arrays.stream(Rpc.values())
-          .filter(
-              rpc ->
-                  !rpc.jsonPaths().isEmpty()
-                      && !rpc.service().startsWith("balsa")
-                      && rpc != Rpc.WATCH)
+          .filter(rpc ->
+              !rpc.jsonPaths().isEmpty() && !rpc.service().startsWith("balsa") && rpc != Rpc.WATCH)
           .toList();
 
   private final RandomFields random;

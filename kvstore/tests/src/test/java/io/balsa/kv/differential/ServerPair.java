@@ -280,10 +280,9 @@ final class ServerPair implements AutoCloseable {
    */
   private Optional<Difference> probe(int step) {
     execute(step, new Operation(Rpc.PUT, PutRequest.newBuilder().setKey(PROBE_KEY).build()))
-        .ifPresent(
-            difference -> {
-              throw new AssertionError("different responses to a simple put: " + difference);
-            });
+        .ifPresent(difference -> {
+          throw new AssertionError("different responses to a simple put: " + difference);
+        });
     long id = ++probes;
     WatchRequest probe =
         WatchRequest.newBuilder()
@@ -293,19 +292,17 @@ final class ServerPair implements AutoCloseable {
                     .setStartRevision(newest)
                     .setWatchId(id))
             .build();
-    forEachStream(
-        (client, stream) ->
-            client.watch(new Operation(Rpc.WATCH, probe, stream), newest, compacted));
+    forEachStream((client, stream) ->
+        client.watch(new Operation(Rpc.WATCH, probe, stream), newest, compacted));
     Optional<Difference> difference =
         await(
             step,
             "watch of the newest revision",
             () ->
                 IntStream.range(0, Client.STREAMS)
-                    .allMatch(
-                        stream ->
-                            etcd.transcript(stream).hasReached(id)
-                                && balsa.transcript(stream).hasReached(id)));
+                    .allMatch(stream ->
+                        etcd.transcript(stream).hasReached(id)
+                            && balsa.transcript(stream).hasReached(id)));
     forEachStream((client, stream) -> client.cancelWatch(stream, id));
     return difference;
   }
@@ -388,12 +385,10 @@ final class ServerPair implements AutoCloseable {
       client
           .transcript(stream)
           .responses()
-          .forEach(
-              (id, items) ->
-                  items.forEach(
-                      item ->
-                          text.append("\n    stream %d, watch %d: ".formatted(of, id))
-                              .append(Operation.text(item))));
+          .forEach((id, items) ->
+              items.forEach(item ->
+                  text.append("\n    stream %d, watch %d: ".formatted(of, id))
+                      .append(Operation.text(item))));
       client
           .transcript(stream)
           .violations()

@@ -28,10 +28,9 @@ final class SortTies {
     Map<FieldDescriptor, Object> balsas = balsa.getAllFields();
     return etcds.keySet().equals(balsas.keySet())
         && etcds.entrySet().stream()
-            .allMatch(
-                field ->
-                    fieldsDifferOnlyInOrder(
-                        field.getValue(), Objects.requireNonNull(balsas.get(field.getKey()))));
+            .allMatch(field ->
+                fieldsDifferOnlyInOrder(
+                    field.getValue(), Objects.requireNonNull(balsas.get(field.getKey()))));
   }
 
   private static boolean fieldsDifferOnlyInOrder(Object etcd, Object balsa) {

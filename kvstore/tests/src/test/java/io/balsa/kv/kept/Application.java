@@ -93,9 +93,8 @@ final class Application {
         .group("map", ReplicatedMap.hosting(String.class, Item.class))
         .group("journal", Journal::new)
         .group("jobs", JobLeases.hosting())
-        .groups(
-            (name, directory) ->
-                ReplicatedMap.hosting(String.class, String.class).apply(directory));
+        .groups((name, directory) ->
+            ReplicatedMap.hosting(String.class, String.class).apply(directory));
   }
 
   RaftClient connect(Transport.Dialer dialer) {

@@ -238,9 +238,8 @@ final class KeptFramesTest {
     Map<List<FrameType>, Bytes> responses = new HashMap<>();
     for (List<Exchange> connection : connections()) {
       FrameType first = FrameSocket.typeOf(connection.get(0).request());
-      connection.forEach(
-          each ->
-              responses.put(List.of(first, FrameSocket.typeOf(each.request())), each.response()));
+      connection.forEach(each ->
+          responses.put(List.of(first, FrameSocket.typeOf(each.request())), each.response()));
     }
     FrameSocket.Handler recorded =
         opener -> {

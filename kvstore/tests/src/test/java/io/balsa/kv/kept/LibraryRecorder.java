@@ -97,23 +97,21 @@ final class LibraryRecorder {
     return (endpoint, request, timeout) ->
         dialer
             .request(endpoint, request, timeout)
-            .thenApply(
-                response -> {
-                  calls.add(new Exchange(topic(request), request, response));
-                  return response;
-                });
+            .thenApply(response -> {
+              calls.add(new Exchange(topic(request), request, response));
+              return response;
+            });
   }
 
   /** Returns the kind of a request, with its group or its kind of administration. */
   static String topic(Bytes encoded) {
-    return Trees.unchecked(
-        () -> {
-          WireRequest request = WireRequest.parseFrom(encoded.toByteArray());
-          return request.getKindValue()
-              + "/"
-              + (request.getKind() == Kind.ADMINISTER
-                  ? AdminRequest.parseFrom(request.getBody()).getRequestCase().getNumber()
-                  : request.getGroup());
-        });
+    return Trees.unchecked(() -> {
+      WireRequest request = WireRequest.parseFrom(encoded.toByteArray());
+      return request.getKindValue()
+          + "/"
+          + (request.getKind() == Kind.ADMINISTER
+              ? AdminRequest.parseFrom(request.getBody()).getRequestCase().getNumber()
+              : request.getGroup());
+    });
   }
 }

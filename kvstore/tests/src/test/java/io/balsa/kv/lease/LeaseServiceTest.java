@@ -373,14 +373,13 @@ class LeaseServiceTest {
     var unused = leader.stub().leaseGrant(grant(7, 100));
     leader.setLeader(false);
     CompletableFuture<List<LeaseKeepAliveResponse>> renewal =
-        CompletableFuture.supplyAsync(
-            () -> {
-              try {
-                return keepAlive(follower, 7);
-              } catch (Exception e) {
-                throw new AssertionError(e);
-              }
-            });
+        CompletableFuture.supplyAsync(() -> {
+          try {
+            return keepAlive(follower, 7);
+          } catch (Exception e) {
+            throw new AssertionError(e);
+          }
+        });
     log.term++;
     state.addListener(follower.lessor);
     follower.setLeader(true);
@@ -414,10 +413,9 @@ class LeaseServiceTest {
       LockSupport.parkNanos(1_000_000);
     }
     AuthCommandBuilders.rootAndEnable()
-        .forEach(
-            change -> {
-              var unusedResult = log.append(CommandCodec.encode(change));
-            });
+        .forEach(change -> {
+          var unusedResult = log.append(CommandCodec.encode(change));
+        });
     leader.replica.holdBarriers(false);
     assertThatThrownBy(renewal::get).hasMessageContaining("user name is empty");
   }

@@ -104,10 +104,9 @@ class EtcdLogReplayTest {
     FollowedAuth.Builder auth = state.auth().toFollowed().toBuilder();
     // Compare only the prefix of each password hash, because etcd 3.4 doesn't log the salt.
     auth.getUsersBuilderList()
-        .forEach(
-            row ->
-                row.getUserBuilder()
-                    .setPassword(row.getUser().getPassword().substring(0, "$2a$".length())));
+        .forEach(row ->
+            row.getUserBuilder()
+                .setPassword(row.getUser().getPassword().substring(0, "$2a$".length())));
     try (ReadView view = state.view()) {
       return List.of(
           view.range(KeySpan.ALL.range().build()),

@@ -143,18 +143,17 @@ final class AuthClusterTest {
       assertThat(join(ada.getKVClient().get(bytes("ada/"), prefix)).getCount()).isEqualTo(i + 1);
       assertDenied(() -> join(ada.getAuthClient().userList()));
       ByteSequence own = bytes("ada/" + i);
-      assertDenied(
-          () ->
-              join(
-                  ada.getKVClient()
-                      .txn()
-                      .Then(
-                          Op.put(own, bytes("2"), PutOption.DEFAULT),
-                          Op.txn(
-                              new io.etcd.jetcd.op.Cmp[0],
-                              new Op[] {Op.get(bytes("secret"), GetOption.DEFAULT)},
-                              new Op[0]))
-                      .commit()));
+      assertDenied(() ->
+          join(
+              ada.getKVClient()
+                  .txn()
+                  .Then(
+                      Op.put(own, bytes("2"), PutOption.DEFAULT),
+                      Op.txn(
+                          new io.etcd.jetcd.op.Cmp[0],
+                          new Op[] {Op.get(bytes("secret"), GetOption.DEFAULT)},
+                          new Op[0]))
+                  .commit()));
       TxnResponse allowed =
           join(ada.getKVClient().txn().Then(Op.put(own, bytes("2"), PutOption.DEFAULT)).commit());
       assertThat(allowed.isSucceeded()).isTrue();
@@ -281,11 +280,10 @@ final class AuthClusterTest {
                 .leaseTimeToLive(question)
                 .getGrantedTTL())
         .isEqualTo(600);
-    assertThatThrownBy(
-            () ->
-                LeaseGrpc.newBlockingStub(port)
-                    .withDeadlineAfter(20, TimeUnit.SECONDS)
-                    .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).build()))
+    assertThatThrownBy(() ->
+            LeaseGrpc.newBlockingStub(port)
+                .withDeadlineAfter(20, TimeUnit.SECONDS)
+                .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).build()))
         .hasMessageContaining(KvError.USER_EMPTY.text());
 
     PutOption attached = PutOption.builder().withLeaseId(lease).build();

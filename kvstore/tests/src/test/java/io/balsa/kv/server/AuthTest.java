@@ -201,9 +201,8 @@ final class AuthTest {
     assertDenied(() -> ada.kv().range(get("secret").toBuilder().setSerializable(true).build()));
     assertDenied(() -> ada.kv().range(get("ada/").toBuilder().setRangeEnd(bytes("\0")).build()));
     assertDenied(() -> ada.kv().put(put("shared", "mine")));
-    assertDenied(
-        () ->
-            ada.kv().deleteRange(DeleteRangeRequest.newBuilder().setKey(bytes("shared")).build()));
+    assertDenied(() ->
+        ada.kv().deleteRange(DeleteRangeRequest.newBuilder().setKey(bytes("shared")).build()));
     assertDenied(() -> ada.kv().compact(CompactionRequest.newBuilder().setRevision(2).build()));
     assertThat(root.kv().range(get("shared")).getKvs(0).getValue()).isEqualTo(bytes("s"));
   }
@@ -225,21 +224,19 @@ final class AuthTest {
                 RequestOp.newBuilder().setRequestTxn(TxnRequest.newBuilder().addFailure(look)))
             .build();
     assertDenied(() -> ada.kv().txn(TxnRequest.newBuilder().addSuccess(look).build()));
-    assertDenied(
-        () ->
-            ada.kv()
-                .txn(
-                    TxnRequest.newBuilder()
-                        .addSuccess(write)
-                        .addSuccess(RequestOp.newBuilder().setRequestTxn(nested))
-                        .build()));
-    assertDenied(
-        () ->
-            ada.kv()
-                .txn(
-                    TxnRequest.newBuilder()
-                        .addCompare(Compare.newBuilder().setKey(bytes("secret")))
-                        .build()));
+    assertDenied(() ->
+        ada.kv()
+            .txn(
+                TxnRequest.newBuilder()
+                    .addSuccess(write)
+                    .addSuccess(RequestOp.newBuilder().setRequestTxn(nested))
+                    .build()));
+    assertDenied(() ->
+        ada.kv()
+            .txn(
+                TxnRequest.newBuilder()
+                    .addCompare(Compare.newBuilder().setKey(bytes("secret")))
+                    .build()));
     assertThat(root.kv().range(get("ada/x")).getCount()).isZero();
     TxnResponse allowed = ada.kv().txn(TxnRequest.newBuilder().addSuccess(write).build());
     assertThat(allowed.getSucceeded()).isTrue();
@@ -345,12 +342,11 @@ final class AuthTest {
                 .roleGet(AuthRoleGetRequest.newBuilder().setRole("root").build())
                 .getPermList())
         .singleElement()
-        .satisfies(
-            all -> {
-              assertThat(all.getPermType()).isEqualTo(Permission.Type.READWRITE);
-              assertThat(all.getKey()).isEmpty();
-              assertThat(all.getRangeEnd()).isEqualTo(bytes("\0"));
-            });
+        .satisfies(all -> {
+          assertThat(all.getPermType()).isEqualTo(Permission.Type.READWRITE);
+          assertThat(all.getKey()).isEmpty();
+          assertThat(all.getRangeEnd()).isEqualTo(bytes("\0"));
+        });
     assertFails(
         () -> root.auth().userGet(AuthUserGetRequest.newBuilder().setName("x").build()),
         KvError.USER_NOT_FOUND);
@@ -384,13 +380,10 @@ final class AuthTest {
         .isEqualTo(1);
     assertThat(ada.maintenance().alarm(AlarmRequest.getDefaultInstance()).getAlarmsList())
         .isEmpty();
-    assertDenied(
-        () ->
-            ada.maintenance()
-                .alarm(
-                    AlarmRequest.newBuilder()
-                        .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
-                        .build()));
+    assertDenied(() ->
+        ada.maintenance()
+            .alarm(
+                AlarmRequest.newBuilder().setAction(AlarmRequest.AlarmAction.DEACTIVATE).build()));
     assertDenied(() -> ada.maintenance().hashKV(HashKVRequest.getDefaultInstance()));
     assertDenied(() -> ada.maintenance().defragment(DefragmentRequest.getDefaultInstance()));
     assertDenied(() -> ada.maintenance().moveLeader(MoveLeaderRequest.getDefaultInstance()));

@@ -44,10 +44,9 @@ final class Browser implements AutoCloseable {
     }
     return Optional.ofNullable(System.getenv("PATH")).stream()
         .flatMap(path -> Stream.of(path.split(File.pathSeparator)))
-        .flatMap(
-            folder ->
-                Stream.of("chromium", "chromium-browser", "google-chrome")
-                    .map(name -> Path.of(folder, name)))
+        .flatMap(folder ->
+            Stream.of("chromium", "chromium-browser", "google-chrome")
+                .map(name -> Path.of(folder, name)))
         .filter(Files::isExecutable)
         .findFirst();
   }

@@ -87,16 +87,14 @@ final class DiagnosticsTest {
     cluster.await(() -> hasWarning("request took too long: etcdserverpb.KV/Range took "));
     assertThat(warnings.list)
         .extracting(ILoggingEvent::getFormattedMessage)
-        .anyMatch(
-            line ->
-                line.matches(
-                    "request took too long: etcdserverpb.KV/Put took [0-9.]+ ms \\(limit 0.000 ms\\),"
-                        + " client 127.0.0.1:\\d+, request 14 bytes, response \\d+ bytes, status OK, key \"slow\""))
-        .anyMatch(
-            line ->
-                line.matches(
-                    "apply took too long: 1 commands, the last at entry \\S+, took .*;"
-                        + " largest command: put of \\d+ bytes, key \"slow\""))
+        .anyMatch(line ->
+            line.matches(
+                "request took too long: etcdserverpb.KV/Put took [0-9.]+ ms \\(limit 0.000 ms\\),"
+                    + " client 127.0.0.1:\\d+, request 14 bytes, response \\d+ bytes, status OK, key \"slow\""))
+        .anyMatch(line ->
+            line.matches(
+                "apply took too long: 1 commands, the last at entry \\S+, took .*;"
+                    + " largest command: put of \\d+ bytes, key \"slow\""))
         .noneMatch(line -> line.contains("secret") || line.contains("response 0 bytes"));
   }
 

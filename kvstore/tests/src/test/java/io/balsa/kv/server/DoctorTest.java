@@ -81,10 +81,9 @@ final class DoctorTest {
   @Test
   @Order(1)
   void topShowsLeaderThatWasChosenByName() {
-    cluster.await(
-        () ->
-            ctl("move-leader m0" + AS_ROOT).exitCode() == 0
-                && ctl("top --once" + AS_ROOT).out().matches("(?s).*m0 +leader .*m0 is pinned.*"));
+    cluster.await(() ->
+        ctl("move-leader m0" + AS_ROOT).exitCode() == 0
+            && ctl("top --once" + AS_ROOT).out().matches("(?s).*m0 +leader .*m0 is pinned.*"));
   }
 
   @Test
@@ -156,11 +155,10 @@ final class DoctorTest {
   @Test
   @Order(4)
   void bundleDescribesReachableMembersWithoutSecrets() throws IOException {
-    cluster.await(
-        () ->
-            ctl("put /sessions/planted-key/data planted-value" + AS_ROOT).exitCode() == 0
-                && ctl("top --once" + AS_ROOT).out().contains("planted-key")
-                && RecentLog.ofProcess().contains(" key "));
+    cluster.await(() ->
+        ctl("put /sessions/planted-key/data planted-value" + AS_ROOT).exitCode() == 0
+            && ctl("top --once" + AS_ROOT).out().contains("planted-key")
+            && RecentLog.ofProcess().contains(" key "));
     LoggerFactory.getLogger(DoctorTest.class)
         .warn("can't reach http://a:1,s3://id:planted/x@bucket/b?token=planted now");
     cluster.member(2).stop();
@@ -172,9 +170,8 @@ final class DoctorTest {
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
         .isEqualTo("rw-------");
     Map<String, String> files = unzip(file);
-    files.forEach(
-        (name, text) ->
-            assertThat(text.lines().filter(line -> line.contains("planted"))).as(name).isEmpty());
+    files.forEach((name, text) ->
+        assertThat(text.lines().filter(line -> line.contains("planted"))).as(name).isEmpty());
     assertThat(files)
         .containsEntry("report.txt", result.out())
         .containsKeys("status.json", "m0/versions.txt");
@@ -191,11 +188,10 @@ final class DoctorTest {
   @Order(5)
   void exitCodeRisesWhenQuorumIsLost() {
     String withStopped = "doctor --endpoints=" + cluster.member(2).clientUrl() + AS_ROOT;
-    cluster.await(
-        () -> {
-          Ctl result = ctl(withStopped);
-          return result.exitCode() == 1 && !result.out().contains("endpoint-unreachable");
-        });
+    cluster.await(() -> {
+      Ctl result = ctl(withStopped);
+      return result.exitCode() == 1 && !result.out().contains("endpoint-unreachable");
+    });
 
     cluster.member(1).stop();
 

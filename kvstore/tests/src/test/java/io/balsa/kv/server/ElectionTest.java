@@ -289,14 +289,12 @@ final class ElectionTest {
 
   private static void assertFails(ThrowingCallable call, KvError error) {
     assertThatThrownBy(call)
-        .satisfies(
-            failure -> {
-              Throwable cause =
-                  failure instanceof ExecutionException ? failure.getCause() : failure;
-              Status status = Status.fromThrowable(cause);
-              assertThat(status.getCode()).isEqualTo(Status.Code.UNKNOWN);
-              assertThat(status.getDescription()).isEqualTo(error.text());
-            });
+        .satisfies(failure -> {
+          Throwable cause = failure instanceof ExecutionException ? failure.getCause() : failure;
+          Status status = Status.fromThrowable(cause);
+          assertThat(status.getCode()).isEqualTo(Status.Code.UNKNOWN);
+          assertThat(status.getDescription()).isEqualTo(error.text());
+        });
   }
 
   /** Receives one message, and then another one for each call of {@link #read}. */

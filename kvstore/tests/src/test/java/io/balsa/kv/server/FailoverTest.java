@@ -64,10 +64,9 @@ final class FailoverTest {
       AtomicBoolean isDone = new AtomicBoolean();
       List<CompletableFuture<Void>> writers =
           IntStream.range(0, 3 * WRITERS_PER_MEMBER)
-              .mapToObj(
-                  i ->
-                      CompletableFuture.runAsync(
-                          () -> putUntil(isDone, cluster, i % 3), body -> new Thread(body).start()))
+              .mapToObj(i ->
+                  CompletableFuture.runAsync(
+                      () -> putUntil(isDone, cluster, i % 3), body -> new Thread(body).start()))
               .toList();
       for (int i = 0; i < TRANSFERS; i++) {
         int leader = cluster.awaitLeader().number();

@@ -189,11 +189,10 @@ final class JetcdKvTest {
     join(kv.compact(second));
     for (int i = 0; i < 3; i++) {
       try (Client one = Client.builder().endpoints(cluster.member(i).clientUrl()).build()) {
-        assertThatThrownBy(
-                () ->
-                    join(
-                        one.getKVClient()
-                            .get(bytes("old/a"), GetOption.builder().withRevision(first).build())))
+        assertThatThrownBy(() ->
+                join(
+                    one.getKVClient()
+                        .get(bytes("old/a"), GetOption.builder().withRevision(first).build())))
             .hasStackTraceContaining("required revision has been compacted");
         assertThat(
                 join(one.getKVClient()

@@ -111,11 +111,10 @@ final class JetcdMaintenanceTest {
     AlarmMember alarm = new AlarmMember(id, AlarmType.NOSPACE);
     assertThat(join(maintenance.listAlarms()).getAlarms())
         .singleElement()
-        .satisfies(
-            raised -> {
-              assertThat(raised.getMemberId()).isEqualTo(id);
-              assertThat(raised.getAlarmType()).isEqualTo(AlarmType.NOSPACE);
-            });
+        .satisfies(raised -> {
+          assertThat(raised.getMemberId()).isEqualTo(id);
+          assertThat(raised.getAlarmType()).isEqualTo(AlarmType.NOSPACE);
+        });
     assertThat(join(maintenance.alarmDisarm(alarm)).getAlarms()).hasSize(1);
     assertThat(join(maintenance.listAlarms()).getAlarms()).isEmpty();
     join(client.getKVClient().put(bytes("full"), bytes("1")));

@@ -29,11 +29,10 @@ final class LaggingMember {
       // Connects, and lets the follower apply all earlier changes.
       new AuthClient(client.channel()).auth().authStatus(AuthStatusRequest.getDefaultInstance());
       var unused =
-          node.queryApplied(
-              applied -> {
-                held.complete(null);
-                return released.join();
-              });
+          node.queryApplied(applied -> {
+            held.complete(null);
+            return released.join();
+          });
       held.get();
       change.run();
       FutureTask<T> result = new FutureTask<>(() -> call.apply(client));

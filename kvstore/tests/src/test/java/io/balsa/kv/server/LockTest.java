@@ -91,19 +91,16 @@ final class LockTest {
     for (int i = 0; i < 12; i++) {
       MemberClient client = clients.get(i % 3);
       Thread thread =
-          new Thread(
-              () -> {
-                for (int round = 0; round < 5; round++) {
-                  LockResponse locked = client.lock().lock(request("one", 0));
-                  assertThat(holders.incrementAndGet()).isEqualTo(1);
-                  turns.incrementAndGet();
-                  assertThat(holders.decrementAndGet()).isZero();
-                  var unused =
-                      client
-                          .lock()
-                          .unlock(UnlockRequest.newBuilder().setKey(locked.getKey()).build());
-                }
-              });
+          new Thread(() -> {
+            for (int round = 0; round < 5; round++) {
+              LockResponse locked = client.lock().lock(request("one", 0));
+              assertThat(holders.incrementAndGet()).isEqualTo(1);
+              turns.incrementAndGet();
+              assertThat(holders.decrementAndGet()).isZero();
+              var unused =
+                  client.lock().unlock(UnlockRequest.newBuilder().setKey(locked.getKey()).build());
+            }
+          });
       threads.add(thread);
       thread.start();
     }
@@ -234,14 +231,12 @@ final class LockTest {
 
   private static void assertFails(ThrowingCallable call, Status.Code code, String text) {
     assertThatThrownBy(call)
-        .satisfies(
-            failure -> {
-              Throwable cause =
-                  failure instanceof ExecutionException ? failure.getCause() : failure;
-              Status status = Status.fromThrowable(cause);
-              assertThat(status.getCode()).isEqualTo(code);
-              assertThat(String.valueOf(status.getDescription())).contains(text);
-            });
+        .satisfies(failure -> {
+          Throwable cause = failure instanceof ExecutionException ? failure.getCause() : failure;
+          Status status = Status.fromThrowable(cause);
+          assertThat(status.getCode()).isEqualTo(code);
+          assertThat(String.valueOf(status.getDescription())).contains(text);
+        });
   }
 
   private static LockResponse join(ListenableFuture<LockResponse> locking) throws Exception {

@@ -69,13 +69,12 @@ final class MemberChangesTest {
     AtomicBoolean stopWriting = new AtomicBoolean();
     AtomicInteger written = new AtomicInteger();
     CompletableFuture<Void> writing =
-        CompletableFuture.runAsync(
-            () -> {
-              while (!stopWriting.get()) {
-                long unused = client(0).put("k/" + written.get(), "v" + written.get());
-                written.incrementAndGet();
-              }
-            });
+        CompletableFuture.runAsync(() -> {
+          while (!stopWriting.get()) {
+            long unused = client(0).put("k/" + written.get(), "v" + written.get());
+            written.incrementAndGet();
+          }
+        });
     for (int size = 2; size <= 5; size++) {
       int added = addVoter(0);
       awaitVoters(size);
@@ -274,9 +273,8 @@ final class MemberChangesTest {
     assertThat(client(0).memberList(true).getMembersList())
         .filteredOn(member -> member.getID() == id)
         .singleElement()
-        .satisfies(
-            member ->
-                assertThat(member.getPeerURLsList()).containsExactly(cluster.member(2).peerUrl()));
+        .satisfies(member ->
+            assertThat(member.getPeerURLsList()).containsExactly(cluster.member(2).peerUrl()));
   }
 
   @Test
@@ -383,9 +381,8 @@ final class MemberChangesTest {
             .build();
     assertThat(client(0).maintenance().alarm(raise).getAlarmsCount()).isEqualTo(1);
     assertThat(client(0).memberRemove(id).getMembersList()).hasSize(1);
-    cluster.await(
-        () ->
-            client(0).maintenance().alarm(AlarmRequest.getDefaultInstance()).getAlarmsCount() == 0);
+    cluster.await(() ->
+        client(0).maintenance().alarm(AlarmRequest.getDefaultInstance()).getAlarmsCount() == 0);
   }
 
   @Test
@@ -411,12 +408,11 @@ final class MemberChangesTest {
     assertThat(client(0).memberList(true).getMembersList())
         .filteredOn(member -> member.getID() == absent)
         .singleElement()
-        .satisfies(
-            member -> {
-              assertThat(member.getName()).isEmpty();
-              assertThat(member.getClientURLsList()).isEmpty();
-              assertThat(member.getIsLearner()).isFalse();
-            });
+        .satisfies(member -> {
+          assertThat(member.getName()).isEmpty();
+          assertThat(member.getClientURLsList()).isEmpty();
+          assertThat(member.getIsLearner()).isFalse();
+        });
     assertFails(
         KvError.NOT_ENOUGH_STARTED_MEMBERS, () -> client(0).memberAdd("http://127.0.0.1:2", false));
     assertFails(KvError.NOT_ENOUGH_STARTED_MEMBERS, () -> client(0).memberRemove(id(0)));
@@ -474,25 +470,23 @@ final class MemberChangesTest {
         .isInstanceOf(StartupException.class)
         .hasMessageContaining("member " + new MemberId(founder) + " has already been bootstrapped");
     cluster.member(0).stop();
-    assertThatThrownBy(
-            () ->
-                cluster
-                    .member(unexpected)
-                    .launch(
-                        ClusterMember.JOIN,
-                        "--data-dir=" + dir.resolve("refused"),
-                        "--heartbeat-interval=10",
-                        "--election-timeout=50"))
+    assertThatThrownBy(() ->
+            cluster
+                .member(unexpected)
+                .launch(
+                    ClusterMember.JOIN,
+                    "--data-dir=" + dir.resolve("refused"),
+                    "--heartbeat-interval=10",
+                    "--election-timeout=50"))
         .hasMessageContaining("cannot fetch cluster info from peer urls");
     assertThat(dir.resolve("refused")).doesNotExist();
   }
 
   private void startRefused(int member, String message) {
-    assertThatThrownBy(
-            () ->
-                cluster
-                    .member(member)
-                    .launch(ClusterMember.JOIN, "--data-dir=" + dir.resolve("refused")))
+    assertThatThrownBy(() ->
+            cluster
+                .member(member)
+                .launch(ClusterMember.JOIN, "--data-dir=" + dir.resolve("refused")))
         .isInstanceOf(StartupException.class)
         .hasMessageContaining(message)
         .message()
@@ -520,11 +514,10 @@ final class MemberChangesTest {
   }
 
   private void awaitVoters(int count) {
-    cluster.await(
-        () -> {
-          NodeStatus status = cluster.awaitLeader().server().node().status();
-          return status.membership().voters().size() == count && !status.membership().isJoint();
-        });
+    cluster.await(() -> {
+      NodeStatus status = cluster.awaitLeader().server().node().status();
+      return status.membership().voters().size() == count && !status.membership().isJoint();
+    });
   }
 
   private MemberClient client(int member) {

@@ -166,11 +166,10 @@ final class MigrationTest {
     try (MemberClient target = new MemberClient(standby, 0)) {
       standby.await(() -> target.get("key").startsWith("while"));
     }
-    standby.await(
-        () ->
-            !Ctl.run("doctor", "--endpoints=" + standby.member(0).clientUrl())
-                .out()
-                .contains("standby-lags"));
+    standby.await(() ->
+        !Ctl.run("doctor", "--endpoints=" + standby.member(0).clientUrl())
+            .out()
+            .contains("standby-lags"));
     follower.interrupt();
     follower.join();
   }

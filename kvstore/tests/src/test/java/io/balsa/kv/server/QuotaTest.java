@@ -251,12 +251,11 @@ final class QuotaTest {
       assertThat(List.of(1, 2, 3))
           .as(
               "a JSON request is rejected after a gRPC call, although the last one was over a second ago")
-          .anySatisfy(
-              attempt -> {
-                cluster.await(() -> isAccepted(client));
-                cluster.await(() -> isAccepted(client));
-                assertThat(send(range).statusCode()).isEqualTo(429);
-              });
+          .anySatisfy(attempt -> {
+            cluster.await(() -> isAccepted(client));
+            cluster.await(() -> isAccepted(client));
+            assertThat(send(range).statusCode()).isEqualTo(429);
+          });
     }
   }
 

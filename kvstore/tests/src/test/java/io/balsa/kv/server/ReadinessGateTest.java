@@ -85,11 +85,10 @@ final class ReadinessGateTest {
 
       assertThat(json.statusCode()).isEqualTo(503);
       assertThat(json.body()).contains("waits for a leader", "balsactl snapshot restore");
-      calls.forEach(
-          (name, call) -> {
-            assertThat(call.join().getCode()).as(name).isEqualTo(Status.Code.UNAVAILABLE);
-            assertThat(call.join().getDescription()).as(name).contains(WAITS);
-          });
+      calls.forEach((name, call) -> {
+        assertThat(call.join().getCode()).as(name).isEqualTo(Status.Code.UNAVAILABLE);
+        assertThat(call.join().getDescription()).as(name).contains(WAITS);
+      });
     }
   }
 

@@ -66,10 +66,9 @@ final class ReflectionTest {
             .setResponseMarshaller(ProtoUtils.marshaller(RangeResponse.getDefaultInstance()))
             .build();
     CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(30, TimeUnit.SECONDS);
-    assertThatThrownBy(
-            () ->
-                ClientCalls.blockingUnaryCall(
-                    client.channel(), unknown, options, RangeRequest.getDefaultInstance()))
+    assertThatThrownBy(() ->
+            ClientCalls.blockingUnaryCall(
+                client.channel(), unknown, options, RangeRequest.getDefaultInstance()))
         .isInstanceOfSatisfying(
             StatusRuntimeException.class,
             e -> assertThat(e.getStatus().getCode()).isEqualTo(Status.Code.UNIMPLEMENTED));

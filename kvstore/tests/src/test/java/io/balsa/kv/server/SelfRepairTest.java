@@ -148,16 +148,15 @@ final class SelfRepairTest {
     }
     MemberId after = identity().member();
     assertThat(after).isEqualTo(before);
-    cluster.await(
-        () ->
-            cluster
-                .member(1)
-                .server()
-                .node()
-                .status()
-                .membership()
-                .voters()
-                .contains(after.toNodeId()));
+    cluster.await(() ->
+        cluster
+            .member(1)
+            .server()
+            .node()
+            .status()
+            .membership()
+            .voters()
+            .contains(after.toNodeId()));
     assertThat(data("repair")).content().startsWith("USABLE");
   }
 

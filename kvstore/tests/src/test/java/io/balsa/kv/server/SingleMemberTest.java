@@ -269,13 +269,12 @@ final class SingleMemberTest {
             .memberList(MemberListRequest.newBuilder().setLinearizable(true).build());
     assertThat(list.getMembersList())
         .singleElement()
-        .satisfies(
-            member -> {
-              assertThat(member.getName()).isEqualTo("m0");
-              assertThat(member.getClientURLsList()).containsExactly(cluster.member(0).clientUrl());
-              assertThat(member.getPeerURLsList())
-                  .containsExactly("http://127.0.0.1:" + cluster.member(0).peerPort());
-            });
+        .satisfies(member -> {
+          assertThat(member.getName()).isEqualTo("m0");
+          assertThat(member.getClientURLsList()).containsExactly(cluster.member(0).clientUrl());
+          assertThat(member.getPeerURLsList())
+              .containsExactly("http://127.0.0.1:" + cluster.member(0).peerPort());
+        });
     assertThat(list.getHeader().getRevision()).isZero();
   }
 

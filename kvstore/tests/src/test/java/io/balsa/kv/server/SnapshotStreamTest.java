@@ -94,13 +94,12 @@ final class SnapshotStreamTest {
         MemberClient member = new MemberClient(cluster, 0)) {
       fill(member, 60);
       Context.CancellableContext both = Context.current().withCancellation();
-      both.run(
-          () -> {
-            for (int i = 0; i < 2; i++) {
-              Iterator<SnapshotResponse> open = member.maintenance().snapshot(REQUEST);
-              assertThat(open.next().getRemainingBytes()).isPositive();
-            }
-          });
+      both.run(() -> {
+        for (int i = 0; i < 2; i++) {
+          Iterator<SnapshotResponse> open = member.maintenance().snapshot(REQUEST);
+          assertThat(open.next().getRemainingBytes()).isPositive();
+        }
+      });
       assertFails(KvError.TOO_MANY_REQUESTS, () -> member.maintenance().snapshot(REQUEST).next());
 
       both.cancel(null);

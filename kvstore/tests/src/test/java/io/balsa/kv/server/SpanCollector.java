@@ -51,12 +51,11 @@ final class SpanCollector implements AutoCloseable {
                 ServerServiceDefinition.builder(SERVICE)
                     .addMethod(
                         export,
-                        ServerCalls.asyncUnaryCall(
-                            (request, observer) -> {
-                              requests.add(request);
-                              observer.onNext(new byte[0]);
-                              observer.onCompleted();
-                            }))
+                        ServerCalls.asyncUnaryCall((request, observer) -> {
+                          requests.add(request);
+                          observer.onNext(new byte[0]);
+                          observer.onCompleted();
+                        }))
                     .build())
             .build()
             .start();

@@ -231,9 +231,8 @@ final class StandbyTest {
         new FutureTask<>(() -> Ctl.run(args(standby, "standby follow " + from)));
     new Thread(follower, "follower").start();
     try {
-      standby.await(
-          () ->
-              follower.isDone() || Ctl.run(args(standby, "endpoint hashkv")).out().contains(hash));
+      standby.await(() ->
+          follower.isDone() || Ctl.run(args(standby, "endpoint hashkv")).out().contains(hash));
       promoteWithoutSource(source, standby, kept);
       Ctl ended = follower.get();
       assertThat(ended.exitCode()).as("%s", ended).isZero();

@@ -60,10 +60,9 @@ class WatchServiceTest {
       InProcessServerBuilder.forName("watch")
           .addServices(
               GrpcServices.of(
-                  TestMember.serving(
-                      handlers ->
-                          handlers.bidi(
-                              Rpc.WATCH, new WatchService(hub, WatchAuthorizer.ALLOW_ALL)::watch))))
+                  TestMember.serving(handlers ->
+                      handlers.bidi(
+                          Rpc.WATCH, new WatchService(hub, WatchAuthorizer.ALLOW_ALL)::watch))))
           .build();
   private final ManagedChannel channel = InProcessChannelBuilder.forName("watch").build();
   private long index;
@@ -201,12 +200,11 @@ class WatchServiceTest {
     int writes = 20_000;
     int clients = 40;
     CompletableFuture<Void> writer =
-        CompletableFuture.runAsync(
-            () -> {
-              for (int i = 0; i < writes; i++) {
-                put("a", "x");
-              }
-            });
+        CompletableFuture.runAsync(() -> {
+          for (int i = 0; i < writes; i++) {
+            put("a", "x");
+          }
+        });
     for (int i = 0; i < clients; i++) {
       Client client = client(true);
       client.create("a", 0);

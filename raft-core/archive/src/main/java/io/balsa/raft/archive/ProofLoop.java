@@ -267,12 +267,11 @@ final class ProofLoop {
   private void markFork(LogPoint latest) {
     session.then(
         CHECK,
-        session.blocking(
-            () -> {
-              LogPoint safe = Forks.beforeForeign(session.reader, session.writers(), latest);
-              session.putVerified(session.nameOf(ObjectNames.FORKS, 0, safe, 0), Bytes.EMPTY);
-              throw UploadSession.forked(safe);
-            }),
+        session.blocking(() -> {
+          LogPoint safe = Forks.beforeForeign(session.reader, session.writers(), latest);
+          session.putVerified(session.nameOf(ObjectNames.FORKS, 0, safe, 0), Bytes.EMPTY);
+          throw UploadSession.forked(safe);
+        }),
         never -> {},
         () -> markFork(latest));
   }

@@ -91,12 +91,11 @@ final class SessionStart {
   private Transition<State> markOrigin() {
     Writer candidate = session.registration.candidate(node.status().term());
     var marking =
-        session.blocking(
-            () -> {
-              var unused = session.open(); // Refuses another cluster's archive.
-              session.markOrigin(candidate);
-              return candidate;
-            });
+        session.blocking(() -> {
+          var unused = session.open(); // Refuses another cluster's archive.
+          session.markOrigin(candidate);
+          return candidate;
+        });
     return Transition.await(Archiver.OPEN, marking, this::onMarked, State.CATCHING_UP);
   }
 
@@ -131,17 +130,16 @@ final class SessionStart {
     Position end = new Position(head.get().endTerm(), head.get().end());
     return awaitApplied(head.get())
         .thenCompose(applied -> session.read(Math.min(applied, end.index())))
-        .thenApply(
-            entries -> {
-              if (contradictsLog(end, entries) || hasForeignWriter(head.get())) {
-                String problem =
-                    "timeline %s continues another log, up to %s: this cluster or that one was started from a copied disk. It needs a new timeline"
-                        .formatted(session.timeline.id(), end.point());
-                throw new CompletionException(
-                    new RefusedException(problem, RefusedException.Remedy.NEW_TIMELINE));
-              }
-              return head;
-            });
+        .thenApply(entries -> {
+          if (contradictsLog(end, entries) || hasForeignWriter(head.get())) {
+            String problem =
+                "timeline %s continues another log, up to %s: this cluster or that one was started from a copied disk. It needs a new timeline"
+                    .formatted(session.timeline.id(), end.point());
+            throw new CompletionException(
+                new RefusedException(problem, RefusedException.Remedy.NEW_TIMELINE));
+          }
+          return head;
+        });
   }
 
   /**
@@ -173,10 +171,9 @@ final class SessionStart {
   }
 
   private CompletableFuture<Optional<TimelineHead>> claim(Optional<TimelineHead> head) {
-    return session.blocking(
-        () -> {
-          session.claim();
-          return head;
-        });
+    return session.blocking(() -> {
+      session.claim();
+      return head;
+    });
   }
 }

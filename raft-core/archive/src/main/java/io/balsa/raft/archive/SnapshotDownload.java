@@ -61,9 +61,8 @@ final class SnapshotDownload extends InputStream {
         // Prefetches the remaining parts. The size of this part is an upper bound for theirs.
         objects.expect(
             LongStream.range(nextPart + 1, manifest.parts())
-                .mapToObj(
-                    later ->
-                        new ReadAhead.Wanted(manifest.partPrefix() + later, part.remaining())));
+                .mapToObj(later ->
+                    new ReadAhead.Wanted(manifest.partPrefix() + later, part.remaining())));
       }
       return part.hasRemaining();
     } catch (IOException e) {

@@ -176,11 +176,10 @@ public final class TimelineReader {
     // with the fork's error.
     forks
         .first()
-        .ifPresent(
-            fork -> {
-              points.removeIf(point -> point.index() > fork.index());
-              points.add(new LogPoint(fork.index() + 1, fork.timeMillis() + 1));
-            });
+        .ifPresent(fork -> {
+          points.removeIf(point -> point.index() > fork.index());
+          points.add(new LogPoint(fork.index() + 1, fork.timeMillis() + 1));
+        });
     points.sort(Comparator.comparingLong(LogPoint::index));
     long lastMillis = points.isEmpty() ? 0 : points.get(points.size() - 1).timeMillis();
     long nowMillis = Math.max(lastMillis, head.map(TimelineHead::provenMillis).orElse(0L));

@@ -226,11 +226,10 @@ final class UploadSession {
   }
 
   <T> CompletableFuture<T> blocking(Callable<T> task) {
-    return archiver.blocking(
-        () -> {
-          checkRunning();
-          return task.call();
-        });
+    return archiver.blocking(() -> {
+      checkRunning();
+      return task.call();
+    });
   }
 
   /** Captures and uploads the current state. Only one call may be in progress. */
@@ -290,11 +289,10 @@ final class UploadSession {
   CompletableFuture<List<Entry>> read(long index) {
     return node.readLog(index)
         .thenApply(LogBatch::entries)
-        .exceptionallyCompose(
-            e ->
-                cause(e) instanceof LogCompactedException
-                    ? CompletableFuture.completedFuture(List.of())
-                    : CompletableFuture.failedFuture(e));
+        .exceptionallyCompose(e ->
+            cause(e) instanceof LogCompactedException
+                ? CompletableFuture.completedFuture(List.of())
+                : CompletableFuture.failedFuture(e));
   }
 
   /** Runs the next step after the pause between two reads of the log. */

@@ -88,9 +88,8 @@ final class WriterRegistration {
       proposal =
           registry
               .add(proposed)
-              .handle(
-                  (result, failure) ->
-                      String.valueOf(failure == null ? result : UploadSession.cause(failure)));
+              .handle((result, failure) ->
+                  String.valueOf(failure == null ? result : UploadSession.cause(failure)));
     }
     return false;
   }

@@ -72,10 +72,9 @@ public final class Comparison {
   public boolean clears(NodeId replica, ReplicaDigest digest) {
     return verdict()
         .filter(digest::matches)
-        .filter(
-            given ->
-                chosen.equals(replica.value())
-                    || (given.kind() != Kind.FAILED && digest.kind() != Kind.FAILED))
+        .filter(given ->
+            chosen.equals(replica.value())
+                || (given.kind() != Kind.FAILED && digest.kind() != Kind.FAILED))
         .isPresent();
   }
 

@@ -86,11 +86,10 @@ public sealed interface ComparisonCommand {
   void writeTo(DataOutput out) throws IOException;
 
   default Bytes encode() {
-    return Encoding.encode(
-        out -> {
-          out.writeInt(MAGIC);
-          writeTo(out);
-        });
+    return Encoding.encode(out -> {
+      out.writeInt(MAGIC);
+      writeTo(out);
+    });
   }
 
   static boolean hasMagic(Bytes payload) {

@@ -130,11 +130,10 @@ final class ApplicationLogReader {
 
   private List<Entry> withoutSkipped(List<Entry> entries) {
     return entries.stream()
-        .map(
-            entry ->
-                skipped.contains(entry.id())
-                    ? Entry.noop(entry.id()).withTime(entry.timeMillis())
-                    : entry)
+        .map(entry ->
+            skipped.contains(entry.id())
+                ? Entry.noop(entry.id()).withTime(entry.timeMillis())
+                : entry)
         .toList();
   }
 

@@ -216,11 +216,10 @@ final class GroupApplier<R> {
 
   /** Captures the current state for a peer. A witness gets no data, and only learns where its log starts. Thread-safe. */
   CompletableFuture<Captured> capture(boolean forWitness) {
-    return applyQueue.call(
-        () -> {
-          Invariant.check(!stopped, "%s has stopped", group);
-          return new Captured(meta(), forWitness ? sink -> {} : stateMachine.capture());
-        });
+    return applyQueue.call(() -> {
+      Invariant.check(!stopped, "%s has stopped", group);
+      return new Captured(meta(), forWitness ? sink -> {} : stateMachine.capture());
+    });
   }
 
   LogCompaction compaction() {
@@ -248,15 +247,14 @@ final class GroupApplier<R> {
 
   private void startRequestedSnapshot() {
     if (!compaction.requests().isEmpty()) {
-      applyQueue.execute(
-          () -> {
-            if (applied.index() == 0) { // there is no state yet
-              compaction.requests().onStarted();
-              compaction.requests().onDurable(0);
-            } else if (!isStopping() && !compaction.requests().isEmpty()) {
-              compact();
-            }
-          });
+      applyQueue.execute(() -> {
+        if (applied.index() == 0) { // there is no state yet
+          compaction.requests().onStarted();
+          compaction.requests().onDurable(0);
+        } else if (!isStopping() && !compaction.requests().isEmpty()) {
+          compact();
+        }
+      });
     }
   }
 
@@ -552,15 +550,14 @@ final class GroupApplier<R> {
    * Applies all submitted entries first. Called only on the event loop.
    */
   void abandonRequests() {
-    applyQueue.execute(
-        () -> {
-          proposals.onRemoved();
-          changes.onRemoved();
-          for (GrantedRead next = deferredReads.poll(); next != null; next = deferredReads.poll()) {
-            next.read().release();
-            next.read().fail(new ReadFailedException(RejectReason.NOT_A_MEMBER));
-          }
-        });
+    applyQueue.execute(() -> {
+      proposals.onRemoved();
+      changes.onRemoved();
+      for (GrantedRead next = deferredReads.poll(); next != null; next = deferredReads.poll()) {
+        next.read().release();
+        next.read().fail(new ReadFailedException(RejectReason.NOT_A_MEMBER));
+      }
+    });
   }
 
   private void runOrDefer(long readIndex, List<PendingRead<?>> reads) {

@@ -367,12 +367,11 @@ public final class GroupDriver<R> {
   /** Calls the handler on a thread of its own after a fatal error, immediately if it has already happened. */
   public void onFailure(Consumer<NodeStoppedException> handler) {
     var unused =
-        stopped.whenComplete(
-            (done, error) -> {
-              if (error instanceof NodeStoppedException reason) {
-                driver.runFailureHandler(() -> handler.accept(reason));
-              }
-            });
+        stopped.whenComplete((done, error) -> {
+          if (error instanceof NodeStoppedException reason) {
+            driver.runFailureHandler(() -> handler.accept(reason));
+          }
+        });
   }
 
   /** Registers a task that runs once before this group or its host is closed, while the group still works. */

@@ -417,14 +417,13 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     feed(new Input.TimePassed(), now);
     if (!wasTransferring) {
       core.transferTarget()
-          .ifPresent(
-              target ->
-                  log.info(
-                      "{}/{}: transferring the leadership to {}, because {}",
-                      context.host().self(),
-                      group(),
-                      target,
-                      core.transferReason()));
+          .ifPresent(target ->
+              log.info(
+                  "{}/{}: transferring the leadership to {}, because {}",
+                  context.host().self(),
+                  group(),
+                  target,
+                  core.transferReason()));
     }
   }
 

@@ -69,14 +69,13 @@ final class GroupExecutors {
     if (!begin()) {
       return false;
     }
-    pool.execute(
-        () -> {
-          try {
-            runAsBusy(task);
-          } finally {
-            end();
-          }
-        });
+    pool.execute(() -> {
+      try {
+        runAsBusy(task);
+      } finally {
+        end();
+      }
+    });
     return true;
   }
 

@@ -120,15 +120,14 @@ final class GroupStartup<R> {
     int version = recovery.membership().membership().version();
     if (snapshot.isPresent() || version > 0) {
       driver.await(
-          applyQueue.call(
-              () -> {
-                if (snapshot.isPresent()) {
-                  GroupApplier.restoreFrom(snapshots, stateMachine, snapshot.get(), () -> {});
-                } else {
-                  stateMachine.onVersionFinalized(version);
-                }
-                return true;
-              }));
+          applyQueue.call(() -> {
+            if (snapshot.isPresent()) {
+              GroupApplier.restoreFrom(snapshots, stateMachine, snapshot.get(), () -> {});
+            } else {
+              stateMachine.onVersionFinalized(version);
+            }
+            return true;
+          }));
     }
   }
 

@@ -159,11 +159,10 @@ public final class HostAdmission {
       throw new IllegalArgumentException(
           host.self() + " isn't one of the first hosts " + first + ". Bootstrap on one of them");
     }
-    lane.execute(
-        () -> {
-          requested = Optional.of(first);
-          resume();
-        });
+    lane.execute(() -> {
+      requested = Optional.of(first);
+      resume();
+    });
   }
 
   /** Returns whether the message is for this host's groups. Handles all others. Called on the transport's threads. */

@@ -458,12 +458,11 @@ public final class HostDriver implements AutoCloseable {
     }
     CompletableFuture<Void> idle = stop(reason);
     log.error("{}: stopping the node after a fatal error: {}", context.self(), description, cause);
-    stopLane.execute(
-        () -> {
-          failed.complete(reason);
-          groups.values().forEach(group -> group.stopped().onFailed(reason));
-          terminate(idle);
-        });
+    stopLane.execute(() -> {
+      failed.complete(reason);
+      groups.values().forEach(group -> group.stopped().onFailed(reason));
+      terminate(idle);
+    });
   }
 
   /** Adds a handler for a failure of the whole host, even a past one; see {@link io.balsa.raft.RaftHost#onFailure}. */

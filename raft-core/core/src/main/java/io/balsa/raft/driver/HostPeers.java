@@ -73,18 +73,17 @@ final class HostPeers {
   void releaseFormer(GroupId group, Membership committed) {
     groupsByPeer
         .entrySet()
-        .removeIf(
-            entry -> {
-              boolean wasLast =
-                  !committed.contains(entry.getKey())
-                      && entry.getValue().remove(group)
-                      && entry.getValue().isEmpty();
-              if (wasLast) {
-                sender.releasePeer(entry.getKey());
-                roundTrips.remove(entry.getKey());
-              }
-              return wasLast;
-            });
+        .removeIf(entry -> {
+          boolean wasLast =
+              !committed.contains(entry.getKey())
+                  && entry.getValue().remove(group)
+                  && entry.getValue().isEmpty();
+          if (wasLast) {
+            sender.releasePeer(entry.getKey());
+            roundTrips.remove(entry.getKey());
+          }
+          return wasLast;
+        });
   }
 
   /** Handles the end of a group on this host. Its members stay connected, because the group may be opened again. */

@@ -147,15 +147,14 @@ final class PendingMembershipChanges {
     // Records the entries first. A concurrent decision then either finds them in `recent`, or is
     // seen by the loop below.
     remember(entries);
-    completeIf(
-        (pending, callbacks) -> {
-          for (Entry entry : entries) {
-            if (onApplied(pending, entry, callbacks)) {
-              return true;
-            }
-          }
-          return false;
-        });
+    completeIf((pending, callbacks) -> {
+      for (Entry entry : entries) {
+        if (onApplied(pending, entry, callbacks)) {
+          return true;
+        }
+      }
+      return false;
+    });
   }
 
   /** Returns whether the entry completes the change. */
@@ -191,18 +190,17 @@ final class PendingMembershipChanges {
     synchronized (this) {
       appliedIndex = meta.index();
     }
-    completeIf(
-        (pending, callbacks) -> {
-          EntryId start = pending.entry;
-          if (start == null || start.index() > meta.index()) {
-            return false;
-          }
-          if (pending.isStartApplied) {
-            return completeUnlessJoint(pending, meta.membership(), callbacks);
-          }
-          callbacks.accept(pending.listener::onUnknown);
-          return true;
-        });
+    completeIf((pending, callbacks) -> {
+      EntryId start = pending.entry;
+      if (start == null || start.index() > meta.index()) {
+        return false;
+      }
+      if (pending.isStartApplied) {
+        return completeUnlessJoint(pending, meta.membership(), callbacks);
+      }
+      callbacks.accept(pending.listener::onUnknown);
+      return true;
+    });
   }
 
   /**
@@ -210,26 +208,24 @@ final class PendingMembershipChanges {
    * only on the apply thread.
    */
   void onRemoved() {
-    completeIf(
-        (pending, callbacks) -> {
-          boolean isAccepted = pending.entry != null;
-          if (isAccepted) {
-            callbacks.accept(pending.listener::onUnknown);
-          }
-          return isAccepted;
-        });
+    completeIf((pending, callbacks) -> {
+      boolean isAccepted = pending.entry != null;
+      if (isAccepted) {
+        callbacks.accept(pending.listener::onUnknown);
+      }
+      return isAccepted;
+    });
   }
 
   /** Reports an unknown outcome for expired changes. Called only on the event loop. */
   void expire(long nowNanos) {
-    completeIf(
-        (pending, callbacks) -> {
-          boolean isExpired = pending.deadlineNanos <= nowNanos;
-          if (isExpired) {
-            callbacks.accept(pending.listener::onUnknown);
-          }
-          return isExpired;
-        });
+    completeIf((pending, callbacks) -> {
+      boolean isExpired = pending.deadlineNanos <= nowNanos;
+      if (isExpired) {
+        callbacks.accept(pending.listener::onUnknown);
+      }
+      return isExpired;
+    });
   }
 
   synchronized long nextDeadline() {
@@ -243,11 +239,10 @@ final class PendingMembershipChanges {
     synchronized (this) {
       stopped = reason;
     }
-    completeIf(
-        (pending, callbacks) -> {
-          callbacks.accept(() -> pending.listener.onStopped(reason));
-          return true;
-        });
+    completeIf((pending, callbacks) -> {
+      callbacks.accept(() -> pending.listener.onStopped(reason));
+      return true;
+    });
   }
 
   /** Returns whether a change has completed. If so, adds the listener's call to {@code callbacks}. */

@@ -58,12 +58,11 @@ final class PendingTransfers {
     boolean isAborted = status.role() == Role.LEADER && activeTarget.isEmpty();
     List<Waiter> completed = new ArrayList<>();
     synchronized (this) {
-      waiters.removeIf(
-          waiter -> {
-            boolean isCompleted =
-                newLeader.isPresent() || isAborted || waiter.deadlineNanos() <= nowNanos;
-            return isCompleted && completed.add(waiter);
-          });
+      waiters.removeIf(waiter -> {
+        boolean isCompleted =
+            newLeader.isPresent() || isAborted || waiter.deadlineNanos() <= nowNanos;
+        return isCompleted && completed.add(waiter);
+      });
     }
     for (Waiter waiter : completed) {
       if (newLeader.isPresent()) {

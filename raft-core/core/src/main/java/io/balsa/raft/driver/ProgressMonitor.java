@@ -94,9 +94,8 @@ final class ProgressMonitor {
     core.setStall(sampled.map(Stall::kind));
     publish(
         core.logWriteStall()
-            .map(
-                duration ->
-                    new Stall(Kind.LOG_WRITE, duration, context.host().writer().isDiskFull()))
+            .map(duration ->
+                new Stall(Kind.LOG_WRITE, duration, context.host().writer().isDiskFull()))
             .or(() -> sampled));
   }
 

@@ -62,11 +62,10 @@ final class SnapshotDownload {
       var unused =
           applier
               .capture(false)
-              .whenComplete(
-                  (captured, failure) -> {
-                    timer.cancel();
-                    onCaptured(captured);
-                  });
+              .whenComplete((captured, failure) -> {
+                timer.cancel();
+                onCaptured(captured);
+              });
     } else {
       onCaptured(null);
     }

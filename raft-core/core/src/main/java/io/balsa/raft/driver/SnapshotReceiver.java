@@ -171,11 +171,10 @@ final class SnapshotReceiver {
           group,
           silent.from,
           RetainedCaptures.RETENTION.toMinutes());
-      writes.add(
-          () -> {
-            closeDownload();
-            snapshots.release();
-          });
+      writes.add(() -> {
+        closeDownload();
+        snapshots.release();
+      });
       current = null;
       cleaner.onInterrupted(nowNanos);
     }

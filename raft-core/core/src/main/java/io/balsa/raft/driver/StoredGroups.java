@@ -46,12 +46,11 @@ public final class StoredGroups {
   void recover() {
     host.logStore()
         .groups()
-        .forEach(
-            (group, state) -> {
-              if (state.isTombstone()) {
-                deleted.add(group);
-              }
-            });
+        .forEach((group, state) -> {
+          if (state.isTombstone()) {
+            deleted.add(group);
+          }
+        });
     deleted().forEach(this::deleteSnapshots);
   }
 

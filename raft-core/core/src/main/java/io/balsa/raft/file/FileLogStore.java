@@ -170,53 +170,51 @@ public final class FileLogStore implements LogStore {
 
   @Override
   public RestoredState open(GroupId group) {
-    return write(
-        () -> {
-          GroupIndex index = groups.get(group);
-          if (index == null) {
-            index = new GroupIndex(group);
-            lock.writeLock().lock();
-            try {
-              groups.put(group, index);
-            } finally {
-              lock.writeLock().unlock();
-            }
-          }
-          long incarnation = index.incarnation() + 1;
-          appender.append(
-              RecordBody.GROUP_BYTES + Long.BYTES,
-              (out, shift) -> {
-                RecordBody.begin(out, RecordBody.Type.OPENED, group);
-                out.putLong(incarnation);
-              });
-          index.open(incarnation);
-          appender.flush();
-          return index.restored();
-        });
+    return write(() -> {
+      GroupIndex index = groups.get(group);
+      if (index == null) {
+        index = new GroupIndex(group);
+        lock.writeLock().lock();
+        try {
+          groups.put(group, index);
+        } finally {
+          lock.writeLock().unlock();
+        }
+      }
+      long incarnation = index.incarnation() + 1;
+      appender.append(
+          RecordBody.GROUP_BYTES + Long.BYTES,
+          (out, shift) -> {
+            RecordBody.begin(out, RecordBody.Type.OPENED, group);
+            out.putLong(incarnation);
+          });
+      index.open(incarnation);
+      appender.flush();
+      return index.restored();
+    });
   }
 
   @Override
   public void persist(List<PersistBatch> batches) {
     Invariant.check(!batches.isEmpty(), "nothing to persist");
-    write(
-        () -> {
-          if (cleaner.isDue()) {
-            cleaner.step(batches.stream().mapToLong(RecordBody::sizeOf).sum());
-          }
-          while (appendedBatches < batches.size()) {
-            append(batches.get(appendedBatches));
-            appendedBatches++;
-          }
-          appender.flush();
-          for (PersistBatch batch : batches) {
-            if (batch.resetTo().isPresent()) {
-              cleaner.onReset();
-              break;
-            }
-          }
-          appendedBatches = 0;
-          return true;
-        });
+    write(() -> {
+      if (cleaner.isDue()) {
+        cleaner.step(batches.stream().mapToLong(RecordBody::sizeOf).sum());
+      }
+      while (appendedBatches < batches.size()) {
+        append(batches.get(appendedBatches));
+        appendedBatches++;
+      }
+      appender.flush();
+      for (PersistBatch batch : batches) {
+        if (batch.resetTo().isPresent()) {
+          cleaner.onReset();
+          break;
+        }
+      }
+      appendedBatches = 0;
+      return true;
+    });
   }
 
   private void append(PersistBatch batch) {
@@ -246,26 +244,25 @@ public final class FileLogStore implements LogStore {
 
   @Override
   public void compact(GroupId group, SnapshotMeta base) {
-    write(
-        () -> {
-          GroupIndex index = index(group);
-          if (base.index() > index.base().index()) {
-            appender.append(
-                RecordBody.GROUP_BYTES + RecordBody.sizeOf(base),
-                (out, shift) -> {
-                  RecordBody.begin(out, RecordBody.Type.COMPACTED, group);
-                  RecordBody.write(out, base);
-                });
-            lock.writeLock().lock();
-            try {
-              index.compact(base);
-            } finally {
-              lock.writeLock().unlock();
-            }
-            cleaner.step(0);
-          }
-          return true;
-        });
+    write(() -> {
+      GroupIndex index = index(group);
+      if (base.index() > index.base().index()) {
+        appender.append(
+            RecordBody.GROUP_BYTES + RecordBody.sizeOf(base),
+            (out, shift) -> {
+              RecordBody.begin(out, RecordBody.Type.COMPACTED, group);
+              RecordBody.write(out, base);
+            });
+        lock.writeLock().lock();
+        try {
+          index.compact(base);
+        } finally {
+          lock.writeLock().unlock();
+        }
+        cleaner.step(0);
+      }
+      return true;
+    });
   }
 
   @Override
@@ -308,14 +305,13 @@ public final class FileLogStore implements LogStore {
 
   @Override
   public void checkFiles() {
-    write(
-        () -> {
-          guard.check(appender.durableEnd());
-          identityFile.checkExists();
-          FileGuard.checkExists(directory.disk(), directory.path().resolve("store"));
-          scrubber.step();
-          return true;
-        });
+    write(() -> {
+      guard.check(appender.durableEnd());
+      identityFile.checkExists();
+      FileGuard.checkExists(directory.disk(), directory.path().resolve("store"));
+      scrubber.step();
+      return true;
+    });
   }
 
   @Override

@@ -134,15 +134,12 @@ final class LogCleaner {
             out -> RecordBody.begin(out, RecordBody.Type.RELOCATED, group.group()),
             group.group(),
             entries);
-    appender.whenDurable(
-        () ->
-            changeIndex(
-                () -> {
-                  for (int i = 0; i < locations.length; i++) {
-                    group.relocate(
-                        entries.get(i), locations[i], EntryLayout.sizeOf(entries.get(i)));
-                  }
-                }));
+    appender.whenDurable(() ->
+        changeIndex(() -> {
+          for (int i = 0; i < locations.length; i++) {
+            group.relocate(entries.get(i), locations[i], EntryLayout.sizeOf(entries.get(i)));
+          }
+        }));
     return bytes;
   }
 

@@ -248,12 +248,11 @@ public final class DirectoryRepair {
 
   private Content read() throws IOException {
     return parse(REPAIR, TEXT)
-        .map(
-            text ->
-                new Content(
-                    State.valueOf(text.group(1)),
-                    text.group(2),
-                    Stream.of(text.group(3).split(" ")).skip(1).map(Long::valueOf).toList()))
+        .map(text ->
+            new Content(
+                State.valueOf(text.group(1)),
+                text.group(2),
+                Stream.of(text.group(3).split(" ")).skip(1).map(Long::valueOf).toList()))
         .orElse(new Content(State.USABLE, "", List.of()));
   }
 

@@ -90,13 +90,12 @@ final class MemoryTransport implements Transport {
       return;
     }
     waitingBytes.addAndGet(bytes);
-    lane.execute(
-        () -> {
-          waitingBytes.addAndGet(-bytes);
-          if (!closed && !network.isCut(from, self)) {
-            delivery.accept(Objects.requireNonNull(inbound));
-          }
-        });
+    lane.execute(() -> {
+      waitingBytes.addAndGet(-bytes);
+      if (!closed && !network.isCut(from, self)) {
+        delivery.accept(Objects.requireNonNull(inbound));
+      }
+    });
   }
 
   @Override

@@ -406,15 +406,14 @@ final class ContradictionGuard {
 
   private List<NodeId> supporters(LeaderState leader) {
     List<NodeId> supporters = new ArrayList<>(List.of(state.self()));
-    leader.progress.forEach(
-        (member, progress) -> {
-          if (state.membership().isVoter(member)
-              && progress.matchIndex() >= leader.firstIndexOfTerm
-              && state.now - progress.lastContactAt() < state.config.electionTimeoutNanos()
-              && !leader.dissents.containsKey(member)) {
-            supporters.add(member);
-          }
-        });
+    leader.progress.forEach((member, progress) -> {
+      if (state.membership().isVoter(member)
+          && progress.matchIndex() >= leader.firstIndexOfTerm
+          && state.now - progress.lastContactAt() < state.config.electionTimeoutNanos()
+          && !leader.dissents.containsKey(member)) {
+        supporters.add(member);
+      }
+    });
     return supporters;
   }
 }

@@ -269,12 +269,8 @@ final class FollowerRules {
   void onTimePassed(FollowerState follower) {
     follower
         .leader()
-        .ifPresent(
-            leader ->
-                follower
-                    .reads
-                    .takeOverdue(state.now)
-                    .forEach(readId -> askReadIndex(leader, readId)));
+        .ifPresent(leader ->
+            follower.reads.takeOverdue(state.now).forEach(readId -> askReadIndex(leader, readId)));
   }
 
   /** Sends one read index request for all reads that have arrived since the last {@link Ready}. */

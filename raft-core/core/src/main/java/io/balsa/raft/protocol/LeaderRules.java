@@ -483,9 +483,8 @@ final class LeaderRules {
 
   private void admitBlankLearnerReads(LeaderState leader) {
     if (!leader.blankLearnerReads.isEmpty() && isMembershipCommitted()) {
-      leader.blankLearnerReads.forEach(
-          (from, readId) ->
-              leader.reads.add(new ReadIndexRounds.PendingRead(Optional.of(from), readId)));
+      leader.blankLearnerReads.forEach((from, readId) ->
+          leader.reads.add(new ReadIndexRounds.PendingRead(Optional.of(from), readId)));
       leader.blankLearnerReads.clear();
     }
   }
@@ -519,11 +518,10 @@ final class LeaderRules {
   private long quorumContactAt(LeaderState leader) {
     return state
         .quorum()
-        .highestReached(
-            voter -> {
-              Progress progress = leader.progress.get(voter);
-              return progress == null ? state.now : progress.lastContactAt();
-            });
+        .highestReached(voter -> {
+          Progress progress = leader.progress.get(voter);
+          return progress == null ? state.now : progress.lastContactAt();
+        });
   }
 
   void onTimePassed(LeaderState leader) {

@@ -102,12 +102,11 @@ final class MembershipChanger {
    */
   private boolean mayNeedBlankVoter(LeaderState leader, MembershipChange change) {
     return !new JointQuorum(Membership.ofVoters(change.voters()))
-        .isMetBy(
-            voter -> {
-              Progress progress = leader.progress.get(voter);
-              return voter.equals(state.self())
-                  || (progress != null && hasAcknowledgedAnything(progress));
-            });
+        .isMetBy(voter -> {
+          Progress progress = leader.progress.get(voter);
+          return voter.equals(state.self())
+              || (progress != null && hasAcknowledgedAnything(progress));
+        });
   }
 
   private boolean addsLaggingVoter(LeaderState leader, MembershipChange change) {
@@ -252,16 +251,15 @@ final class MembershipChanger {
       }
     }
     long deadline = state.now + 2 * state.config.electionTimeoutNanos();
-    leader.progress.forEach(
-        (member, progress) -> {
-          if (before.isNonVotingLearner(member) && !membership.isNonVotingLearner(member)) {
-            progress.trustFrom(id.index());
-          }
-          if (!peers.contains(member)) {
-            Removal removal = new Removal(id.index(), deadline, before.isWitness(member));
-            leader.removals.putIfAbsent(member, removal);
-          }
-        });
+    leader.progress.forEach((member, progress) -> {
+      if (before.isNonVotingLearner(member) && !membership.isNonVotingLearner(member)) {
+        progress.trustFrom(id.index());
+      }
+      if (!peers.contains(member)) {
+        Removal removal = new Removal(id.index(), deadline, before.isWitness(member));
+        leader.removals.putIfAbsent(member, removal);
+      }
+    });
     return id;
   }
 
@@ -272,14 +270,13 @@ final class MembershipChanger {
   private Map<NodeId, Long> directories(LeaderState leader) {
     Map<NodeId, Long> directories = new TreeMap<>();
     directories.put(state.self(), state.host.directory());
-    leader.progress.forEach(
-        (node, progress) -> {
-          long recorded = state.directoryOf(node);
-          long directory = recorded == NO_DIRECTORY ? progress.directory() : recorded;
-          if (state.membership().isVoter(node)) {
-            directories.put(node, directory);
-          }
-        });
+    leader.progress.forEach((node, progress) -> {
+      long recorded = state.directoryOf(node);
+      long directory = recorded == NO_DIRECTORY ? progress.directory() : recorded;
+      if (state.membership().isVoter(node)) {
+        directories.put(node, directory);
+      }
+    });
     directories.values().removeIf(id -> id == NO_DIRECTORY);
     return directories;
   }
@@ -362,10 +359,8 @@ final class MembershipChanger {
   /** Tells the member that it was removed, unless the removal is still uncommitted. The member may have to ask later. */
   private void notifyRemoved(NodeId member) {
     Optional<EntryId> exclusion = state.removal.exclusionOf(member, state.positions.commitIndex());
-    exclusion.ifPresent(
-        by ->
-            state.outbox.send(
-                member,
-                PreVoteResponse.excluded(state.term(), by, state.committedLineage().encode())));
+    exclusion.ifPresent(by ->
+        state.outbox.send(
+            member, PreVoteResponse.excluded(state.term(), by, state.committedLineage().encode())));
   }
 }

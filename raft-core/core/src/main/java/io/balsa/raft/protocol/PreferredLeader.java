@@ -89,11 +89,10 @@ final class PreferredLeader {
     Optional<NodeId> faster = successors.ofSlowLeader();
     Optional<NodeId> preferred = faster.or(() -> successors.byPriority(voter -> true));
     Optional<Reason> current =
-        preferred.map(
-            voter ->
-                faster.isPresent()
-                    ? new SlowDisk(state.term())
-                    : new HigherPriority(state.term(), voter));
+        preferred.map(voter ->
+            faster.isPresent()
+                ? new SlowDisk(state.term())
+                : new HigherPriority(state.term(), voter));
     if (!current.equals(reason)) {
       reason = current;
       reasonSince = state.now;

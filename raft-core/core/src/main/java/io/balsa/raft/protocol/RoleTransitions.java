@@ -205,11 +205,10 @@ final class RoleTransitions {
     follower
         .reads
         .takeAll()
-        .forEach(
-            readId ->
-                state.outbox.rejectRead(
-                    readId,
-                    state.isRemoved() ? RejectReason.NOT_A_MEMBER : RejectReason.LEADER_CHANGED,
-                    Optional.empty()));
+        .forEach(readId ->
+            state.outbox.rejectRead(
+                readId,
+                state.isRemoved() ? RejectReason.NOT_A_MEMBER : RejectReason.LEADER_CHANGED,
+                Optional.empty()));
   }
 }

@@ -54,10 +54,9 @@ final class Successors {
 
   /** Returns the successor of a removed leader: a voter that has stored the removal, and has been told that it is committed. */
   Optional<NodeId> afterRemoval(long removalIndex) {
-    return best(
-        voter ->
-            progress(voter).commitSent() >= removalIndex
-                && progress(voter).matchIndex() >= removalIndex);
+    return best(voter ->
+        progress(voter).commitSent() >= removalIndex
+            && progress(voter).matchIndex() >= removalIndex);
   }
 
   /** Returns the successor of a leader that is still restoring a snapshot: a voter that can answer requests at once. */
@@ -77,11 +76,10 @@ final class Successors {
     // several flushes even on a healthy disk.
     long stalledNanos = state.health.stalledNanos(state.now) / 2;
     boolean cannotWrite = state.isStalledIn(Stall.Kind.LOG_WRITE);
-    return best(
-        voter ->
-            commitsClearlyFaster(voter, stalledNanos)
-                && (!cannotWrite || progress(voter).matchIndex() > state.writes.persistedIndex())
-                && (!progress(voter).isLagging() || state.health.isLogHung(state.now)));
+    return best(voter ->
+        commitsClearlyFaster(voter, stalledNanos)
+            && (!cannotWrite || progress(voter).matchIndex() > state.writes.persistedIndex())
+            && (!progress(voter).isLagging() || state.health.isLogHung(state.now)));
   }
 
   /**
@@ -92,9 +90,8 @@ final class Successors {
     if (leader.progress.keySet().stream().noneMatch(this::isSteady)) {
       return Optional.empty();
     }
-    return onRequest(
-        voter ->
-            canServe(voter) && commitsClearlyFaster(voter, state.health.stalledNanos(state.now)));
+    return onRequest(voter ->
+        canServe(voter) && commitsClearlyFaster(voter, state.health.stalledNanos(state.now)));
   }
 
   /**
@@ -104,12 +101,11 @@ final class Successors {
   Optional<NodeId> ofSlowLeader() {
     long ownNanos = state.writes.times().fastestNanos();
     return isClearlyFaster(0, ownNanos)
-        ? onRequest(
-            voter ->
-                isMeasured(voter)
-                    && canServe(voter)
-                    && commitsClearlyFaster(voter, ownNanos)
-                    && !times.commitsSooner(state.self(), voter))
+        ? onRequest(voter ->
+            isMeasured(voter)
+                && canServe(voter)
+                && commitsClearlyFaster(voter, ownNanos)
+                && !times.commitsSooner(state.self(), voter))
         : Optional.empty();
   }
 
@@ -142,12 +138,11 @@ final class Successors {
    */
   Optional<NodeId> ofFarLeader() {
     return hasNearerVoter()
-        ? onRequest(
-            voter ->
-                isNearer(voter)
-                    && canServe(voter)
-                    && times.commitsSooner(voter, state.self())
-                    && !isSlowerThanLeader(voter))
+        ? onRequest(voter ->
+            isNearer(voter)
+                && canServe(voter)
+                && times.commitsSooner(voter, state.self())
+                && !isSlowerThanLeader(voter))
         : Optional.empty();
   }
 
@@ -189,10 +184,8 @@ final class Successors {
    */
   private List<NodeId> withoutFar(List<NodeId> candidates) {
     return candidates.stream()
-        .filter(
-            voter ->
-                candidates.stream()
-                    .noneMatch(rival -> canServe(rival) && isBetterPlaced(rival, voter)))
+        .filter(voter ->
+            candidates.stream().noneMatch(rival -> canServe(rival) && isBetterPlaced(rival, voter)))
         .toList();
   }
 

@@ -47,12 +47,11 @@ final class DurableSessions<R> extends SessionStateMachine<R>
       Consumer<SessionResult<R>> results,
       Runnable onProgress) {
     isAheadOfState = true;
-    rows.atomically(
-        () -> {
-          super.applyBatch(commands, through, results, onProgress);
-          journal.save(table);
-          comparisonState().save(rows);
-        });
+    rows.atomically(() -> {
+      super.applyBatch(commands, through, results, onProgress);
+      journal.save(table);
+      comparisonState().save(rows);
+    });
     isAheadOfState = false;
   }
 

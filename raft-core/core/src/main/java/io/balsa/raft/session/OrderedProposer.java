@@ -145,12 +145,11 @@ public final class OrderedProposer<R> {
     Proposal<R, T> proposal = new Proposal<>(command, deadline, decoder, future);
     change(effects -> add(proposal, effects));
     var unused =
-        future.whenComplete(
-            (result, failure) -> {
-              if (proposal.hasCaller) {
-                change(effects -> window.withdraw(proposal));
-              }
-            });
+        future.whenComplete((result, failure) -> {
+          if (proposal.hasCaller) {
+            change(effects -> window.withdraw(proposal));
+          }
+        });
   }
 
   private void add(Proposal<R, ?> proposal, DeferredActions effects) {
@@ -182,21 +181,19 @@ public final class OrderedProposer<R> {
 
   /** Fails all pending commands, and closes the session. The future completes when the group has done so. */
   public CompletableFuture<Void> close() {
-    change(
-        effects -> {
-          isClosing = true;
-          window.withCallers().forEach(proposal -> fail(proposal, Reason.CLOSED, effects));
-          sendSoon(effects);
-        });
+    change(effects -> {
+      isClosing = true;
+      window.withCallers().forEach(proposal -> fail(proposal, Reason.CLOSED, effects));
+      sendSoon(effects);
+    });
     return stopped.copy();
   }
 
   void closeAfterCommands() {
-    change(
-        effects -> {
-          isClosing = true;
-          sendSoon(effects);
-        });
+    change(effects -> {
+      isClosing = true;
+      sendSoon(effects);
+    });
   }
 
   /** Fails all pending and later commands, without notifying the group. */
@@ -376,14 +373,13 @@ public final class OrderedProposer<R> {
 
   private void send(List<SessionCommand> commands, Handler<R> handler, DeferredActions effects) {
     requestsInFlight++;
-    effects.add(
-        () ->
-            transmit(
-                commands,
-                (outcomes, then) -> {
-                  handler.handle(outcomes, then);
-                  then.complete(this::onDelivered);
-                }));
+    effects.add(() ->
+        transmit(
+            commands,
+            (outcomes, then) -> {
+              handler.handle(outcomes, then);
+              then.complete(this::onDelivered);
+            }));
   }
 
   private synchronized void onDelivered() {
@@ -395,16 +391,14 @@ public final class OrderedProposer<R> {
     var unused =
         CompletableFuture.completedFuture(commands)
             .thenCompose(all -> channel.send(all.stream().map(SessionCommand::encode).toList()))
-            .whenComplete(
-                (outcomes, failure) ->
-                    change(
-                        effects -> {
-                          if (failure != null) {
-                            stop(Objects.requireNonNullElse(failure.getCause(), failure), effects);
-                          } else if (stopCause == null) {
-                            handler.handle(outcomes, effects);
-                          }
-                        }));
+            .whenComplete((outcomes, failure) ->
+                change(effects -> {
+                  if (failure != null) {
+                    stop(Objects.requireNonNullElse(failure.getCause(), failure), effects);
+                  } else if (stopCause == null) {
+                    handler.handle(outcomes, effects);
+                  }
+                }));
   }
 
   private void pause(long nanosMin) {
@@ -414,11 +408,10 @@ public final class OrderedProposer<R> {
       timer.after(
           Math.min(Math.max(nanosMin, backoff.next()), nanosMax),
           () ->
-              change(
-                  effects -> {
-                    isPausing = false;
-                    sendSoon(effects);
-                  }));
+              change(effects -> {
+                isPausing = false;
+                sendSoon(effects);
+              }));
     }
   }
 

@@ -43,26 +43,24 @@ public final class RaftSession<R> {
     CompletableFuture<RaftSession<R>> opening =
         relay(id, value -> new RaftSession<>(proposer, value), proposer.newFuture());
     var unused =
-        opening.whenComplete(
-            (session, failure) -> {
-              if (session == null || session.proposer != proposer) {
-                proposer.stop(new SessionException(SessionException.Reason.CLOSED, false));
-              }
-            });
+        opening.whenComplete((session, failure) -> {
+          if (session == null || session.proposer != proposer) {
+            proposer.stop(new SessionException(SessionException.Reason.CLOSED, false));
+          }
+        });
     return opening;
   }
 
   private static <A, B> CompletableFuture<B> relay(
       CompletableFuture<A> source, Function<A, B> mapper, CompletableFuture<B> target) {
     var unused =
-        source.whenComplete(
-            (value, failure) -> {
-              if (failure == null) {
-                target.complete(mapper.apply(value));
-              } else {
-                target.completeExceptionally(failure);
-              }
-            });
+        source.whenComplete((value, failure) -> {
+          if (failure == null) {
+            target.complete(mapper.apply(value));
+          } else {
+            target.completeExceptionally(failure);
+          }
+        });
     return target;
   }
 
@@ -112,15 +110,12 @@ public final class RaftSession<R> {
       RaftNode<?> node, CompletableFuture<?> end, Consumer<Throwable> handler) {
     var unused =
         CompletableFuture.anyOf(end, node.stopped())
-            .whenComplete(
-                (done, failure) -> {
-                  if (!end.isDone()) {
-                    handler.accept(
-                        failure != null
-                            ? failure
-                            : new NodeStoppedException("the node was closed"));
-                  }
-                });
+            .whenComplete((done, failure) -> {
+              if (!end.isDone()) {
+                handler.accept(
+                    failure != null ? failure : new NodeStoppedException("the node was closed"));
+              }
+            });
   }
 
   /** Returns the id of the session, which is the index of the entry that opened it. */

@@ -73,12 +73,11 @@ final class SessionJournal {
   }
 
   private void add(byte kind, long session, Writable details) {
-    changes.add(
-        out -> {
-          out.writeByte(kind);
-          out.writeLong(session);
-          details.writeTo(out);
-        });
+    changes.add(out -> {
+      out.writeByte(kind);
+      out.writeLong(session);
+      details.writeTo(out);
+    });
   }
 
   /** Stores the changes since the last call. */

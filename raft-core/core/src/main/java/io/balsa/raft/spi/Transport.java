@@ -115,10 +115,9 @@ public interface Transport extends AutoCloseable {
     static Network byDefault() {
       return ServiceLoader.load(Network.class, Network.class.getClassLoader())
           .findFirst()
-          .orElseThrow(
-              () ->
-                  new InvalidConfigException(
-                      "add the dependency balsa-transport-netty, or set a network"));
+          .orElseThrow(() ->
+              new InvalidConfigException(
+                  "add the dependency balsa-transport-netty, or set a network"));
     }
 
     /** Returns a new transport for a host that others reach at this endpoint. It learns its peers by {@link #setEndpoint}. */

@@ -14,10 +14,9 @@ final class BackgroundFlushTest {
   private final RaftRuntime runtime = new ThreadRuntime();
   private final RuntimeException failure = new StorageException("I/O error");
   private final BackgroundFlush flush =
-      new BackgroundFlush(
-          () -> {
-            throw failure;
-          });
+      new BackgroundFlush(() -> {
+        throw failure;
+      });
 
   @Test
   void failureReachesTheWriter() {

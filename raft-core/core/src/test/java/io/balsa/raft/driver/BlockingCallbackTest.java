@@ -110,11 +110,10 @@ final class BlockingCallbackTest {
   void blockingContinuationIsLoggedWithItsStack() {
     CountDownLatch mayReturn = new CountDownLatch(1);
     CompletableFuture<Boolean> blocked =
-        onApplyThread(
-            () -> {
-              await(mayReturn);
-              return true;
-            });
+        onApplyThread(() -> {
+          await(mayReturn);
+          return true;
+        });
     ILoggingEvent warning = take(warnings);
     mayReturn.countDown();
     assertThat(blocked.join()).isTrue();

@@ -377,9 +377,8 @@ final class ClusterTest {
       Member listening = cluster.except(leader).get(0);
       CompletableFuture<NodeId> first = new CompletableFuture<>();
       CompletableFuture<NodeId> other = new CompletableFuture<>();
-      listening.node.addListener(
-          status ->
-              status.leader().ifPresent(id -> (id.equals(leader.id) ? first : other).complete(id)));
+      listening.node.addListener(status ->
+          status.leader().ifPresent(id -> (id.equals(leader.id) ? first : other).complete(id)));
       assertThat(first.join()).isEqualTo(leader.id);
       assertThat(listening.node.awaitLeader(Duration.ofSeconds(10))).isEqualTo(leader.id);
       leader.node.close();

@@ -95,11 +95,10 @@ final class EventLoopTest {
     CountDownLatch set = new CountDownLatch(1);
     eventLoop
         .inbox()
-        .put(
-            loop -> {
-              deadline = now() + TimeUnit.MILLISECONDS.toNanos(20);
-              set.countDown();
-            });
+        .put(loop -> {
+          deadline = now() + TimeUnit.MILLISECONDS.toNanos(20);
+          set.countDown();
+        });
     set.await();
     deadlineMet.await();
     eventLoop.stop().join();
@@ -112,11 +111,10 @@ final class EventLoopTest {
     CountDownLatch done = new CountDownLatch(1);
     eventLoop
         .inbox()
-        .put(
-            loop -> {
-              known.set(eventLoop.isRunningOnCurrentThread());
-              done.countDown();
-            });
+        .put(loop -> {
+          known.set(eventLoop.isRunningOnCurrentThread());
+          done.countDown();
+        });
     done.await();
     assertThat(known).isTrue();
     assertThat(eventLoop.isRunningOnCurrentThread()).isFalse();

@@ -133,11 +133,10 @@ final class FailingStateMachineTest {
     RaftNode<Long> healthy = open(HEALTHY);
     healthy.onFailure(failure -> failures.add("healthy: " + failure));
     RaftNode<Long> failing = open(FAILING);
-    failing.onFailure(
-        failure -> {
-          failing.close(); // blocks
-          failures.add(failure.getMessage());
-        });
+    failing.onFailure(failure -> {
+      failing.close(); // blocks
+      failures.add(failure.getMessage());
+    });
     failing.awaitLeader(Duration.ofSeconds(30));
 
     var unused = failing.propose(Bytes.ofLong(-1));

@@ -208,12 +208,11 @@ final class GroupIsolationTest {
       CompletableFuture<?> continued =
           leaderless
               .propose(Bytes.ofLong(1))
-              .thenRun(
-                  () -> {
-                    if (Thread.currentThread() != test) {
-                      block();
-                    }
-                  });
+              .thenRun(() -> {
+                if (Thread.currentThread() != test) {
+                  block();
+                }
+              });
       var unused = CompletableFuture.anyOf(continued, hasBegun).join();
     }
   }

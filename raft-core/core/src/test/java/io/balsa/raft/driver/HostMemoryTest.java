@@ -97,10 +97,9 @@ final class HostMemoryTest {
     assertThat(outcomes.stream().map(CompletableFuture::join))
         .filteredOn(outcome -> !(outcome instanceof Outcome.Committed))
         .hasSize(2 * COMMANDS_IN_BUDGET)
-        .allMatch(
-            outcome ->
-                outcome instanceof Outcome.Rejected<Long> rejected
-                    && rejected.reason() == RejectReason.OVERLOADED);
+        .allMatch(outcome ->
+            outcome instanceof Outcome.Rejected<Long> rejected
+                && rejected.reason() == RejectReason.OVERLOADED);
     assertThat(groups.get(0).propose(Bytes.utf8("x")).join()).isInstanceOf(Outcome.Committed.class);
   }
 
@@ -120,11 +119,10 @@ final class HostMemoryTest {
       nodes.add(host.bootstrap(voters).openGroup(GroupId.of(GROUPS), new Count(), voters));
     }
     List<RaftNode<Long>> others = openGroups(hosts.get(0));
-    await(
-        () -> {
-          nodes.forEach(node -> node.transferLeadership(SELF).exceptionally(e -> null).join());
-          return nodes.get(0).status().isLeader() && commits(nodes.get(0));
-        });
+    await(() -> {
+      nodes.forEach(node -> node.transferLeadership(SELF).exceptionally(e -> null).join());
+      return nodes.get(0).status().isLeader() && commits(nodes.get(0));
+    });
     log.stall();
     try {
       for (RaftNode<Long> other : others) {
@@ -132,12 +130,11 @@ final class HostMemoryTest {
         var outcome = other.propose(Bytes.wrap(new byte[COMMAND_BYTES]));
         await(() -> outcome.isDone() || other.status().lastIndex() > before);
       }
-      await(
-          () -> {
-            Outcome<Long> outcome = nodes.get(proposer).propose(Bytes.utf8("x")).join();
-            assertThat(outcome).isNotInstanceOf(Outcome.Unknown.class);
-            return !nodes.get(0).status().isLeader();
-          });
+      await(() -> {
+        Outcome<Long> outcome = nodes.get(proposer).propose(Bytes.utf8("x")).join();
+        assertThat(outcome).isNotInstanceOf(Outcome.Unknown.class);
+        return !nodes.get(0).status().isLeader();
+      });
       await(() -> commits(nodes.get(1)));
     } finally {
       log.resume();

@@ -66,9 +66,7 @@ final class LostDiskTest {
         () -> leader.node.status().membership().directories().containsValue(directory));
     assertThat(cluster.awaitAgreement(cluster.all(), 1)).containsExactly("before");
     assertThat(warnings)
-        .anyMatch(
-            line ->
-                line.startsWith(
-                    leader.id + "/g0: the voter " + lost.id + " runs without its data"));
+        .anyMatch(line ->
+            line.startsWith(leader.id + "/g0: the voter " + lost.id + " runs without its data"));
   }
 }

@@ -32,16 +32,15 @@ final class ManyGroupsTest {
 
   @BeforeEach
   void startHosts() {
-    TestCluster.IDS.forEach(
-        id ->
-            hosts.add(
-                RaftHost.builder(id)
-                    .transport(network.transport(id))
-                    .logStore(new MemoryLogStore())
-                    .snapshotStore(new MemorySnapshotStore())
-                    .config(TestCluster.config().build())
-                    .start()
-                    .bootstrap(TestCluster.IDS)));
+    TestCluster.IDS.forEach(id ->
+        hosts.add(
+            RaftHost.builder(id)
+                .transport(network.transport(id))
+                .logStore(new MemoryLogStore())
+                .snapshotStore(new MemorySnapshotStore())
+                .config(TestCluster.config().build())
+                .start()
+                .bootstrap(TestCluster.IDS)));
   }
 
   @AfterEach

@@ -108,20 +108,17 @@ final class OfflineLogTest {
 
   @Test
   void emptyLogAndLogBehindTheStateAreRejected() {
-    assertThatThrownBy(
-            () ->
-                OfflineLog.makeOnlyVoter(
-                    log, snapshots, GROUP, A, Optional.empty(), Membership::data))
+    assertThatThrownBy(() ->
+            OfflineLog.makeOnlyVoter(log, snapshots, GROUP, A, Optional.empty(), Membership::data))
         .isInstanceOf(StorageException.class)
         .hasMessageContaining("can't be recovered");
     write(
         new HardState(1, Optional.empty()),
         SnapshotMeta.initial(ABC),
         Entry.command(new EntryId(1, 1), Bytes.utf8("one")));
-    assertThatThrownBy(
-            () ->
-                OfflineLog.makeOnlyVoter(
-                    log, snapshots, GROUP, A, Optional.of(new EntryId(1, 2)), Membership::data))
+    assertThatThrownBy(() ->
+            OfflineLog.makeOnlyVoter(
+                log, snapshots, GROUP, A, Optional.of(new EntryId(1, 2)), Membership::data))
         .isInstanceOf(StorageException.class)
         .hasMessageContaining("the log has lost entries");
     assertThat(log.reopen().open(GROUP).lastIndex()).isEqualTo(1);
@@ -133,10 +130,8 @@ final class OfflineLogTest {
         new HardState(1, Optional.empty()),
         SnapshotMeta.initial(ABC.withWitnesses(List.of(A))),
         Entry.noop(new EntryId(1, 1)));
-    assertThatThrownBy(
-            () ->
-                OfflineLog.makeOnlyVoter(
-                    log, snapshots, GROUP, A, Optional.empty(), Membership::data))
+    assertThatThrownBy(() ->
+            OfflineLog.makeOnlyVoter(log, snapshots, GROUP, A, Optional.empty(), Membership::data))
         .hasMessageContaining("a witness has no data");
     assertThat(log.reopen().open(GROUP).lastIndex()).isEqualTo(1);
   }

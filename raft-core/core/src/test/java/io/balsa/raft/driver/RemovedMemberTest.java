@@ -41,12 +41,11 @@ final class RemovedMemberTest {
     Member removed = cluster.except(leader).get(0);
     cluster.commit(removed, "before");
     CompletableFuture<Participation> heard = new CompletableFuture<>();
-    removed.node.addListener(
-        status -> {
-          if (status.participation() != Participation.MEMBER) {
-            heard.complete(status.participation());
-          }
-        });
+    removed.node.addListener(status -> {
+      if (status.participation() != Participation.MEMBER) {
+        heard.complete(status.participation());
+      }
+    });
 
     remove(removed);
 

@@ -49,14 +49,13 @@ final class StallDetectorTest {
   void waitingThreadIsReportedOnceWithinASecond() throws InterruptedException {
     CountDownLatch end = new CountDownLatch(1);
     Thread waiting =
-        new Thread(
-            () -> {
-              try {
-                end.await();
-              } catch (InterruptedException e) {
-                throw new AssertionError(e);
-              }
-            });
+        new Thread(() -> {
+          try {
+            end.await();
+          } catch (InterruptedException e) {
+            throw new AssertionError(e);
+          }
+        });
     waiting.start();
     while (waiting.getState() != Thread.State.WAITING) {
       Thread.onSpinWait();

@@ -82,12 +82,11 @@ final class DirectorySyncTest {
       store.open(GROUP);
       int before = segments(log);
       List<String> forcedPaths =
-          forcedPaths(
-              () -> {
-                for (long index = 1; segments(log) == before; index++) {
-                  append(store, index);
-                }
-              });
+          forcedPaths(() -> {
+            for (long index = 1; segments(log) == before; index++) {
+              append(store, index);
+            }
+          });
       assertThat(forcedPaths).contains(log.toString());
     }
   }
@@ -97,14 +96,13 @@ final class DirectorySyncTest {
     Path directory = root.resolve("snapshots");
     try (SnapshotStore store = FileSnapshotStore.at(directory)) {
       List<String> forcedPaths =
-          forcedPaths(
-              () -> {
-                try (SnapshotStore.Writer writer =
-                    store.create(GROUP, new SnapshotMeta(new EntryId(1, 5), noMembership()))) {
-                  writer.write(Bytes.utf8("state"));
-                  writer.commit();
-                }
-              });
+          forcedPaths(() -> {
+            try (SnapshotStore.Writer writer =
+                store.create(GROUP, new SnapshotMeta(new EntryId(1, 5), noMembership()))) {
+              writer.write(Bytes.utf8("state"));
+              writer.commit();
+            }
+          });
       assertThat(forcedPaths).endsWith(directory.toString());
     }
   }

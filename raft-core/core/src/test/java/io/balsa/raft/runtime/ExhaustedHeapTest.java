@@ -85,12 +85,11 @@ final class ExhaustedHeapTest {
       Runnable task = pending::decrementAndGet;
       Object gate = new Object();
       synchronized (gate) {
-        lane.execute(
-            () -> {
-              synchronized (gate) {
-                task.run();
-              }
-            });
+        lane.execute(() -> {
+          synchronized (gate) {
+            task.run();
+          }
+        });
         try {
           do {
             pending.incrementAndGet();
@@ -181,12 +180,11 @@ final class ExhaustedHeapTest {
       Runnable task = runs::countDown;
       Ballast ballast = new Ballast();
       synchronized (ballast) {
-        busy.execute(
-            () -> {
-              synchronized (ballast) {
-                task.run();
-              }
-            });
+        busy.execute(() -> {
+          synchronized (ballast) {
+            task.run();
+          }
+        });
         while (busy.waiting() > 0) {
           Thread.yield();
         }

@@ -35,10 +35,9 @@ final class ThreadRuntimeTest {
   @Test
   void laneRunsAllTasksInOrderDespiteAFailure() {
     List<Integer> ran = new ArrayList<>();
-    lane.execute(
-        () -> {
-          throw new AssertionError("thrown by the test");
-        });
+    lane.execute(() -> {
+      throw new AssertionError("thrown by the test");
+    });
     IntStream.range(0, 50_000).forEach(i -> lane.execute(() -> ran.add(i)));
     lane.close();
     assertThat(ran).hasSize(50_000).isSorted();
@@ -85,12 +84,11 @@ final class ThreadRuntimeTest {
     CountDownLatch blocked = new CountDownLatch(32);
     AtomicInteger finished = new AtomicInteger();
     for (int i = 0; i < 100; i++) {
-      pool.execute(
-          () -> {
-            blocked.countDown();
-            release.join();
-            finished.incrementAndGet();
-          });
+      pool.execute(() -> {
+        blocked.countDown();
+        release.join();
+        finished.incrementAndGet();
+      });
     }
     blocked.await();
     assertThat(pool.waiting()).isEqualTo(68);

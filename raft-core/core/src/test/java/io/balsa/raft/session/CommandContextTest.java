@@ -57,9 +57,8 @@ final class CommandContextTest {
 
     @Override
     public void onApplied(EntryId through, List<Published> published) {
-      published.forEach(
-          each ->
-              events.add(each.index() + " " + each.key().toUtf8() + " " + each.value().getLong(0)));
+      published.forEach(each ->
+          events.add(each.index() + " " + each.key().toUtf8() + " " + each.value().getLong(0)));
     }
 
     @Override

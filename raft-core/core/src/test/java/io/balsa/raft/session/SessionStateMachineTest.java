@@ -235,10 +235,9 @@ final class SessionStateMachineTest {
         new SessionStateMachine<>(new Journal(), ResultCodec.UTF8);
     byte[] newer = replica.capture().toByteArray();
     newer[0]++;
-    assertThatThrownBy(
-            () ->
-                machine.restore(
-                    SnapshotMeta.NONE, new DataInputStream(new ByteArrayInputStream(newer))))
+    assertThatThrownBy(() ->
+            machine.restore(
+                SnapshotMeta.NONE, new DataInputStream(new ByteArrayInputStream(newer))))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("version 5");
   }

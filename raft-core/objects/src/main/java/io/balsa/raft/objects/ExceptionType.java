@@ -80,13 +80,12 @@ final class ExceptionType {
    * @throws IllegalArgumentException if a field can't be stored whole
    */
   void encodeFields(Throwable thrown, Release release, MethodResult.Builder result) {
-    fields.forEach(
-        (field, type) -> {
-          Object value = field.read(thrown);
-          if (value != null && field.since() <= release.finalized()) {
-            result.putExceptionFields(field.name(), Envelopes.field(type.encode(value, release)));
-          }
-        });
+    fields.forEach((field, type) -> {
+      Object value = field.read(thrown);
+      if (value != null && field.since() <= release.finalized()) {
+        result.putExceptionFields(field.name(), Envelopes.field(type.encode(value, release)));
+      }
+    });
   }
 
   long digestFields(Throwable thrown, int version) {
@@ -112,15 +111,12 @@ final class ExceptionType {
    */
   Optional<Exception> decode(MethodResult result, TypeGraph writable) {
     Map<StoredField, @Nullable Object> values = new LinkedHashMap<>();
-    fields.forEach(
-        (field, type) -> {
-          ByteString encoded = result.getExceptionFieldsMap().get(field.name());
-          values.put(
-              field,
-              encoded == null
-                  ? field.zero()
-                  : type.decodeReply(Envelopes.bytes(encoded), writable));
-        });
+    fields.forEach((field, type) -> {
+      ByteString encoded = result.getExceptionFieldsMap().get(field.name());
+      values.put(
+          field,
+          encoded == null ? field.zero() : type.decodeReply(Envelopes.bytes(encoded), writable));
+    });
     Optional<Exception> fallback = Optional.empty();
     for (Creator creator : creators) {
       Optional<Exception> created = create(creator, result.getMessage(), values);

@@ -129,11 +129,10 @@ final class JsonModule extends SimpleModule {
     @Override
     public List<BeanPropertyWriter> changeProperties(
         SerializationConfig config, BeanDescription bean, List<BeanPropertyWriter> properties) {
-      properties.removeIf(
-          property -> {
-            Since since = property.getAnnotation(Since.class);
-            return since != null && since.value() > version;
-          });
+      properties.removeIf(property -> {
+        Since since = property.getAnnotation(Since.class);
+        return since != null && since.value() > version;
+      });
       return properties;
     }
 

@@ -71,18 +71,14 @@ final class JsonRoundTrip {
   }
 
   Object copy(Object value, JavaType type) throws IOException {
-    return inPieces(
-        () -> {
-          byte[] json =
-              mapper
-                  .writerFor(type)
-                  .withAttribute(JsonRoundTrip.class, this)
-                  .writeValueAsBytes(value);
-          return mapper
-              .readerFor(type)
-              .withAttribute(JsonRoundTrip.class, this)
-              .readValue(new String(json, StandardCharsets.UTF_8));
-        });
+    return inPieces(() -> {
+      byte[] json =
+          mapper.writerFor(type).withAttribute(JsonRoundTrip.class, this).writeValueAsBytes(value);
+      return mapper
+          .readerFor(type)
+          .withAttribute(JsonRoundTrip.class, this)
+          .readValue(new String(json, StandardCharsets.UTF_8));
+    });
   }
 
   /**

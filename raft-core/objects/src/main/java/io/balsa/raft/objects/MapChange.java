@@ -22,10 +22,8 @@ record MapChange<K, V>(K key, Optional<V> value) {
           // Detects a record's generated equals by its modifier: the compiler makes it final.
           boolean isGenerated =
               Arrays.stream(type.getDeclaredMethods())
-                  .anyMatch(
-                      method ->
-                          method.getName().equals("equals")
-                              && Modifier.isFinal(method.getModifiers()));
+                  .anyMatch(method ->
+                      method.getName().equals("equals") && Modifier.isFinal(method.getModifiers()));
           return Arrays.stream(type.getDeclaredFields())
               .filter(field -> isGenerated && !Modifier.isStatic(field.getModifiers()))
               .filter(Field::trySetAccessible)

@@ -116,11 +116,10 @@ final class ObjectState {
   /** Runs a task that changes the object and has no result. Handles a lack of memory like {@link #apply}. */
   void change(Runnable task) {
     var unused =
-        apply(
-            () -> {
-              task.run();
-              return true;
-            });
+        apply(() -> {
+          task.run();
+          return true;
+        });
   }
 
   Snapshot capture() {
@@ -182,13 +181,12 @@ final class ObjectState {
 
   private void load(InputStream in, int version) {
     boolean isFilled = !isNew;
-    change(
-        () -> {
-          if (isFilled) {
-            empty();
-          }
-          object().load(read(in, version));
-        });
+    change(() -> {
+      if (isFilled) {
+        empty();
+      }
+      object().load(read(in, version));
+    });
   }
 
   private Object read(InputStream in, int version) {

@@ -239,11 +239,10 @@ public final class ReplicatedObject<T> {
 
   /** Returns the object for blocking calls that wait until their outcome is known, or the session has ended. */
   T inSession(WorkerSession session) {
-    return proxies.create(
-        call ->
-            call.operation().isQuery()
-                ? call.operation().decodeResult(block(call, () -> session.query(call)))
-                : block(call, () -> session.propose(call)));
+    return proxies.create(call ->
+        call.operation().isQuery()
+            ? call.operation().decodeResult(block(call, () -> session.query(call)))
+            : block(call, () -> session.propose(call)));
   }
 
   /**

@@ -31,14 +31,12 @@ final class WorkerSession {
   /** Runs a task when the session has expired, or is suspended and may expire at any moment. */
   void whenLost(Runnable task) {
     var unused =
-        opening.thenAccept(
-            open ->
-                open.onEvent(
-                    event -> {
-                      if (event != SessionEvent.RESUMED) {
-                        task.run();
-                      }
-                    }));
+        opening.thenAccept(open ->
+            open.onEvent(event -> {
+              if (event != SessionEvent.RESUMED) {
+                task.run();
+              }
+            }));
   }
 
   CompletableFuture<Object> propose(Encoded call) {
@@ -63,13 +61,12 @@ final class WorkerSession {
         group.query(ReadMode.LINEARIZABLE, call.bytes(), ReplicatedObject.NO_TIMEOUT);
     var unused =
         CompletableFuture.anyOf(answer, ended)
-            .thenRun(
-                () -> {
-                  if (!answer.isDone()) {
-                    answer.completeExceptionally(
-                        new SessionException(SessionException.Reason.CLOSED, false));
-                  }
-                });
+            .thenRun(() -> {
+              if (!answer.isDone()) {
+                answer.completeExceptionally(
+                    new SessionException(SessionException.Reason.CLOSED, false));
+              }
+            });
     return answer;
   }
 

@@ -157,14 +157,13 @@ final class LeaderTaskTest {
     try (MemoryGroup<String> group = group(1)) {
       group
           .node(0)
-          .beforeClose(
-              () -> {
-                try {
-                  firstEvent.complete(String.valueOf(events.poll(5, TimeUnit.SECONDS)));
-                } catch (InterruptedException e) {
-                  firstEvent.completeExceptionally(e);
-                }
-              });
+          .beforeClose(() -> {
+            try {
+              firstEvent.complete(String.valueOf(events.poll(5, TimeUnit.SECONDS)));
+            } catch (InterruptedException e) {
+              firstEvent.completeExceptionally(e);
+            }
+          });
       var unused = record(group.node(0));
       assertThat(next()).isEqualTo("n0 begins");
     }

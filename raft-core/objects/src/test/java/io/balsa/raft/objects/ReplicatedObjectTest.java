@@ -153,12 +153,11 @@ final class ReplicatedObjectTest {
         .group("ids", ReplicatedObject.hosting(Tickets.class, TicketState::new))
         .group("loans", ReplicatedObject.hosting(Loans.class, LoanState::new))
         .group("tickets", ReplicatedObject.hosting(Tickets.class, TicketState::new))
-        .onOpen(
-            (group, node) -> {
-              if (group.equals("account")) {
-                accounts.add(node);
-              }
-            });
+        .onOpen((group, node) -> {
+          if (group.equals("account")) {
+            accounts.add(node);
+          }
+        });
   }
 
   @AfterAll

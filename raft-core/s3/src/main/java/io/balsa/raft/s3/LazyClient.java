@@ -87,19 +87,17 @@ final class LazyClient {
             .useEnvironmentVariablesValues(false)
             .useSystemPropertyValues(false);
     Proxies.choose(target, System.getenv())
-        .ifPresent(
-            url -> {
-              Optional<Proxies.HostAndPort> address = Proxies.address(url);
-              if (address.isEmpty()
-                  || url.toString().contains("@")
-                  || !url.getScheme().equals("http")) {
-                throw SdkClientException.create(
-                    "the proxy for %s must be http://HOST:PORT, without a user"
-                        .formatted(target.getScheme()));
-              }
-              proxy.endpoint(
-                  URI.create("http://" + address.get().host() + ":" + address.get().port()));
-            });
+        .ifPresent(url -> {
+          Optional<Proxies.HostAndPort> address = Proxies.address(url);
+          if (address.isEmpty()
+              || url.toString().contains("@")
+              || !url.getScheme().equals("http")) {
+            throw SdkClientException.create(
+                "the proxy for %s must be http://HOST:PORT, without a user"
+                    .formatted(target.getScheme()));
+          }
+          proxy.endpoint(URI.create("http://" + address.get().host() + ":" + address.get().port()));
+        });
     return proxy.build();
   }
 

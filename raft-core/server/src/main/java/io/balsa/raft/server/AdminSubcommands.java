@@ -182,10 +182,9 @@ final class AdminSubcommands {
               description = "Changes only this group. With COUNT 0, it follows the cluster again.")
           Optional<String> group,
       @Parameters(paramLabel = "COUNT") int count) {
-    change(
-        admin ->
-            group.ifPresentOrElse(
-                name -> admin.setReplicas(name, count), () -> admin.setReplicas(count)));
+    change(admin ->
+        group.ifPresentOrElse(
+            name -> admin.setReplicas(name, count), () -> admin.setReplicas(count)));
   }
 
   @Command(name = "create-group", description = "Creates an empty group.")
@@ -207,10 +206,9 @@ final class AdminSubcommands {
       @Parameters(paramLabel = "GROUP") String group,
       @Parameters(paramLabel = "TIME", arity = "0..1", description = TIME_FORMAT)
           Optional<Instant> time) {
-    change(
-        admin ->
-            time.ifPresentOrElse(
-                moment -> admin.undeleteGroup(group, moment), () -> admin.undeleteGroup(group)));
+    change(admin ->
+        time.ifPresentOrElse(
+            moment -> admin.undeleteGroup(group, moment), () -> admin.undeleteGroup(group)));
   }
 
   @Command(

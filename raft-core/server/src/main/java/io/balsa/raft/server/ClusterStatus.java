@@ -285,14 +285,10 @@ public final class ClusterStatus {
   private static String table(List<List<String>> rows) {
     String format =
         IntStream.range(0, rows.get(0).size())
-            .mapToObj(
-                column ->
-                    "%-"
-                        + rows.stream()
-                            .mapToInt(row -> row.get(column).length())
-                            .max()
-                            .orElseThrow()
-                        + "s")
+            .mapToObj(column ->
+                "%-"
+                    + rows.stream().mapToInt(row -> row.get(column).length()).max().orElseThrow()
+                    + "s")
             .collect(Collectors.joining("  "));
     return rows.stream()
         .map(row -> format.formatted(row.toArray()).stripTrailing())

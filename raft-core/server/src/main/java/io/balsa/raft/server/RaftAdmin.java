@@ -304,10 +304,9 @@ public final class RaftAdmin {
         known(name).stream()
             .filter(group -> !Instant.ofEpochMilli(group.getDeletedMillis()).isBefore(moment))
             .min(Comparator.comparing(GroupRecord::getDeletedMillis))
-            .orElseThrow(
-                () ->
-                    new IllegalStateException(
-                        name + " wasn't deleted since then. Nothing was changed"));
+            .orElseThrow(() ->
+                new IllegalStateException(
+                    name + " wasn't deleted since then. Nothing was changed"));
     calls.execute(AdminRequest.newBuilder().setUndeleteGroup(first.getId()));
   }
 

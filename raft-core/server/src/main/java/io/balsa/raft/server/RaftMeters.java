@@ -121,19 +121,15 @@ public final class RaftMeters implements MeterBinder {
             .description("Entries that the peer lacks, as seen by the leader; 0 on other nodes")
             .tags(tags)
             .register(registry);
-    node.addListener(
-        status ->
-            lag.register(
-                status.membership().members().stream()
-                    .filter(peer -> !peer.equals(status.self()))
-                    .map(
-                        peer ->
-                            MultiGauge.Row.of(
-                                Tags.of("peer", peer.toString()),
-                                node,
-                                n -> lagOf(peer, n.status())))
-                    .toList(),
-                true));
+    node.addListener(status ->
+        lag.register(
+            status.membership().members().stream()
+                .filter(peer -> !peer.equals(status.self()))
+                .map(peer ->
+                    MultiGauge.Row.of(
+                        Tags.of("peer", peer.toString()), node, n -> lagOf(peer, n.status())))
+                .toList(),
+            true));
   }
 
   private static double lagOf(NodeId peer, NodeStatus status) {

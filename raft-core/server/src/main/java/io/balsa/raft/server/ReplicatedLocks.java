@@ -113,16 +113,15 @@ public final class ReplicatedLocks {
     CompletableFuture<T> result = new CompletableFuture<>();
     var unused = result.whenComplete((hold, failure) -> acquired.cancel(false));
     var unusedResult =
-        acquired.whenComplete(
-            (hold, failure) -> {
-              if (acquired.isCancelled() && ifCancelled != null) {
-                result.complete(ifCancelled);
-              } else if (failure != null) {
-                result.completeExceptionally(failure);
-              } else if (!result.complete(toResult.apply(new LockHold(hold)))) {
-                hold.close();
-              }
-            });
+        acquired.whenComplete((hold, failure) -> {
+          if (acquired.isCancelled() && ifCancelled != null) {
+            result.complete(ifCancelled);
+          } else if (failure != null) {
+            result.completeExceptionally(failure);
+          } else if (!result.complete(toResult.apply(new LockHold(hold)))) {
+            hold.close();
+          }
+        });
     return result;
   }
 

@@ -81,11 +81,10 @@ public final class SimClient {
         .schedule(
             pause,
             () ->
-                process.spawn(
-                    () -> {
-                      var unused = run.hasLoad() && attempt(step);
-                      repeat(meanPause, step);
-                    }));
+                process.spawn(() -> {
+                  var unused = run.hasLoad() && attempt(step);
+                  repeat(meanPause, step);
+                }));
   }
 
   /** Blocks while virtual time passes. Notices an interrupt within a quarter of a second. */

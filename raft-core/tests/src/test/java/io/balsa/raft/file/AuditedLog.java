@@ -22,11 +22,9 @@ final class AuditedLog {
     try (FileLogAudit audit = FileLogAudit.open(disk, directory)) {
       audit
           .groups()
-          .forEach(
-              (group, log) ->
-                  assertThat(
-                          audit.read(group, log.base().index() + 1, Long.MAX_VALUE, Long.MAX_VALUE))
-                      .hasSize((int) (log.lastIndex() - log.base().index())));
+          .forEach((group, log) ->
+              assertThat(audit.read(group, log.base().index() + 1, Long.MAX_VALUE, Long.MAX_VALUE))
+                  .hasSize((int) (log.lastIndex() - log.base().index())));
       intact = audit.findings().stream().noneMatch(Finding::isCorruption);
     } catch (StorageException refused) {
       intact = false;

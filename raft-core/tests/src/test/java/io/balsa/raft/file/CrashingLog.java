@@ -205,15 +205,14 @@ final class CrashingLog {
   private List<LogModel> recover(MemoryDisk crashed, int depth) {
     int[] left = {depth < 2 && random.nextInt(3) == 0 ? 1 + random.nextInt(12) : Integer.MAX_VALUE};
     AtomicReference<MemoryDisk> platter = new AtomicReference<>();
-    crashed.beforeEachChange(
-        () -> {
-          if (--left[0] == 0) {
-            platter.set(crashed.losePower(random));
-          }
-          if (left[0] <= 0) {
-            throw new IllegalStateException("power failed");
-          }
-        });
+    crashed.beforeEachChange(() -> {
+      if (--left[0] == 0) {
+        platter.set(crashed.losePower(random));
+      }
+      if (left[0] <= 0) {
+        throw new IllegalStateException("power failed");
+      }
+    });
     List<RestoredState> found = new ArrayList<>();
     List<List<Entry>> entries = new ArrayList<>();
     try (FileLogStore store = open(crashed)) {

@@ -75,11 +75,10 @@ final class LogErrorPathsTest {
       PersistBatch batch =
           new PersistBatch(GROUP, index, Optional.of(hardState), Optional.empty(), List.of(entry));
       attempted.persist(batch);
-      repeatIfFull(
-          () -> {
-            store.persist(List.of(batch));
-            return true;
-          });
+      repeatIfFull(() -> {
+        store.persist(List.of(batch));
+        return true;
+      });
       acknowledged.persist(batch);
     }
 
@@ -98,11 +97,10 @@ final class LogErrorPathsTest {
       var base = acknowledged.baseAt(acknowledged.lastIndex() - 2);
       acknowledged.compact(base);
       attempted.compact(base);
-      repeatIfFull(
-          () -> {
-            store.compact(GROUP, base);
-            return true;
-          });
+      repeatIfFull(() -> {
+        store.compact(GROUP, base);
+        return true;
+      });
     }
 
     /** After a failed write the store must reject all others: the next fsync does not cover the lost pages (trap D4). */

@@ -134,12 +134,11 @@ final class LogRecoveryTableTest {
     disk.remove(TAIL); // the first flush writes it
     MemoryDisk begun = disk.killProcess();
     List<MemoryDisk> left = new ArrayList<>();
-    begun.beforeEachChange(
-        () -> {
-          for (int i = 0; i < 8; i++) {
-            left.add(begun.losePower(new SplittableRandom(left.size())));
-          }
-        });
+    begun.beforeEachChange(() -> {
+      for (int i = 0; i < 8; i++) {
+        left.add(begun.losePower(new SplittableRandom(left.size())));
+      }
+    });
     FileLogStore.on(begun, DIRECTORY, SEGMENT_BYTES).close();
     for (MemoryDisk after : left) {
       disk = after;

@@ -41,13 +41,12 @@ final class ReceivedFilesTest {
     List<Crash> crashes = new ArrayList<>();
     SplittableRandom random = new SplittableRandom(1);
     for (int[] step : new int[][] {{0, 1}, {1, 2}, {2, 0}}) {
-      disk.beforeEachChange(
-          () -> {
-            crashes.add(new Crash(disk.killProcess(), step[0], step[1]));
-            for (int i = 0; i < 4; i++) {
-              crashes.add(new Crash(disk.losePower(random), step[0], step[1]));
-            }
-          });
+      disk.beforeEachChange(() -> {
+        crashes.add(new Crash(disk.killProcess(), step[0], step[1]));
+        for (int i = 0; i < 4; i++) {
+          crashes.add(new Crash(disk.losePower(random), step[0], step[1]));
+        }
+      });
       if (step[1] == 0) {
         store.delete(GROUP);
       } else {
@@ -70,13 +69,12 @@ final class ReceivedFilesTest {
 
   @Test
   void interruptedTransfersTogetherNeedTheRoomOfOne() throws IOException {
-    disk.beforeEachChange(
-        () ->
-            assertThat(
-                    disk.files().stream()
-                        .mapToLong(file -> disk.stat(file).orElseThrow().sizeBytes())
-                        .sum())
-                .isLessThan(2 * FILE_BYTES + FILE_BYTES / 2));
+    disk.beforeEachChange(() ->
+        assertThat(
+                disk.files().stream()
+                    .mapToLong(file -> disk.stat(file).orElseThrow().sizeBytes())
+                    .sum())
+            .isLessThan(2 * FILE_BYTES + FILE_BYTES / 2));
     for (int index : List.of(1, 1, 2, 7)) {
       try (SnapshotStore.Writer writer = begin(store, index)) {
         writer.write(content(index).slice(0, 2 * FILE_BYTES));

@@ -46,13 +46,11 @@ final class SnapshotCrashStatesTest {
   private void run(SplittableRandom random) throws IOException {
     MemoryDisk disk = new MemoryDisk();
     int[] index = {0, 0}; // last committed snapshot, snapshot in progress
-    disk.beforeEachChange(
-        () -> {
-          if (random.nextInt(4) == 0) {
-            crash(
-                random.nextInt(4) > 0 ? disk.losePower(random) : disk.killProcess(), index, random);
-          }
-        });
+    disk.beforeEachChange(() -> {
+      if (random.nextInt(4) == 0) {
+        crash(random.nextInt(4) > 0 ? disk.losePower(random) : disk.killProcess(), index, random);
+      }
+    });
     SnapshotStore store = FileSnapshotStore.on(disk, DIRECTORY);
     for (int i = 1; i < 8; i++) {
       index[1] = i;

@@ -125,11 +125,10 @@ final class ClientAddressVerifier implements AutoCloseable {
     String clientName = client.getCanonicalHostName().toLowerCase(Locale.ROOT);
     return names.stream()
         .map(name -> name.toLowerCase(Locale.ROOT))
-        .anyMatch(
-            name ->
-                name.startsWith("*.")
-                    ? clientName.endsWith(name.substring(1))
-                    : name.equals(clientName) || resolvesTo(name, client));
+        .anyMatch(name ->
+            name.startsWith("*.")
+                ? clientName.endsWith(name.substring(1))
+                : name.equals(clientName) || resolvesTo(name, client));
   }
 
   private static boolean resolvesTo(String name, InetAddress client) {

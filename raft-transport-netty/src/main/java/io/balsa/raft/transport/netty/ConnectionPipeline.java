@@ -48,11 +48,10 @@ final class ConnectionPipeline {
   static void close(ChannelOutboundInvoker channel) {
     channel
         .close()
-        .addListener(
-            closed -> {
-              if (!closed.isSuccess()) {
-                log.warn("failed to close a connection", closed.cause());
-              }
-            });
+        .addListener(closed -> {
+          if (!closed.isSuccess()) {
+            log.warn("failed to close a connection", closed.cause());
+          }
+        });
   }
 }

@@ -17,18 +17,16 @@ interface Encryption {
   /** @param plaintextAccepted whether clients may also connect without TLS */
   static Encryption ofInbound(Optional<TlsContexts> tls, boolean plaintextAccepted) {
     return allocator ->
-        tls.map(
-            contexts ->
-                plaintextAccepted
-                    ? new OptionalSslHandler(contexts.server())
-                    : contexts.server().newHandler(allocator));
+        tls.map(contexts ->
+            plaintextAccepted
+                ? new OptionalSslHandler(contexts.server())
+                : contexts.server().newHandler(allocator));
   }
 
   /** @param host the address as configured, with the host name for which the certificate must be valid */
   static Encryption ofOutbound(Optional<TlsContexts> tls, InetSocketAddress host) {
     return allocator ->
-        tls.map(
-            contexts ->
-                contexts.client().newHandler(allocator, host.getHostString(), host.getPort()));
+        tls.map(contexts ->
+            contexts.client().newHandler(allocator, host.getHostString(), host.getPort()));
   }
 }

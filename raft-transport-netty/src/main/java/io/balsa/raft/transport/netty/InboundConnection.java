@@ -294,11 +294,10 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
         settings
             .unknownPeers()
             .answer(question)
-            .handle(
-                (answer, failure) ->
-                    failure == null
-                        ? Handshake.answer(answer)
-                        : Handshake.failedAnswer(String.valueOf(failure.getMessage())))
+            .handle((answer, failure) ->
+                failure == null
+                    ? Handshake.answer(answer)
+                    : Handshake.failedAnswer(String.valueOf(failure.getMessage())))
             .whenCompleteAsync((answer, never) -> sendAnswer(context, answer), context.executor());
   }
 

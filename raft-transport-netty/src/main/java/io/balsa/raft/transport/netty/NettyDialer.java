@@ -58,11 +58,10 @@ final class NettyDialer implements Dialer {
     }
     CompletableFuture<Bytes> response = new CompletableFuture<>();
     try {
-      loop.execute(
-          () ->
-              connections
-                  .computeIfAbsent(endpoint, this::dial)
-                  .request(request, response, timeout, loop));
+      loop.execute(() ->
+          connections
+              .computeIfAbsent(endpoint, this::dial)
+              .request(request, response, timeout, loop));
     } catch (RejectedExecutionException e) {
       response.completeExceptionally(new ConnectException("the dialer is closed"));
     }
@@ -72,10 +71,9 @@ final class NettyDialer implements Dialer {
   @Override
   public synchronized void disconnect(String endpoint) {
     if (!loop.isShuttingDown()) {
-      loop.execute(
-          () ->
-              Optional.ofNullable(connections.get(endpoint))
-                  .ifPresent(open -> open.end("disconnected")));
+      loop.execute(() ->
+          Optional.ofNullable(connections.get(endpoint))
+              .ifPresent(open -> open.end("disconnected")));
     }
   }
 
@@ -107,26 +105,24 @@ final class NettyDialer implements Dialer {
       CompletableFuture<?> end,
       Consumer<Throwable> onFailure) {
     Future<SocketAddress> found = lookup.lookUp(address.socket(), loop);
-    found.addListener(
-        resolved -> {
-          if (!found.isSuccess()) {
-            onFailure.accept(found.cause());
-          } else if (!end.isDone()) {
-            Encryption encryption = Encryption.ofOutbound(tls, address.serverName());
-            ChannelFuture attempt =
-                sockets
-                    .connecting(loop, found.getNow())
-                    .handler(ConnectionPipeline.endingWith(encryption, handler))
-                    .connect();
-            var unused = end.thenRun(() -> ConnectionPipeline.close(attempt.channel()));
-            attempt.addListener(
-                connected -> {
-                  if (!connected.isSuccess()) {
-                    onFailure.accept(connected.cause());
-                  }
-                });
+    found.addListener(resolved -> {
+      if (!found.isSuccess()) {
+        onFailure.accept(found.cause());
+      } else if (!end.isDone()) {
+        Encryption encryption = Encryption.ofOutbound(tls, address.serverName());
+        ChannelFuture attempt =
+            sockets
+                .connecting(loop, found.getNow())
+                .handler(ConnectionPipeline.endingWith(encryption, handler))
+                .connect();
+        var unused = end.thenRun(() -> ConnectionPipeline.close(attempt.channel()));
+        attempt.addListener(connected -> {
+          if (!connected.isSuccess()) {
+            onFailure.accept(connected.cause());
           }
         });
+      }
+    });
   }
 
   /** Runs a task on the event loop after a delay, unless the dialer is closed first. */
@@ -137,12 +133,11 @@ final class NettyDialer implements Dialer {
   @Override
   public synchronized void close() {
     if (!loop.isShuttingDown()) {
-      loop.execute(
-          () -> {
-            isClosed = true;
-            connections.values().forEach(connection -> connection.end("the dialer is closed"));
-            lookup.close();
-          });
+      loop.execute(() -> {
+        isClosed = true;
+        connections.values().forEach(connection -> connection.end("the dialer is closed"));
+        lookup.close();
+      });
       var unused = loop.parent().shutdownGracefully(0, 1, TimeUnit.SECONDS);
     }
   }

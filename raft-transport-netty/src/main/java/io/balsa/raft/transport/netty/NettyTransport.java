@@ -161,22 +161,20 @@ public final class NettyTransport implements Transport {
 
   private void listenAgain(Address address, Consumer<Throwable> onFailure) {
     Future<SocketAddress> found = lookUp(address);
-    found.addListener(
-        resolved -> {
-          if (!found.isSuccess()) {
-            onFailure.accept(found.cause());
-            return;
-          }
-          ChannelFuture bound = bind(address, found.getNow());
-          bound.addListener(
-              done -> {
-                if (bound.isSuccess()) {
-                  onListening(bound.channel());
-                } else {
-                  onFailure.accept(bound.cause());
-                }
-              });
-        });
+    found.addListener(resolved -> {
+      if (!found.isSuccess()) {
+        onFailure.accept(found.cause());
+        return;
+      }
+      ChannelFuture bound = bind(address, found.getNow());
+      bound.addListener(done -> {
+        if (bound.isSuccess()) {
+          onListening(bound.channel());
+        } else {
+          onFailure.accept(bound.cause());
+        }
+      });
+    });
   }
 
   private Future<SocketAddress> lookUp(Address own) {
@@ -295,12 +293,11 @@ public final class NettyTransport implements Transport {
     String before = settings.endpoints().get(self);
     settings.endpoints().put(self, endpoint);
     if (!before.isEmpty() && !before.equals(endpoint)) {
-      peers.forEach(
-          (id, peer) -> {
-            if (!acceptor.receivesMessagesFrom(id)) {
-              peer.repeatHandshake();
-            }
-          });
+      peers.forEach((id, peer) -> {
+        if (!acceptor.receivesMessagesFrom(id)) {
+          peer.repeatHandshake();
+        }
+      });
     }
   }
 
@@ -482,11 +479,9 @@ public final class NettyTransport implements Transport {
       var unused =
           queuedTasksDone()
               .thenCompose(listenersClosed -> queuedTasksDone())
-              .whenComplete(
-                  (done, failure) -> {
-                    var unusedEnd =
-                        loops.shutdownGracefully(0, CLOSE_SECONDS_MAX, TimeUnit.SECONDS);
-                  });
+              .whenComplete((done, failure) -> {
+                var unusedEnd = loops.shutdownGracefully(0, CLOSE_SECONDS_MAX, TimeUnit.SECONDS);
+              });
       return loops.terminationFuture();
     }
   }

@@ -58,26 +58,24 @@ final class OutboundRequests {
     }
     CompletableFuture<Bytes> response = new CompletableFuture<>();
     try {
-      loop.execute(
-          () -> {
-            enqueue(body, timeout, response);
-            onQueued.run();
-          });
+      loop.execute(() -> {
+        enqueue(body, timeout, response);
+        onQueued.run();
+      });
     } catch (RejectedExecutionException e) {
       response.completeExceptionally(new RequestFailedException("the transport is closed", false));
     }
     // The caller gets a separate future, because cancelling it must not affect the accounting.
     CompletableFuture<Bytes> result = new CompletableFuture<>();
     var unused =
-        response.whenComplete(
-            (value, failure) -> {
-              freeBytes.release(bytes);
-              if (failure == null) {
-                result.complete(value);
-              } else {
-                result.completeExceptionally(failure);
-              }
-            });
+        response.whenComplete((value, failure) -> {
+          freeBytes.release(bytes);
+          if (failure == null) {
+            result.complete(value);
+          } else {
+            result.completeExceptionally(failure);
+          }
+        });
     return result;
   }
 

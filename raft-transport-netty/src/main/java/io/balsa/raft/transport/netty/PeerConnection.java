@@ -167,47 +167,43 @@ final class PeerConnection {
     if (state != State.IDLE) {
       return;
     }
-    runOnLoop(
-        () -> {
-          if (state == State.IDLE) {
-            connect();
-          }
-        });
+    runOnLoop(() -> {
+      if (state == State.IDLE) {
+        connect();
+      }
+    });
   }
 
   void reopenWhenLost(boolean reopens) {
-    runOnLoop(
-        () -> {
-          boolean mustOpen = reopens && !reopensWhenLost;
-          reopensWhenLost = reopens;
-          isMember = reopens;
-          if (mustOpen && state == State.IDLE) {
-            connect();
-          }
-        });
+    runOnLoop(() -> {
+      boolean mustOpen = reopens && !reopensWhenLost;
+      reopensWhenLost = reopens;
+      isMember = reopens;
+      if (mustOpen && state == State.IDLE) {
+        connect();
+      }
+    });
   }
 
   /** Reconnects immediately instead of after the delay. Called when the peer has connected to this host. */
   void retryNow() {
-    runOnLoop(
-        () -> {
-          if (state == State.BACKING_OFF) {
-            onBackoffElapsed();
-          }
-        });
+    runOnLoop(() -> {
+      if (state == State.BACKING_OFF) {
+        onBackoffElapsed();
+      }
+    });
   }
 
   /** Starts an attempt at the peer's new endpoint, unless a connection is open. */
   void onMoved() {
-    runOnLoop(
-        () -> {
-          backoff.reset();
-          if (state == State.BACKING_OFF) {
-            onBackoffElapsed();
-          } else if (state == State.CONNECTING && channel != null) {
-            ConnectionPipeline.close(channel);
-          }
-        });
+    runOnLoop(() -> {
+      backoff.reset();
+      if (state == State.BACKING_OFF) {
+        onBackoffElapsed();
+      } else if (state == State.CONNECTING && channel != null) {
+        ConnectionPipeline.close(channel);
+      }
+    });
   }
 
   /** Ends the current connection or attempt as if it were lost. Thread-safe. */
@@ -231,16 +227,15 @@ final class PeerConnection {
   }
 
   void close() {
-    runOnLoop(
-        () -> {
-          state = State.CLOSED;
-          period = new Period(false, System.nanoTime(), Failure.NONE, "closed");
-          dropAll("the peer was removed, or the transport was closed");
-          cancelRetry();
-          if (channel != null) {
-            ConnectionPipeline.close(channel);
-          }
-        });
+    runOnLoop(() -> {
+      state = State.CLOSED;
+      period = new Period(false, System.nanoTime(), Failure.NONE, "closed");
+      dropAll("the peer was removed, or the transport was closed");
+      cancelRetry();
+      if (channel != null) {
+        ConnectionPipeline.close(channel);
+      }
+    });
   }
 
   private void runOnLoop(Runnable task) {
@@ -293,15 +288,14 @@ final class PeerConnection {
     int bytes = frame.readableBytes();
     ready
         .write(frame)
-        .addListener(
-            written -> {
-              queue.release(batch);
-              if (written.isSuccess()) {
-                counters.sent(bytes);
-              } else {
-                counters.dropped(batch.messages());
-              }
-            });
+        .addListener(written -> {
+          queue.release(batch);
+          if (written.isSuccess()) {
+            counters.sent(bytes);
+          } else {
+            counters.dropped(batch.messages());
+          }
+        });
   }
 
   private void connect() {
@@ -311,17 +305,16 @@ final class PeerConnection {
     settings
         .addresses()
         .lookUp(address.socket(), loop)
-        .addListener(
-            (Future<SocketAddress> found) -> {
-              if (state != State.CONNECTING) {
-                return;
-              }
-              if (found.isSuccess()) {
-                connectTo(found.getNow());
-              } else {
-                onAttemptFailed(found.cause());
-              }
-            });
+        .addListener((Future<SocketAddress> found) -> {
+          if (state != State.CONNECTING) {
+            return;
+          }
+          if (found.isSuccess()) {
+            connectTo(found.getNow());
+          } else {
+            onAttemptFailed(found.cause());
+          }
+        });
   }
 
   private void connectTo(SocketAddress target) {
@@ -341,12 +334,11 @@ final class PeerConnection {
                     }))
             .connect();
     channel = attempt.channel();
-    attempt.addListener(
-        connected -> {
-          if (!connected.isSuccess()) {
-            onAttemptFailed(connected.cause());
-          }
-        });
+    attempt.addListener(connected -> {
+      if (!connected.isSuccess()) {
+        onAttemptFailed(connected.cause());
+      }
+    });
   }
 
   private void onAttemptFailed(Throwable cause) {

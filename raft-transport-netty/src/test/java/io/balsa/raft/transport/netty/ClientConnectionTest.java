@@ -74,13 +74,12 @@ final class ClientConnectionTest {
   void pipelinedRequestsAreAnsweredInAnyOrder() {
     CompletableFuture<Void> allArrived = new CompletableFuture<>();
     start()
-        .serveClients(
-            (client, request) -> {
-              if (request.getLong(0) == 999) {
-                allArrived.complete(null);
-              }
-              return allArrived.thenApply(done -> request);
-            });
+        .serveClients((client, request) -> {
+          if (request.getLong(0) == 999) {
+            allArrived.complete(null);
+          }
+          return allArrived.thenApply(done -> request);
+        });
     List<Bytes> requests = LongStream.range(0, 1000).mapToObj(Bytes::ofLong).toList();
     var responses = requests.stream().map(request -> send(dialer, request)).toList();
     assertThat(responses.stream().map(CompletableFuture::join)).isEqualTo(requests);
@@ -123,9 +122,8 @@ final class ClientConnectionTest {
     CompletableFuture<Bytes> held = new CompletableFuture<>();
     builder.clientBytesMax(1_000_000);
     start()
-        .serveClients(
-            (client, request) ->
-                request.equals(HI) ? CompletableFuture.completedFuture(large) : held);
+        .serveClients((client, request) ->
+            request.equals(HI) ? CompletableFuture.completedFuture(large) : held);
     var first = send(dialer, large);
     assertUnsent(dialer, large, "clientBytesMax");
     assertThatThrownBy(send(dialer, HI)::join).hasCauseExactlyInstanceOf(IOException.class);
@@ -139,11 +137,10 @@ final class ClientConnectionTest {
   void lostConnectionLeavesTheOutcomeUnknown() {
     CompletableFuture<Void> arrived = new CompletableFuture<>();
     start()
-        .serveClients(
-            (client, request) -> {
-              arrived.complete(null);
-              return new CompletableFuture<>();
-            });
+        .serveClients((client, request) -> {
+          arrived.complete(null);
+          return new CompletableFuture<>();
+        });
     var response = send(dialer, HI);
     arrived.join();
     host.close();
@@ -174,10 +171,9 @@ final class ClientConnectionTest {
     }
     builder.peerIdentity(PeerIdentity.commonName());
     start()
-        .serveClients(
-            (client, request) ->
-                CompletableFuture.completedFuture(
-                    Bytes.utf8(client.flatMap(CertificateNames::commonName).orElse("nobody"))));
+        .serveClients((client, request) ->
+            CompletableFuture.completedFuture(
+                Bytes.utf8(client.flatMap(CertificateNames::commonName).orElse("nobody"))));
     try (Transport.Dialer app =
         NettyNetwork.tls(ReloadingTls.load(ca.settings(ca.issue("app")).build())).dialer()) {
       assertThat(send(app, HI).join().toUtf8()).isEqualTo("app");
@@ -230,10 +226,8 @@ final class ClientConnectionTest {
     TestAuthority ca = new TestAuthority(directory, "ca");
     builder
         .tls(ReloadingTls.load(ca.settings(ca.issue("a")).build()))
-        .peerIdentity(
-            (presented, node) ->
-                node.value().startsWith("host-")
-                    && PeerIdentity.commonName().matches(presented, node));
+        .peerIdentity((presented, node) ->
+            node.value().startsWith("host-") && PeerIdentity.commonName().matches(presented, node));
     host = builder.build();
     host.start(new HostWithSecret(Bytes.utf8(secret)));
     NodeId name = NodeId.of(claimedName);

@@ -69,12 +69,11 @@ final class ClientMemoryTest {
     CompletableFuture<Bytes> response = new CompletableFuture<>();
     // Ignores errors, as a real event loop only logs the errors of its tasks.
     var unused =
-        catchThrowable(
-            () -> {
-              connection.request(request, response, Duration.ofMinutes(1), client.eventLoop());
-              deliver(client, host);
-              deliver(host, client);
-            });
+        catchThrowable(() -> {
+          connection.request(request, response, Duration.ofMinutes(1), client.eventLoop());
+          deliver(client, host);
+          deliver(host, client);
+        });
     return response;
   }
 

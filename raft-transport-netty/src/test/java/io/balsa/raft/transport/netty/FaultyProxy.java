@@ -22,19 +22,18 @@ final class FaultyProxy implements AutoCloseable {
   private volatile long nanosPerByte;
 
   FaultyProxy(InetSocketAddress target) throws IOException {
-    start(
-        () -> {
-          while (true) {
-            Socket client = listener.accept();
-            Socket server = new Socket(target.getAddress(), target.getPort());
-            List<Pipe> both =
-                List.of(
-                    new Pipe(Direction.TO_TARGET, client, server),
-                    new Pipe(Direction.FROM_TARGET, server, client));
-            pipes.addAll(both);
-            both.forEach(pipe -> start(pipe::copy));
-          }
-        });
+    start(() -> {
+      while (true) {
+        Socket client = listener.accept();
+        Socket server = new Socket(target.getAddress(), target.getPort());
+        List<Pipe> both =
+            List.of(
+                new Pipe(Direction.TO_TARGET, client, server),
+                new Pipe(Direction.FROM_TARGET, server, client));
+        pipes.addAll(both);
+        both.forEach(pipe -> start(pipe::copy));
+      }
+    });
   }
 
   InetSocketAddress address() {

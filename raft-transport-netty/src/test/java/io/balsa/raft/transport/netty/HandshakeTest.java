@@ -82,9 +82,8 @@ final class HandshakeTest {
   @Test
   void onlyWrongClusterIdIsMarkedForInstallers() {
     assertThat(HandshakeRefusal.Reason.values())
-        .filteredOn(
-            reason ->
-                ConnectionFailure.ofRefusal(new HandshakeRefusal(reason, "")).marker() != null)
+        .filteredOn(reason ->
+            ConnectionFailure.ofRefusal(new HandshakeRefusal(reason, "")).marker() != null)
         .containsExactly(HandshakeRefusal.Reason.WRONG_CLUSTER);
   }
 

@@ -126,11 +126,10 @@ final class LivenessTest {
   }
 
   private static void sendUntilHeard(ProxiedPair pair, Message message) {
-    await(
-        () -> {
-          pair.send(message);
-          return pair.heardByB.received().stream()
-              .anyMatch(received -> received.message().message().equals(message));
-        });
+    await(() -> {
+      pair.send(message);
+      return pair.heardByB.received().stream()
+          .anyMatch(received -> received.message().message().equals(message));
+    });
   }
 }

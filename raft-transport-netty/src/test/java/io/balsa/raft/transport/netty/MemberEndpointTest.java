@@ -104,12 +104,11 @@ final class MemberEndpointTest {
     Objects.requireNonNull(nodes.remove(C)).close();
     start(D, all);
     addAsVoter(D, Objects.requireNonNull(all.get(D)));
-    await(
-        () -> {
-          NodeId leader = node(A).awaitLeader(TIMEOUT);
-          return leader.equals(D)
-              || node(leader).transferLeadership(D).handle((done, e) -> e == null).join();
-        });
+    await(() -> {
+      NodeId leader = node(A).awaitLeader(TIMEOUT);
+      return leader.equals(D)
+          || node(leader).transferLeadership(D).handle((done, e) -> e == null).join();
+    });
 
     start(C, founders);
     await(() -> node(C).status().membership().contains(D));
@@ -191,15 +190,13 @@ final class MemberEndpointTest {
         new MembershipChange(
                 Optional.empty(), new TreeSet<>(List.of(A, B, C)), learners, learners, true)
             .withEndpoints(Map.of(added, "127.0.0.1:" + address.getPort()));
-    await(
-        () ->
-            node(A).status().membership().contains(added)
-                || node(A).changeMembership(change).join() instanceof Outcome.Committed);
-    await(
-        () ->
-            nodes.values().stream()
-                .map(node -> node.status().membership())
-                .allMatch(now -> now.voters().contains(added) && !now.isJoint()));
+    await(() ->
+        node(A).status().membership().contains(added)
+            || node(A).changeMembership(change).join() instanceof Outcome.Committed);
+    await(() ->
+        nodes.values().stream()
+            .map(node -> node.status().membership())
+            .allMatch(now -> now.voters().contains(added) && !now.isJoint()));
   }
 
   private interface Condition {

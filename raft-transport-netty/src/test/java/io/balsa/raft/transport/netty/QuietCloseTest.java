@@ -64,11 +64,10 @@ final class QuietCloseTest {
       transport.start(new RecordingInbound());
       // The loops are chosen round-robin, so the one after the listener's gets this task.
       assertThat(
-              transport.execute(
-                  () -> {
-                    block();
-                    transport.close();
-                  }))
+              transport.execute(() -> {
+                block();
+                transport.close();
+              }))
           .isTrue();
       blocked.get();
       for (int i = 0; i < 3; i++) {

@@ -86,10 +86,9 @@ final class RequestTest {
 
   @Test
   void failureOfTheHandlerIsReported() {
-    pair.b.setRequestHandler(
-        (from, request) -> {
-          throw new IllegalStateException("out of order");
-        });
+    pair.b.setRequestHandler((from, request) -> {
+      throw new IllegalStateException("out of order");
+    });
     assertFails(pair.request(Bytes.EMPTY), true, "out of order");
   }
 
@@ -133,12 +132,11 @@ final class RequestTest {
   }
 
   private void holdRequests() {
-    pair.b.setRequestHandler(
-        (from, request) -> {
-          CompletableFuture<Bytes> response = new CompletableFuture<>();
-          held.add(response);
-          return response;
-        });
+    pair.b.setRequestHandler((from, request) -> {
+      CompletableFuture<Bytes> response = new CompletableFuture<>();
+      held.add(response);
+      return response;
+    });
   }
 
   static void assertFails(

@@ -250,11 +250,10 @@ final class TlsTransportTest {
 
   /** Waits for a log line that contains all parts. */
   private void awaitLog(String... parts) throws Exception {
-    await(
-        () ->
-            log.list.stream()
-                .map(ILoggingEvent::getFormattedMessage)
-                .anyMatch(line -> List.of(parts).stream().allMatch(line::contains)));
+    await(() ->
+        log.list.stream()
+            .map(ILoggingEvent::getFormattedMessage)
+            .anyMatch(line -> List.of(parts).stream().allMatch(line::contains)));
   }
 
   private interface Condition {

@@ -78,14 +78,13 @@ final class UnknownPeerHandlerTest {
                 return new CompletableFuture<>();
               }
             });
-    assertThatThrownBy(
-            () ->
-                NettyTransport.query(
-                        Endpoint.format(addressOf(host)),
-                        Bytes.EMPTY,
-                        Duration.ofMillis(50),
-                        Optional.empty())
-                    .get(PATIENCE.toSeconds(), TimeUnit.SECONDS))
+    assertThatThrownBy(() ->
+            NettyTransport.query(
+                    Endpoint.format(addressOf(host)),
+                    Bytes.EMPTY,
+                    Duration.ofMillis(50),
+                    Optional.empty())
+                .get(PATIENCE.toSeconds(), TimeUnit.SECONDS))
         .hasMessageContaining("no answer within");
   }
 

@@ -51,10 +51,9 @@ class BenchProcessIT {
     // Balsa always runs first, because the others are compared with it.
     assertThat(lines).hasSize(4);
     assertThat(lines)
-        .allMatch(
-            line ->
-                QuickBench.positive(line, "p50Millis")
-                    && QuickBench.positive(line, "flushesPerSecond"));
+        .allMatch(line ->
+            QuickBench.positive(line, "p50Millis")
+                && QuickBench.positive(line, "flushesPerSecond"));
     assertThat(lines.get(1).has("oursPerSecond")).isTrue();
   }
 

@@ -123,12 +123,11 @@ public final class CheckAlertsMain implements Runnable {
         String goal = fault.description() + ": " + String.join(", ", fault.alerts());
         fault
             .scenario()
-            .accept(
-                () ->
-                    await(
-                        () -> prometheus.firing(Set.of()),
-                        goal,
-                        firing -> firing.containsAll(fault.alerts())));
+            .accept(() ->
+                await(
+                    () -> prometheus.firing(Set.of()),
+                    goal,
+                    firing -> firing.containsAll(fault.alerts())));
         await(() -> prometheus.firing(PAST_EVENTS), "no alert after " + goal, List::isEmpty);
         covered.addAll(fault.alerts());
         narrator.step("fault", "%s", goal);
@@ -197,10 +196,9 @@ public final class CheckAlertsMain implements Runnable {
       return Stream.empty();
     }
     return json.getAsJsonObject().entrySet().stream()
-        .flatMap(
-            field ->
-                field.getKey().equals("expr")
-                    ? Stream.of(field.getValue().getAsString())
-                    : queriesIn(field.getValue()));
+        .flatMap(field ->
+            field.getKey().equals("expr")
+                ? Stream.of(field.getValue().getAsString())
+                : queriesIn(field.getValue()));
   }
 }

@@ -104,14 +104,12 @@ final class Prometheus implements AutoCloseable {
         .flatMap(rule -> rule.alerts.stream())
         .filter(alert -> alert.get("state").getAsString().equals("firing"))
         .map(alert -> alert.getAsJsonObject("labels"))
-        .filter(
-            labels ->
-                !labels.has("cause") || !ignoredCauses.contains(labels.get("cause").getAsString()))
-        .flatMap(
-            labels ->
-                Stream.of("alertname", "cause")
-                    .filter(labels::has)
-                    .map(label -> labels.get(label).getAsString()))
+        .filter(labels ->
+            !labels.has("cause") || !ignoredCauses.contains(labels.get("cause").getAsString()))
+        .flatMap(labels ->
+            Stream.of("alertname", "cause")
+                .filter(labels::has)
+                .map(label -> labels.get(label).getAsString()))
         .distinct()
         .toList();
   }

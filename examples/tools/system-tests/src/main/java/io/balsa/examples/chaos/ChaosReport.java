@@ -70,33 +70,31 @@ record ChaosReport(
         "info",
         "ok/s",
         "gap ms");
-    tallies.forEach(
-        (name, tally) ->
-            line(
-                text,
-                "%-15s %5d %,8.1f %,8d %,8d %,8d %,8.1f %,10d",
-                name,
-                tally.times(),
-                tally.nanos() / 1e9,
-                tally.ok(),
-                tally.fail(),
-                tally.info(),
-                tally.okRate(),
-                TimeUnit.NANOSECONDS.toMillis(tally.gapNanos())));
+    tallies.forEach((name, tally) ->
+        line(
+            text,
+            "%-15s %5d %,8.1f %,8d %,8d %,8d %,8.1f %,10d",
+            name,
+            tally.times(),
+            tally.nanos() / 1e9,
+            tally.ok(),
+            tally.fail(),
+            tally.info(),
+            tally.okRate(),
+            TimeUnit.NANOSECONDS.toMillis(tally.gapNanos())));
     line(
         text,
         "%n%d faults: %s",
         faults.values().stream().mapToInt(n -> n).sum(),
         new TreeMap<>(faults));
-    peaks.forEach(
-        (member, peak) ->
-            line(
-                text,
-                "%s: peak %,d MiB, %d threads, %d file descriptors",
-                member,
-                peak.rssKb() >> 10,
-                peak.threads(),
-                peak.handles()));
+    peaks.forEach((member, peak) ->
+        line(
+            text,
+            "%s: peak %,d MiB, %d threads, %d file descriptors",
+            member,
+            peak.rssKb() >> 10,
+            peak.threads(),
+            peak.handles()));
     line(text, "%n%-20s %10s  %s", "check", "checked", "result");
     for (Verdict verdict : verdicts) {
       line(text, "%-20s %,10d  %s", verdict.check(), verdict.checked(), text(verdict));

@@ -56,15 +56,14 @@ final class Resources implements AutoCloseable {
       return Verdict.skipped("resources", "this system has no /proc");
     }
     Findings findings = new Findings("resources");
-    sampled.forEach(
-        (member, peak) -> {
-          findings.checked();
-          if (peak.rssKb() > RSS_KB_MAX
-              || peak.threads() > THREADS_MAX
-              || peak.handles() > HANDLES_MAX) {
-            findings.violated(member + " exceeded the limits: " + peak);
-          }
-        });
+    sampled.forEach((member, peak) -> {
+      findings.checked();
+      if (peak.rssKb() > RSS_KB_MAX
+          || peak.threads() > THREADS_MAX
+          || peak.handles() > HANDLES_MAX) {
+        findings.violated(member + " exceeded the limits: " + peak);
+      }
+    });
     return Verdict.of(findings);
   }
 

@@ -39,12 +39,11 @@ final class ResultCollector {
   /** Returns the results in the order in which the tests started. A test without an end has failed. */
   List<TestResult> results() {
     List<TestResult> results = new ArrayList<>();
-    tests.forEach(
-        (name, test) -> {
-          if (!hasSubtest(name) || (test.isFailed() && !hasFailedSubtest(name))) {
-            results.add(result(name, test));
-          }
-        });
+    tests.forEach((name, test) -> {
+      if (!hasSubtest(name) || (test.isFailed() && !hasFailedSubtest(name))) {
+        results.add(result(name, test));
+      }
+    });
     return results;
   }
 

@@ -60,14 +60,13 @@ final class Summary {
         results.stream().filter(result -> result.outcome() == Outcome.FAILED).toList();
     if (!failed.isEmpty()) {
       out.printf("%nFailed:%n");
-      failed.forEach(
-          result ->
-              out.printf(
-                  Locale.ROOT,
-                  "  %s (%.1f s)%n    %s%n",
-                  result.id(),
-                  result.seconds(),
-                  result.detail()));
+      failed.forEach(result ->
+          out.printf(
+              Locale.ROOT,
+              "  %s (%.1f s)%n    %s%n",
+              result.id(),
+              result.seconds(),
+              result.detail()));
     }
   }
 
@@ -82,11 +81,10 @@ final class Summary {
                     Collectors.mapping(TestResult::id, Collectors.toList())));
     if (!byReason.isEmpty()) {
       out.printf("%nNot applicable:%n");
-      byReason.forEach(
-          (reason, tests) -> {
-            out.printf("  %s%n", reason.isEmpty() ? "skipped by the test" : reason);
-            tests.forEach(test -> out.printf("    %s%n", test));
-          });
+      byReason.forEach((reason, tests) -> {
+        out.printf("  %s%n", reason.isEmpty() ? "skipped by the test" : reason);
+        tests.forEach(test -> out.printf("    %s%n", test));
+      });
     }
   }
 }

@@ -71,13 +71,9 @@ final class TestPattern {
   String within(String test) {
     return alternatives.stream()
         .filter(levels -> selects(levels, test))
-        .map(
-            levels ->
-                exactly(test)
-                    + levels.stream()
-                        .skip(1)
-                        .map(level -> "/" + level)
-                        .collect(Collectors.joining()))
+        .map(levels ->
+            exactly(test)
+                + levels.stream().skip(1).map(level -> "/" + level).collect(Collectors.joining()))
         .collect(Collectors.joining("|"));
   }
 

@@ -127,11 +127,10 @@ final class TestRunner implements AutoCloseable {
         command,
         line ->
             TestEvent.parse(line)
-                .ifPresent(
-                    event -> {
-                      results.accept(event);
-                      event.output().lines().forEach(output);
-                    }));
+                .ifPresent(event -> {
+                  results.accept(event);
+                  event.output().lines().forEach(output);
+                }));
     stopRemainingServers();
     return results.results();
   }
@@ -157,10 +156,9 @@ final class TestRunner implements AutoCloseable {
   /** Stops servers that a test has left behind, for example because it exceeded its timeout. */
   private void stopRemainingServers() {
     ProcessHandle.allProcesses()
-        .filter(
-            process ->
-                Stream.of(process.info().arguments().orElse(new String[0]))
-                    .anyMatch(argument -> argument.contains(dir + "/tmp/")))
+        .filter(process ->
+            Stream.of(process.info().arguments().orElse(new String[0]))
+                .anyMatch(argument -> argument.contains(dir + "/tmp/")))
         .forEach(ProcessHandle::destroyForcibly);
   }
 

@@ -124,16 +124,15 @@ public final class CheckHistoryMain implements Callable<Integer> {
   private Model model() {
     Model.Kind kind =
         Model.Kind.of(model)
-            .orElseThrow(
-                () ->
-                    new ParameterException(
-                        command.commandLine(),
-                        "--model "
-                            + model
-                            + " is unknown; models: "
-                            + Arrays.stream(Model.Kind.values())
-                                .map(Model.Kind::label)
-                                .collect(Collectors.joining(", "))));
+            .orElseThrow(() ->
+                new ParameterException(
+                    command.commandLine(),
+                    "--model "
+                        + model
+                        + " is unknown; models: "
+                        + Arrays.stream(Model.Kind.values())
+                            .map(Model.Kind::label)
+                            .collect(Collectors.joining(", "))));
     Model selectedModel = Model.of(kind);
     if (initial != null) {
       try {

@@ -180,16 +180,15 @@ final class ControlPlane implements AutoCloseable {
             () -> api.isOk("http://" + FreePorts.HOST + ":" + spec.kwokPort() + "/healthz"));
     kubectl.apply(
         IntStream.rangeClosed(1, spec.nodes())
-            .mapToObj(
-                i ->
-                    """
-                    apiVersion: v1
-                    kind: Node
-                    metadata:
-                      name: node-%1$d
-                      labels: {kubernetes.io/hostname: node-%1$d, kubernetes.io/os: linux}
-                    """
-                        .formatted(i))
+            .mapToObj(i ->
+                """
+                apiVersion: v1
+                kind: Node
+                metadata:
+                  name: node-%1$d
+                  labels: {kubernetes.io/hostname: node-%1$d, kubernetes.io/os: linux}
+                """
+                    .formatted(i))
             .collect(Collectors.joining("---\n")));
     kubectl.run("wait", "node", "--all", "--for=condition=Ready", "--timeout=5m");
     narrator.step("nodes", "%d simulated by kwok", spec.nodes());
@@ -264,11 +263,10 @@ final class ControlPlane implements AutoCloseable {
   /** Returns the leader of the store, if a member reports to be it. */
   Optional<ClusterMember> storeLeader() {
     return store.members().stream()
-        .filter(
-            member ->
-                api.get(ControlPlaneSpec.metricsUrl(member) + "/metrics")
-                    .lines()
-                    .anyMatch(line -> line.matches("etcd_server_is_leader 1(\\.0)?")))
+        .filter(member ->
+            api.get(ControlPlaneSpec.metricsUrl(member) + "/metrics")
+                .lines()
+                .anyMatch(line -> line.matches("etcd_server_is_leader 1(\\.0)?")))
         .findFirst();
   }
 

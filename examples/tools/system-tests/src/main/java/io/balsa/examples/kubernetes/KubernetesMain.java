@@ -141,10 +141,9 @@ public final class KubernetesMain implements Callable<Integer> {
     apiServerFlags.stream()
         .filter(flag -> !flag.startsWith("--"))
         .findFirst()
-        .ifPresent(
-            word -> {
-              throw usage("unknown argument: " + word);
-            });
+        .ifPresent(word -> {
+          throw usage("unknown argument: " + word);
+        });
   }
 
   private ParameterException usage(String message) {

@@ -89,12 +89,11 @@ record KubernetesPrograms(Map<String, Path> paths) {
   /** @throws HarnessException if the program isn't installed */
   Path get(String name) {
     return Optional.ofNullable(paths.get(name))
-        .orElseThrow(
-            () ->
-                new HarnessException(
-                    name
-                        + " isn't in $"
-                        + ASSETS_VARIABLE
-                        + " or on the PATH: see https://kwok.sigs.k8s.io"));
+        .orElseThrow(() ->
+            new HarnessException(
+                name
+                    + " isn't in $"
+                    + ASSETS_VARIABLE
+                    + " or on the PATH: see https://kwok.sigs.k8s.io"));
   }
 }

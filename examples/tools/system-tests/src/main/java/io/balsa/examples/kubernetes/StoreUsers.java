@@ -51,10 +51,9 @@ final class StoreUsers {
   private static void addUser(AuthBlockingStub auth, String name) {
     unlessItExists(() -> auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(name).build()));
     UserAddOptions withoutPassword = UserAddOptions.newBuilder().setNoPassword(true).build();
-    unlessItExists(
-        () ->
-            auth.userAdd(
-                AuthUserAddRequest.newBuilder().setName(name).setOptions(withoutPassword).build()));
+    unlessItExists(() ->
+        auth.userAdd(
+            AuthUserAddRequest.newBuilder().setName(name).setOptions(withoutPassword).build()));
     auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder().setUser(name).setRole(name).build());
   }
 

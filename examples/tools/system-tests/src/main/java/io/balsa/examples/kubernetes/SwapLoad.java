@@ -108,11 +108,10 @@ final class SwapLoad implements AutoCloseable {
           Await.pause(Duration.ofMillis(200));
           return store.running().size() < spec.members()
               || loads.values().stream()
-                  .allMatch(
-                      load ->
-                          load.attempts().stream()
-                              .anyMatch(
-                                  write -> write.isAcknowledged() && write.start() - launched > 0));
+                  .allMatch(load ->
+                      load.attempts().stream()
+                          .anyMatch(
+                              write -> write.isAcknowledged() && write.start() - launched > 0));
         });
     store.awaitReady(store.members());
     createConfigMap("watched");
@@ -123,18 +122,17 @@ final class SwapLoad implements AutoCloseable {
     long end = System.nanoTime();
     narrator.step("Balsa", "the API server writes and watches without a restart");
     List<Duration> pauses = new ArrayList<>();
-    loads.forEach(
-        (path, load) -> {
-          load.stop();
-          Duration pause = WriteLoad.longestGap(load.attempts(), since, end);
-          pauses.add(pause);
-          narrator.highlight(
-              "pause",
-              "%,d ms %s; %,d ms after the last start",
-              pause.toMillis(),
-              path,
-              WriteLoad.longestGap(load.attempts(), launched, end).toMillis());
-        });
+    loads.forEach((path, load) -> {
+      load.stop();
+      Duration pause = WriteLoad.longestGap(load.attempts(), since, end);
+      pauses.add(pause);
+      narrator.highlight(
+          "pause",
+          "%,d ms %s; %,d ms after the last start",
+          pause.toMillis(),
+          path,
+          WriteLoad.longestGap(load.attempts(), launched, end).toMillis());
+    });
     stop();
     return Collections.max(pauses);
   }

@@ -23,10 +23,9 @@ final class LoadChecker {
       List<KvEvent> events = history.revisions().getOrDefault(put.revision(), List.of());
       boolean isPresent =
           events.stream()
-              .anyMatch(
-                  event ->
-                      event.key().equals(put.key())
-                          && event.put().filter(v -> v.value().equals(put.value())).isPresent());
+              .anyMatch(event ->
+                  event.key().equals(put.key())
+                      && event.put().filter(v -> v.value().equals(put.value())).isPresent());
       if (!isPresent) {
         findings.violated(put + " is missing; the revision has " + events);
       }

@@ -45,17 +45,14 @@ final class BugHunt {
     Patch patch = new Patch(bug);
     Optional<Finding> found =
         search(bug, patch, seeds, tracing)
-            .map(
-                first ->
-                    patch.apply(
-                        Workload.of(bug),
-                        runner ->
-                            runner.explain(shrink ? Shrinker.smallest(runner, first) : first)));
+            .map(first ->
+                patch.apply(
+                    Workload.of(bug),
+                    runner -> runner.explain(shrink ? Shrinker.smallest(runner, first) : first)));
     found.ifPresent(finding -> out.println(finding.story()));
     out.println(verdict(bug, found));
-    found.ifPresent(
-        finding ->
-            out.println("Repeat: " + new Replay("--bug " + bug.name() + " ").command(finding)));
+    found.ifPresent(finding ->
+        out.println("Repeat: " + new Replay("--bug " + bug.name() + " ").command(finding)));
     return found.isPresent() ? 0 : 1;
   }
 
@@ -114,27 +111,22 @@ final class BugHunt {
   private Optional<Finding> firstFailure(
       Workload workload, SeedRunner runner, Seeds rest, Tracing tracing) {
     Map<Long, Finding> found = new ConcurrentSkipListMap<>();
-    rest.runWhile(
-        seed -> {
-          if (!failsAnyway.getOrDefault(new Run(workload, seed), false)) {
-            runner
-                .run(seed, scope, tracing)
-                .failure()
-                .ifPresent(failure -> found.put(seed, failure));
-          }
-          return found.isEmpty();
-        });
+    rest.runWhile(seed -> {
+      if (!failsAnyway.getOrDefault(new Run(workload, seed), false)) {
+        runner.run(seed, scope, tracing).failure().ifPresent(failure -> found.put(seed, failure));
+      }
+      return found.isEmpty();
+    });
     return found.values().stream().findFirst();
   }
 
   private boolean fails(Run run) {
     Optional<Finding> failure = run.workload().get().run(run.seed(), scope);
-    failure.ifPresent(
-        found ->
-            out.println(
-                found.property()
-                    + " is violated without a planted bug: "
-                    + run.workload().replay().command(found)));
+    failure.ifPresent(found ->
+        out.println(
+            found.property()
+                + " is violated without a planted bug: "
+                + run.workload().replay().command(found)));
     return failure.isPresent();
   }
 

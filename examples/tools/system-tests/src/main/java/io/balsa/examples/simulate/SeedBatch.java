@@ -62,16 +62,15 @@ final class SeedBatch {
     interrupted.register();
     AtomicBoolean shrinksNext = new AtomicBoolean(shrink);
     try {
-      seeds.runWhile(
-          seed -> {
-            Result result = runner.run(seed, scope, Tracing.NONE);
-            add(result, seeds.count());
-            if (result.failure().isPresent() && shrinksNext.getAndSet(false)) {
-              Finding smallest = runner.explain(Shrinker.smallest(runner, result.failure().get()));
-              out.printf("%s%nSmallest: %s%n", smallest.story(), replay.command(smallest));
-            }
-            return true;
-          });
+      seeds.runWhile(seed -> {
+        Result result = runner.run(seed, scope, Tracing.NONE);
+        add(result, seeds.count());
+        if (result.failure().isPresent() && shrinksNext.getAndSet(false)) {
+          Finding smallest = runner.explain(Shrinker.smallest(runner, result.failure().get()));
+          out.printf("%s%nSmallest: %s%n", smallest.story(), replay.command(smallest));
+        }
+        return true;
+      });
     } finally {
       interrupted.remove();
     }
@@ -84,16 +83,14 @@ final class SeedBatch {
   /** Prints only the hash of each seed, in their order, and returns the exit code. */
   int printHashes(Seeds seeds) {
     Map<Long, Result> results = new ConcurrentSkipListMap<>();
-    seeds.runWhile(
-        seed -> {
-          results.put(seed, runner.run(seed, scope, new Tracing(true, Optional.empty())));
-          return true;
-        });
-    results.forEach(
-        (seed, result) ->
-            out.printf(
-                "%d %016x %s%n",
-                seed, result.hash(), result.failure().map(Finding::property).orElse("passed")));
+    seeds.runWhile(seed -> {
+      results.put(seed, runner.run(seed, scope, new Tracing(true, Optional.empty())));
+      return true;
+    });
+    results.forEach((seed, result) ->
+        out.printf(
+            "%d %016x %s%n",
+            seed, result.hash(), result.failure().map(Finding::property).orElse("passed")));
     return results.values().stream().allMatch(result -> result.failure().isEmpty()) ? 0 : 1;
   }
 

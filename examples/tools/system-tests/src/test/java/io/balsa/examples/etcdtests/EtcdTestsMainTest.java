@@ -61,13 +61,11 @@ final class EtcdTestsMainTest {
   void everyExcludedTestHasPackageAndReason() {
     assertThat(Exclusions.load().all())
         .isNotEmpty()
-        .allSatisfy(
-            entry -> {
-              assertThat(entry.suite())
-                  .isIn(Stream.of(Suite.values()).map(Suite::toString).toList());
-              assertThat(entry.test()).startsWith("Test");
-              assertThat(entry.detail()).isNotBlank();
-            })
+        .allSatisfy(entry -> {
+          assertThat(entry.suite()).isIn(Stream.of(Suite.values()).map(Suite::toString).toList());
+          assertThat(entry.test()).startsWith("Test");
+          assertThat(entry.detail()).isNotBlank();
+        })
         .extracting(TestResult::id)
         .doesNotHaveDuplicates();
   }

@@ -115,13 +115,9 @@ class KubernetesProcessIT {
   void watcherSeesChange() {
     kubectl("create", "configmap", "watched", "--from-literal=colour=red");
     CompletableFuture<String> watcher =
-        CompletableFuture.supplyAsync(
-            () ->
-                kubectl(
-                    "wait",
-                    "configmap/watched",
-                    "--for=jsonpath={.data.colour}=blue",
-                    "--timeout=1m"));
+        CompletableFuture.supplyAsync(() ->
+            kubectl(
+                "wait", "configmap/watched", "--for=jsonpath={.data.colour}=blue", "--timeout=1m"));
 
     kubectl("patch", "configmap", "watched", "--patch={\"data\":{\"colour\":\"blue\"}}");
 

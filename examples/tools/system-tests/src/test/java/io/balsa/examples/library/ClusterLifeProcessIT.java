@@ -138,10 +138,8 @@ final class ClusterLifeProcessIT {
   }
 
   private void startWriters() {
-    clients.forEach(
-        client ->
-            writers.add(
-                new Repeater("writer", () -> Duration.ofMillis(100), () -> append(client))));
+    clients.forEach(client ->
+        writers.add(new Repeater("writer", () -> Duration.ofMillis(100), () -> append(client))));
   }
 
   private void stopWriters() {

@@ -69,16 +69,14 @@ public final class AuthCommand {
         client.store().auth().authStatus(AuthStatusRequest.getDefaultInstance());
     client.print(
         Reply.of(response, response.getHeader())
-            .simple(
-                text -> {
-                  text.line("Authentication Status: " + response.getEnabled());
-                  text.line("AuthRevision: " + response.getAuthRevision());
-                })
-            .fields(
-                text -> {
-                  text.value("Enabled", response.getEnabled());
-                  text.value("AuthRevision", response.getAuthRevision());
-                }));
+            .simple(text -> {
+              text.line("Authentication Status: " + response.getEnabled());
+              text.line("AuthRevision: " + response.getAuthRevision());
+            })
+            .fields(text -> {
+              text.value("Enabled", response.getEnabled());
+              text.value("AuthRevision", response.getAuthRevision());
+            }));
     return 0;
   }
 }

@@ -33,10 +33,9 @@ final class PermissionText {
 
   private static String list(List<Permission> permissions, Permission.Type type) {
     return permissions.stream()
-        .filter(
-            permission ->
-                permission.getPermType() == type
-                    || permission.getPermType() == Permission.Type.READWRITE)
+        .filter(permission ->
+            permission.getPermType() == type
+                || permission.getPermType() == Permission.Type.READWRITE)
         .map(permission -> "\n\t" + range(permission))
         .collect(Collectors.joining());
   }

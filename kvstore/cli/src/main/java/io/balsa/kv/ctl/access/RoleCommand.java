@@ -67,16 +67,14 @@ public final class RoleCommand {
         client.store().auth().roleGet(AuthRoleGetRequest.newBuilder().setRole(role).build());
     return Reply.of(response, response.getHeader())
         .simple(text -> text.line(PermissionText.of(role, response.getPermList())))
-        .fields(
-            text ->
-                response
-                    .getPermList()
-                    .forEach(
-                        permission -> {
-                          text.value("PermType", " " + permission.getPermType());
-                          text.text("Key", permission.getKey());
-                          text.text("RangeEnd", permission.getRangeEnd());
-                        }));
+        .fields(text ->
+            response
+                .getPermList()
+                .forEach(permission -> {
+                  text.value("PermType", " " + permission.getPermType());
+                  text.text("Key", permission.getKey());
+                  text.text("RangeEnd", permission.getRangeEnd());
+                }));
   }
 
   @Command(name = "grant-permission", description = "Lets a role read or write a range of keys.")

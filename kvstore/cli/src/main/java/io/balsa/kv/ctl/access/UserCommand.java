@@ -144,11 +144,10 @@ public final class UserCommand {
           response.getRolesList().stream().map(role -> " " + role).collect(Collectors.joining());
       printer.print(
           Reply.of(response, response.getHeader())
-              .simple(
-                  text -> {
-                    text.line("User: " + user);
-                    text.line("Roles:" + roles);
-                  })
+              .simple(text -> {
+                text.line("User: " + user);
+                text.line("Roles:" + roles);
+              })
               .fields(text -> text.value("Roles", quoted(response.getRolesList()))));
       return 0;
     }

@@ -177,11 +177,10 @@ public final class AuditCommand implements Callable<Integer> {
     if (!by.orElse(user).equals(user)) {
       return Optional.empty();
     }
-    return Optional.of(
-        change -> {
-          Change shown = withValues ? change : change.withoutSecrets();
-          print(output.isJson() ? shown.json(timeMillis, user) : shown.row(timeMillis, user));
-        });
+    return Optional.of(change -> {
+      Change shown = withValues ? change : change.withoutSecrets();
+      print(output.isJson() ? shown.json(timeMillis, user) : shown.row(timeMillis, user));
+    });
   }
 
   private void print(String line) {

@@ -51,15 +51,14 @@ final class Change {
 
   String row(long timeMillis, String user) {
     StringBuilder text = new StringBuilder(word(object));
-    details.forEach(
-        (name, detail) ->
-            text.append("  ")
-                .append(name)
-                .append('=')
-                .append(
-                    detail instanceof ByteString data
-                        ? QuotedText.quote(data)
-                        : word(detail.toString())));
+    details.forEach((name, detail) ->
+        text.append("  ")
+            .append(name)
+            .append('=')
+            .append(
+                detail instanceof ByteString data
+                    ? QuotedText.quote(data)
+                    : word(detail.toString())));
     return COLUMNS.formatted(
         time(timeMillis), revision == 0 ? "-" : revision, word(user), action, text);
   }

@@ -122,9 +122,8 @@ final class BackupClaimCommand implements Callable<Integer> {
     }
     if (members.size() > 1) {
       List<String> groups = new ArrayList<>();
-      members.forEach(
-          (url, names) ->
-              groups.add((url.isEmpty() ? "none" : url) + " on " + String.join(", ", names)));
+      members.forEach((url, names) ->
+          groups.add((url.isEmpty() ? "none" : url) + " on " + String.join(", ", names)));
       throw new CtlException(
           "the members differ in --balsa-backup-url: %s. Nothing was changed. Restart them with the same flags, or add --same-location if these are one location"
               .formatted(String.join("; ", groups)));

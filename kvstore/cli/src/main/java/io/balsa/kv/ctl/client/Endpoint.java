@@ -72,16 +72,15 @@ public final class Endpoint {
   public void waitAtLimits(PrintWriter err) {
     LogLimiter lines = new LogLimiter(1);
     onLimit =
-        Optional.of(
-            url -> {
-              if (lines.admit(System.nanoTime()).isPresent()) {
-                err.println(
-                    "Waiting, because "
-                        + url
-                        + " answers 'too many requests'. If 'balsactl limit list' shows a limit for this client there, raise it");
-                err.flush();
-              }
-            });
+        Optional.of(url -> {
+          if (lines.admit(System.nanoTime()).isPresent()) {
+            err.println(
+                "Waiting, because "
+                    + url
+                    + " answers 'too many requests'. If 'balsactl limit list' shows a limit for this client there, raise it");
+            err.flush();
+          }
+        });
   }
 
   public List<String> all() {

@@ -27,12 +27,11 @@ public final class Ids {
   public static long member(String text, List<Member> members) {
     return findMember(text, members)
         .or(() -> parseMember(text))
-        .orElseThrow(
-            () ->
-                new CtlException(
-                    CtlException.INVALID_ARGUMENTS,
-                    "the cluster has no member '%s': choose one of %s"
-                        .formatted(text, describe(members))));
+        .orElseThrow(() ->
+            new CtlException(
+                CtlException.INVALID_ARGUMENTS,
+                "the cluster has no member '%s': choose one of %s"
+                    .formatted(text, describe(members))));
   }
 
   /**
@@ -44,9 +43,8 @@ public final class Ids {
     Optional<Long> id = parseMember(text);
     List<Member> found =
         members.stream()
-            .filter(
-                member ->
-                    MemberId.nameOf(member).equals(text) || id.equals(Optional.of(member.getID())))
+            .filter(member ->
+                MemberId.nameOf(member).equals(text) || id.equals(Optional.of(member.getID())))
             .toList();
     if (found.size() > 1) {
       throw new CtlException(

@@ -45,26 +45,21 @@ public final class AlarmCommand {
   private static void print(Client client, AlarmResponse response) {
     client.print(
         Reply.of(response, response.getHeader())
-            .simple(
-                text ->
-                    response
-                        .getAlarmsList()
-                        .forEach(
-                            alarm ->
-                                text.line(
-                                    "memberID:%s alarm:%s"
-                                        .formatted(
-                                            Long.toUnsignedString(alarm.getMemberID()),
-                                            alarm.getAlarm()))))
-            .fields(
-                text ->
-                    response
-                        .getAlarmsList()
-                        .forEach(
-                            alarm -> {
-                              text.memberId("MemberID", alarm.getMemberID());
-                              text.value("AlarmType", alarm.getAlarm());
-                              text.emptyLine();
-                            })));
+            .simple(text ->
+                response
+                    .getAlarmsList()
+                    .forEach(alarm ->
+                        text.line(
+                            "memberID:%s alarm:%s"
+                                .formatted(
+                                    Long.toUnsignedString(alarm.getMemberID()), alarm.getAlarm()))))
+            .fields(text ->
+                response
+                    .getAlarmsList()
+                    .forEach(alarm -> {
+                      text.memberId("MemberID", alarm.getMemberID());
+                      text.value("AlarmType", alarm.getAlarm());
+                      text.emptyLine();
+                    })));
   }
 }

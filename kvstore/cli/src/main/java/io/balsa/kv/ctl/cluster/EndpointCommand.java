@@ -57,10 +57,9 @@ public final class EndpointCommand {
   private static <T, R> List<R> inParallel(List<T> values, Function<T, R> task) {
     List<CompletableFuture<R>> results =
         values.stream()
-            .map(
-                value ->
-                    CompletableFuture.supplyAsync(
-                        () -> task.apply(value), EndpointCommand::runInBackground))
+            .map(value ->
+                CompletableFuture.supplyAsync(
+                    () -> task.apply(value), EndpointCommand::runInBackground))
             .toList();
     try {
       return results.stream().map(CompletableFuture::join).toList();
@@ -113,22 +112,20 @@ public final class EndpointCommand {
             new TextTable(
                 List.of("endpoint", "hash", "hash_revision"),
                 members.entrySet().stream()
-                    .map(
-                        member ->
-                            List.of(
-                                member.getKey(),
-                                Integer.toUnsignedString(member.getValue().getHash()),
-                                Long.toString(member.getValue().getHashRevision())))
+                    .map(member ->
+                        List.of(
+                            member.getKey(),
+                            Integer.toUnsignedString(member.getValue().getHash()),
+                            Long.toString(member.getValue().getHashRevision())))
                     .toList()),
             text ->
-                members.forEach(
-                    (url, response) -> {
-                      text.header(response.getHeader());
-                      text.text("Endpoint", url);
-                      text.value("Hash", Integer.toUnsignedString(response.getHash()));
-                      text.value("HashRevision", response.getHashRevision());
-                      text.emptyLine();
-                    }),
+                members.forEach((url, response) -> {
+                  text.header(response.getHeader());
+                  text.text("Endpoint", url);
+                  text.value("Hash", Integer.toUnsignedString(response.getHash()));
+                  text.value("HashRevision", response.getHashRevision());
+                  text.emptyLine();
+                }),
             json(members, "HashKV"));
     return members.size() == urls.size() ? 0 : CtlException.FAILED;
   }
@@ -156,13 +153,12 @@ public final class EndpointCommand {
 
   static List<Map<String, Object>> json(Map<String, ? extends Message> members, String name) {
     return members.entrySet().stream()
-        .map(
-            member -> {
-              Map<String, Object> json = new LinkedHashMap<>();
-              json.put("Endpoint", member.getKey());
-              json.put(name, MessageJson.of(member.getValue(), false));
-              return json;
-            })
+        .map(member -> {
+          Map<String, Object> json = new LinkedHashMap<>();
+          json.put("Endpoint", member.getKey());
+          json.put(name, MessageJson.of(member.getValue(), false));
+          return json;
+        })
         .toList();
   }
 }

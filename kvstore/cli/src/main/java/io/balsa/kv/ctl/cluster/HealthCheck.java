@@ -106,23 +106,21 @@ record HealthCheck(String url, Duration took, String error) {
         new TextTable(
             List.of("endpoint", "health", "took", "error"),
             results.stream()
-                .map(
-                    result ->
-                        List.of(
-                            result.url,
-                            Boolean.toString(result.isHealthy()),
-                            result.tookText(),
-                            result.error))
+                .map(result ->
+                    List.of(
+                        result.url,
+                        Boolean.toString(result.isHealthy()),
+                        result.tookText(),
+                        result.error))
                 .toList()),
         text ->
-            results.forEach(
-                result -> {
-                  text.text("Endpoint", result.url);
-                  text.value("Health", result.isHealthy());
-                  text.value("Took", result.tookText());
-                  text.value("Error", result.error);
-                  text.emptyLine();
-                }),
+            results.forEach(result -> {
+              text.text("Endpoint", result.url);
+              text.value("Health", result.isHealthy());
+              text.value("Took", result.tookText());
+              text.value("Error", result.error);
+              text.emptyLine();
+            }),
         results.stream().map(HealthCheck::json).toList());
   }
 

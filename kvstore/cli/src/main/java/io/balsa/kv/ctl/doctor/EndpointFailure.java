@@ -65,11 +65,8 @@ record EndpointFailure(String url, String reason, String remedy) implements Endp
             + (status.getCause() == null ? "" : Throwables.getCausalChain(status.getCause()));
     String remedy =
         REMEDIES.stream()
-            .filter(
-                known ->
-                    Pattern.compile(known.pattern, Pattern.CASE_INSENSITIVE)
-                        .matcher(evidence)
-                        .find())
+            .filter(known ->
+                Pattern.compile(known.pattern, Pattern.CASE_INSENSITIVE).matcher(evidence).find())
             .map(Remedy::text)
             .findFirst()
             .orElse("Add other members to --endpoints. For this member, " + READ_LOG + ".");

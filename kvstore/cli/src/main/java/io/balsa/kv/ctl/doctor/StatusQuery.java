@@ -70,14 +70,13 @@ final class StatusQuery implements AutoCloseable {
     members.forEach((url, member) -> calls.put(url, threads.submit(() -> ask(url, member))));
     List<Answer> answers = new ArrayList<>();
     List<EndpointFailure> failures = new ArrayList<>();
-    calls.forEach(
-        (url, call) -> {
-          try {
-            answers.add(Client.await(call));
-          } catch (StatusRuntimeException e) {
-            failures.add(EndpointFailure.of(url, e.getStatus()));
-          }
-        });
+    calls.forEach((url, call) -> {
+      try {
+        answers.add(Client.await(call));
+      } catch (StatusRuntimeException e) {
+        failures.add(EndpointFailure.of(url, e.getStatus()));
+      }
+    });
     Optional<Answer> best =
         answers.stream()
             .max(

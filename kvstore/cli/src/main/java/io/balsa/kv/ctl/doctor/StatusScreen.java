@@ -126,10 +126,8 @@ final class StatusScreen {
   private static String link(HealthReport report, MemberStatus from, MemberStatus to) {
     Link link =
         report.getLinksList().stream()
-            .filter(
-                one ->
-                    one.getFrom() == from.getMember().getID()
-                        && one.getTo() == to.getMember().getID())
+            .filter(one ->
+                one.getFrom() == from.getMember().getID() && one.getTo() == to.getMember().getID())
             .findFirst()
             .orElse(Link.getDefaultInstance());
     String roundTrip = link.hasRoundTripMs() ? " " + millis(link.getRoundTripMs()) : "";

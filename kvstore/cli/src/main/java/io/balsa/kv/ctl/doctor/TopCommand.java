@@ -84,10 +84,9 @@ public final class TopCommand implements Callable<Integer> {
   private static String text(StatusQuery.Result result) {
     return result
         .best()
-        .map(
-            answer ->
-                StatusScreen.of(answer.status(), System.currentTimeMillis(), ZoneId.systemDefault())
-                    + answer.note())
+        .map(answer ->
+            StatusScreen.of(answer.status(), System.currentTimeMillis(), ZoneId.systemDefault())
+                + answer.note())
         .orElseGet(() -> ReportText.noReport(result.failures()));
   }
 

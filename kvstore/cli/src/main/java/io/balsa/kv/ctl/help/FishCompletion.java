@@ -28,9 +28,8 @@ final class FishCompletion {
           (seen.isEmpty() ? "" : seen + "; and ") + "not __fish_seen_subcommand_from " + names;
       command
           .subcommands()
-          .forEach(
-              (name, subcommand) ->
-                  line(script, program, condition, "-f -a " + name, description(subcommand)));
+          .forEach((name, subcommand) ->
+              line(script, program, condition, "-f -a " + name, description(subcommand)));
     }
     for (OptionSpec option : command.options()) {
       if (!option.hidden() && !path.isEmpty()) {
@@ -39,12 +38,11 @@ final class FishCompletion {
     }
     command
         .subcommands()
-        .forEach(
-            (name, subcommand) -> {
-              List<String> inner = new ArrayList<>(path);
-              inner.add(name);
-              append(subcommand.getCommandSpec(), inner, script);
-            });
+        .forEach((name, subcommand) -> {
+          List<String> inner = new ArrayList<>(path);
+          inner.add(name);
+          append(subcommand.getCommandSpec(), inner, script);
+        });
   }
 
   private static String names(OptionSpec option) {

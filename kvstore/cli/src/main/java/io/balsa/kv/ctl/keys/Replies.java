@@ -22,60 +22,53 @@ public final class Replies {
   public static Reply of(RangeResponse response) {
     return Reply.of(response, response.getHeader())
         .simple(text -> response.getKvsList().forEach(text::keyValue))
-        .fields(
-            text -> {
-              response.getKvsList().forEach(kv -> text.keyValue("", kv));
-              text.value("More", response.getMore());
-              text.value("Count", response.getCount());
-            });
+        .fields(text -> {
+          response.getKvsList().forEach(kv -> text.keyValue("", kv));
+          text.value("More", response.getMore());
+          text.value("Count", response.getCount());
+        });
   }
 
   static Reply of(PutResponse response) {
     return Reply.of(response, response.getHeader())
-        .simple(
-            text -> {
-              text.line("OK");
-              if (response.hasPrevKv()) {
-                text.keyValue(response.getPrevKv());
-              }
-            })
-        .fields(
-            text -> {
-              if (response.hasPrevKv()) {
-                text.keyValue("Prev", response.getPrevKv());
-              }
-            });
+        .simple(text -> {
+          text.line("OK");
+          if (response.hasPrevKv()) {
+            text.keyValue(response.getPrevKv());
+          }
+        })
+        .fields(text -> {
+          if (response.hasPrevKv()) {
+            text.keyValue("Prev", response.getPrevKv());
+          }
+        });
   }
 
   static Reply of(DeleteRangeResponse response) {
     return Reply.of(response, response.getHeader())
-        .simple(
-            text -> {
-              text.line(Long.toString(response.getDeleted()));
-              response.getPrevKvsList().forEach(text::keyValue);
-            })
-        .fields(
-            text -> {
-              text.value("Deleted", response.getDeleted());
-              response.getPrevKvsList().forEach(kv -> text.keyValue("Prev", kv));
-            });
+        .simple(text -> {
+          text.line(Long.toString(response.getDeleted()));
+          response.getPrevKvsList().forEach(text::keyValue);
+        })
+        .fields(text -> {
+          text.value("Deleted", response.getDeleted());
+          response.getPrevKvsList().forEach(kv -> text.keyValue("Prev", kv));
+        });
   }
 
   static Reply of(TxnResponse response) {
     return Reply.of(response, response.getHeader())
-        .simple(
-            text -> {
-              text.line(response.getSucceeded() ? "SUCCESS" : "FAILURE");
-              for (ResponseOp operation : response.getResponsesList()) {
-                text.line("");
-                of(operation).appendTo(text);
-              }
-            })
-        .fields(
-            text -> {
-              text.value("Succeeded", response.getSucceeded());
-              response.getResponsesList().forEach(operation -> of(operation).appendTo(text));
-            });
+        .simple(text -> {
+          text.line(response.getSucceeded() ? "SUCCESS" : "FAILURE");
+          for (ResponseOp operation : response.getResponsesList()) {
+            text.line("");
+            of(operation).appendTo(text);
+          }
+        })
+        .fields(text -> {
+          text.value("Succeeded", response.getSucceeded());
+          response.getResponsesList().forEach(operation -> of(operation).appendTo(text));
+        });
   }
 
   private static Reply of(ResponseOp operation) {

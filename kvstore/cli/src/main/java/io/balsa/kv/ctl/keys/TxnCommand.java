@@ -65,11 +65,10 @@ public final class TxnCommand implements Callable<Integer> {
       String line =
           input
               .next()
-              .orElseThrow(
-                  () ->
-                      new CtlException(
-                          CtlException.INVALID_INPUT,
-                          "the transaction is incomplete: end each of its three parts with an empty line"));
+              .orElseThrow(() ->
+                  new CtlException(
+                      CtlException.INVALID_INPUT,
+                      "the transaction is incomplete: end each of its three parts with an empty line"));
       if (line.isEmpty()) {
         return lines;
       }

@@ -65,15 +65,14 @@ public final class ElectCommand implements Callable<Integer> {
     try {
       ElectionGrpc.newBlockingStub(client.store().channel())
           .observe(LeaderRequest.newBuilder().setName(ByteText.encode(name)).build())
-          .forEachRemaining(
-              leader ->
-                  client.print(
-                      Replies.of(
-                          RangeResponse.newBuilder()
-                              .setHeader(leader.getHeader())
-                              .addKvs(leader.getKv())
-                              .setCount(1)
-                              .build())));
+          .forEachRemaining(leader ->
+              client.print(
+                  Replies.of(
+                      RangeResponse.newBuilder()
+                          .setHeader(leader.getHeader())
+                          .addKvs(leader.getKv())
+                          .setCount(1)
+                          .build())));
     } catch (StatusRuntimeException e) {
       if (!stop.isRequested()) {
         throw e;

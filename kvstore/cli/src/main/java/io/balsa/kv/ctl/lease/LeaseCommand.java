@@ -58,11 +58,10 @@ public final class LeaseCommand {
             .json(json)
             .line(
                 "lease %016x granted with TTL(%ds)".formatted(response.getID(), response.getTTL()))
-            .fields(
-                text -> {
-                  text.lease("ID", response.getID());
-                  text.value("TTL", response.getTTL());
-                }));
+            .fields(text -> {
+              text.lease("ID", response.getID());
+              text.value("TTL", response.getTTL());
+            }));
     return 0;
   }
 
@@ -99,13 +98,12 @@ public final class LeaseCommand {
         Reply.of(response, response.getHeader())
             .json(json)
             .line(describe(response, hasKeys))
-            .fields(
-                text -> {
-                  text.lease("ID", response.getID());
-                  text.value("TTL", response.getTTL());
-                  text.value("GrantedTTL", response.getGrantedTTL());
-                  response.getKeysList().forEach(key -> text.text("Key", key));
-                }));
+            .fields(text -> {
+              text.lease("ID", response.getID());
+              text.value("TTL", response.getTTL());
+              text.value("GrantedTTL", response.getGrantedTTL());
+              response.getKeysList().forEach(key -> text.text("Key", key));
+            }));
     return 0;
   }
 
@@ -133,16 +131,14 @@ public final class LeaseCommand {
     client.print(
         Reply.of(response, response.getHeader())
             .json(json)
-            .simple(
-                text -> {
-                  text.line("found " + response.getLeasesCount() + " leases");
-                  response
-                      .getLeasesList()
-                      .forEach(lease -> text.line("%016x".formatted(lease.getID())));
-                })
-            .fields(
-                text ->
-                    response.getLeasesList().forEach(lease -> text.lease("ID", lease.getID()))));
+            .simple(text -> {
+              text.line("found " + response.getLeasesCount() + " leases");
+              response
+                  .getLeasesList()
+                  .forEach(lease -> text.line("%016x".formatted(lease.getID())));
+            })
+            .fields(text ->
+                response.getLeasesList().forEach(lease -> text.lease("ID", lease.getID()))));
     return 0;
   }
 
@@ -184,11 +180,10 @@ public final class LeaseCommand {
     return Reply.of(response, response.getHeader())
         .json(json)
         .line("lease %016x keepalived with TTL(%d)".formatted(response.getID(), response.getTTL()))
-        .fields(
-            text -> {
-              text.lease("ID", response.getID());
-              text.value("TTL", response.getTTL());
-            });
+        .fields(text -> {
+          text.lease("ID", response.getID());
+          text.value("TTL", response.getTTL());
+        });
   }
 
   /** In etcdctl's JSON, the responses about leases contain the fields of the header instead of the header. */

@@ -51,14 +51,13 @@ public final class LockCommand implements Callable<Integer> {
     try (StopSignal stop = new StopSignal(() -> waiting.cancel(null));
         Session session = new Session(client, ttl)) {
       LockResponse lock =
-          waiting.call(
-              () ->
-                  LockGrpc.newBlockingStub(client.store().channel())
-                      .lock(
-                          LockRequest.newBuilder()
-                              .setName(ByteText.encode(name))
-                              .setLease(session.lease())
-                              .build()));
+          waiting.call(() ->
+              LockGrpc.newBlockingStub(client.store().channel())
+                  .lock(
+                      LockRequest.newBuilder()
+                          .setName(ByteText.encode(name))
+                          .setLease(session.lease())
+                          .build()));
       if (!program.isEmpty()) {
         return run(lock);
       }

@@ -213,12 +213,11 @@ final class ClusterFollower {
     if (changes.getRevisionsCount() > 0) {
       addLeasesOf(changes.getRevisionsList());
       leaseTtls.putAll(source.grantedTtls(Sets.difference(pendingLeases, leaseTtls.keySet())));
-      pendingLeases.forEach(
-          id ->
-              changes
-                  .addGrantedLeasesBuilder()
-                  .setID(id)
-                  .setTTL(leaseTtls.getOrDefault(id, ENDED_TTL)));
+      pendingLeases.forEach(id ->
+          changes
+              .addGrantedLeasesBuilder()
+              .setID(id)
+              .setTTL(leaseTtls.getOrDefault(id, ENDED_TTL)));
       pendingLeases.clear();
     }
     addLeasesOf(changes.getStagedList());

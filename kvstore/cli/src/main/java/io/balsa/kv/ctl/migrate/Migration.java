@@ -96,17 +96,14 @@ final class Migration {
       }
       // The standby is already promoted: the response was lost, or an earlier run was killed after
       // the promotion.
-      retry(
-          (source, standby) -> {
-            if (!source.isBlocked()) {
-              throw e; // No planned promotion has happened, so the cluster has other data.
-            }
-            long last = source.revision();
-            compare(source, standby, last);
-            say(
-                "The standby cluster is already promoted and accepts writes after revision %d",
-                last);
-          });
+      retry((source, standby) -> {
+        if (!source.isBlocked()) {
+          throw e; // No planned promotion has happened, so the cluster has other data.
+        }
+        long last = source.revision();
+        compare(source, standby, last);
+        say("The standby cluster is already promoted and accepts writes after revision %d", last);
+      });
     }
   }
 

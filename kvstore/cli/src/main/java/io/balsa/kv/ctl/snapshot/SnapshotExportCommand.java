@@ -28,11 +28,13 @@ import picocli.CommandLine.Spec;
       "",
       """
       The file has etcd's format. It contains the member's state and all entries of its log, like a \
-      cluster after --force-new-cluster. Writes that the member hasn't received are missing.""",
+      cluster after --force-new-cluster. Writes that the member hasn't received are missing.\
+      """,
       "",
       """
       The data directory isn't changed, and may be read-only. The command works on a copy of it, \
-      which needs as much space in --work-dir."""
+      which needs as much space in --work-dir.\
+      """
     })
 final class SnapshotExportCommand implements Callable<Integer> {
   @Parameters(paramLabel = "FILE", description = "File to create; must not exist.")

@@ -34,11 +34,13 @@ import picocli.CommandLine.Spec;
     footer = {
       "",
       """
-      An existing file is replaced only when the new one is complete, verified and durable.""",
+      An existing file is replaced only when the new one is complete, verified and durable.\
+      """,
       "",
       """
       The file has the format of etcd's database, and contains all revisions. 'balsactl snapshot restore' \
-      creates a cluster of Balsa from it, and etcd's own 'etcdutl snapshot restore' a cluster of etcd."""
+      creates a cluster of Balsa from it, and etcd's own 'etcdutl snapshot restore' a cluster of etcd.\
+      """
     })
 @OutputFormats({
   Printer.Format.simple,

@@ -29,7 +29,8 @@ import picocli.CommandLine.Spec;
       """
       In balsactl, HASH equals the result of 'endpoint hashkv' for the same revision. TOTAL KEYS counts \
       the current keys without their history. The command temporarily unpacks the database, which \
-      requires as much disk space as the snapshot."""
+      requires as much disk space as the snapshot.\
+      """
     })
 final class SnapshotStatusCommand implements Callable<Integer> {
   @Parameters(paramLabel = "FILE", description = "Snapshot to verify.")

@@ -75,11 +75,10 @@ final class UndoWriter {
 
   /** Executes the plan and returns the number of written keys. */
   long write() throws IOException {
-    plan.forEach(
-        write -> {
-          unsent.add(write);
-          sendAll();
-        });
+    plan.forEach(write -> {
+      unsent.add(write);
+      sendAll();
+    });
     while (!inFlight.isEmpty()) {
       awaitOldest();
       sendAll();

@@ -105,12 +105,11 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
       context
           .getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME)
           .iteratorForAppenders()
-          .forEachRemaining(
-              appender -> {
-                if (appender instanceof QueuedAppender queue) {
-                  queue.flush();
-                }
-              });
+          .forEachRemaining(appender -> {
+            if (appender instanceof QueuedAppender queue) {
+              queue.flush();
+            }
+          });
     }
   }
 

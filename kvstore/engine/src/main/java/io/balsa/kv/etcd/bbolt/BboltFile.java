@@ -45,10 +45,8 @@ public final class BboltFile implements AutoCloseable {
       }
       BboltMeta meta =
           BboltMeta.findCurrent(channel)
-              .orElseThrow(
-                  () ->
-                      new BboltException(
-                          "both meta pages (page 0 at offset 0, page 1) are damaged"));
+              .orElseThrow(() ->
+                  new BboltException("both meta pages (page 0 at offset 0, page 1) are damaged"));
       if (channel.size() / meta.pageBytes() < meta.pages()) {
         throw new BboltException(
             "it is truncated at offset %d, but should have at least %d bytes"

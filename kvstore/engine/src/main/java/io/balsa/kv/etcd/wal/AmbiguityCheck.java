@@ -172,15 +172,14 @@ final class AmbiguityCheck {
       return known;
     }
     Set<Long> leases = new HashSet<>();
-    database.readHistory(
-        event -> {
-          KeyValue put = event.keyValue();
-          if (put.getLease() != 0
-              && !leases.contains(put.getLease())
-              && !mayWrite(user, List.of(put.getKey()))) {
-            leases.add(put.getLease());
-          }
-        });
+    database.readHistory(event -> {
+      KeyValue put = event.keyValue();
+      if (put.getLease() != 0
+          && !leases.contains(put.getLease())
+          && !mayWrite(user, List.of(put.getKey()))) {
+        leases.add(put.getLease());
+      }
+    });
     foreignLeases.put(name, leases);
     return leases;
   }
@@ -206,9 +205,8 @@ final class AmbiguityCheck {
             .toList();
     boolean changesType =
         sameKey.stream()
-            .anyMatch(
-                other ->
-                    other.getRangeEnd().equals(granted.getRangeEnd()) && !other.equals(granted));
+            .anyMatch(other ->
+                other.getRangeEnd().equals(granted.getRangeEnd()) && !other.equals(granted));
     return !AuthCommands.isValid(granted) || (changesType && sameKey.size() > 1);
   }
 

@@ -61,12 +61,11 @@ public final class StoppedMember implements AutoCloseable {
             ? EntryId.ZERO
             : wal.idAt(stored.index())
                 .filter(id -> id.index() <= wal.commit() || id.term() >= stored.term())
-                .orElseThrow(
-                    () ->
-                        new IOException(
-                            "etcd's log lacks entry "
-                                + stored.index()
-                                + ", at which its database ends"));
+                .orElseThrow(() ->
+                    new IOException(
+                        "etcd's log lacks entry "
+                            + stored.index()
+                            + ", at which its database ends"));
   }
 
   /**

@@ -34,10 +34,8 @@ record V2Snapshot(Path file, long index) {
       return files
           .map(file -> String.valueOf(file.getFileName()))
           .filter(NAME.asMatchPredicate())
-          .map(
-              name ->
-                  new V2Snapshot(
-                      directory.resolve(name), HexFormat.fromHexDigitsToLong(name, 17, 33)))
+          .map(name ->
+              new V2Snapshot(directory.resolve(name), HexFormat.fromHexDigitsToLong(name, 17, 33)))
           .filter(snapshot -> snapshot.index <= indexMax)
           .max(Comparator.comparingLong(V2Snapshot::index));
     }

@@ -183,9 +183,8 @@ public final class AuthState {
       return this; // A new member that replays etcd's whole log must reach the same state.
     }
     TreeMap<String, UserRow> imported = new TreeMap<>(users);
-    imported.replaceAll(
-        (name, row) ->
-            row.getTrustedFrom() == 0 ? row : row.toBuilder().clearTrustedFrom().build());
+    imported.replaceAll((name, row) ->
+        row.getTrustedFrom() == 0 ? row : row.toBuilder().clearTrustedFrom().build());
     return new AuthState(settings.toBuilder().setTrustedFrom(revision()).build(), imported, roles);
   }
 

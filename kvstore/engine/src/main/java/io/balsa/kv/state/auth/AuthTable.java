@@ -95,11 +95,10 @@ public final class AuthTable {
         rows.delete(rowOf.apply(name));
       }
     }
-    after.forEach(
-        (name, row) -> {
-          if (before.get(name) != row) {
-            rows.put(rowOf.apply(name), row.toByteArray());
-          }
-        });
+    after.forEach((name, row) -> {
+      if (before.get(name) != row) {
+        rows.put(rowOf.apply(name), row.toByteArray());
+      }
+    });
   }
 }

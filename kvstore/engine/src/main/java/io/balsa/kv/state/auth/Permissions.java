@@ -45,10 +45,9 @@ public final class Permissions {
   private static KeyRangeSet keys(List<Permission> permissions, Permission.Type type) {
     return new KeyRangeSet(
         permissions.stream()
-            .filter(
-                permission ->
-                    permission.getPermType() == type
-                        || permission.getPermType() == Permission.Type.READWRITE)
+            .filter(permission ->
+                permission.getPermType() == type
+                    || permission.getPermType() == Permission.Type.READWRITE)
             .map(permission -> new KeyRangeSet.Range(permission.getKey(), permission.getRangeEnd()))
             .toList());
   }

@@ -114,12 +114,11 @@ public final class RocksStore implements OrderedStore {
 
   @Override
   public long sizeBytes() {
-    return database.call(
-        active ->
-            Math.max(
-                1,
-                active.property("rocksdb.cur-size-all-mem-tables")
-                    + active.property("rocksdb.total-sst-files-size")));
+    return database.call(active ->
+        Math.max(
+            1,
+            active.property("rocksdb.cur-size-all-mem-tables")
+                + active.property("rocksdb.total-sst-files-size")));
   }
 
   @Override

@@ -65,12 +65,11 @@ record TxnPath(boolean succeeded, List<RequestOp> ops, List<TxnPath> nested) {
   /** Rejects a transaction whose puts with {@code ignore_value} copy too many bytes. A single value may have any size. */
   void checkCopies(MvccReader before, long bytesMax) {
     List<ByteString> keys = new ArrayList<>();
-    forEachOp(
-        op -> {
-          if (op.getRequestPut().getIgnoreValue()) {
-            keys.add(op.getRequestPut().getKey());
-          }
-        });
+    forEachOp(op -> {
+      if (op.getRequestPut().getIgnoreValue()) {
+        keys.add(op.getRequestPut().getKey());
+      }
+    });
     if (keys.size() < 2) {
       return;
     }

@@ -119,14 +119,13 @@ final class BboltEncoderTest {
 
   private static List<BboltBucket> buckets(Map<String, TreeMap<byte[], byte[]>> content) {
     List<BboltBucket> buckets = new ArrayList<>();
-    content.forEach(
-        (name, entries) ->
-            buckets.add(
-                BboltBucket.of(
-                    name,
-                    entries.entrySet().stream()
-                        .map(entry -> BboltEntry.of(entry.getKey(), entry.getValue()))
-                        .toList())));
+    content.forEach((name, entries) ->
+        buckets.add(
+            BboltBucket.of(
+                name,
+                entries.entrySet().stream()
+                    .map(entry -> BboltEntry.of(entry.getKey(), entry.getValue()))
+                    .toList())));
     return buckets;
   }
 

@@ -11,11 +11,10 @@ final class TreeBuilderTest {
   void largeValuesHaveALeafEach() {
     List<Long> pageCounts = new ArrayList<>();
     TreeBuilder tree =
-        new TreeBuilder(
-            page -> {
-              pageCounts.add(page.pageCount());
-              return pageCounts.size();
-            });
+        new TreeBuilder(page -> {
+          pageCounts.add(page.pageCount());
+          return pageCounts.size();
+        });
 
     for (byte key = 0; key < 3; key++) {
       tree.add(BboltEntry.of(new byte[] {key}, new byte[100 * BboltFormat.PAGE_BYTES]), 0);

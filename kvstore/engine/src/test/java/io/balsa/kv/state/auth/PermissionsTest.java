@@ -55,11 +55,10 @@ final class PermissionsTest {
     List<ByteString> seeks = new ArrayList<>();
 
     with(Permission.Type.WRITE, keys("b", "c"))
-        .writeKeys(
-            from -> {
-              seeks.add(from);
-              return attached.ceiling(from);
-            });
+        .writeKeys(from -> {
+          seeks.add(from);
+          return attached.ceiling(from);
+        });
 
     assertThat(seeks).containsExactly(ByteString.EMPTY, bytes("c"));
   }
@@ -190,15 +189,13 @@ final class PermissionsTest {
     places.put(
         "twice nested",
         (txn, op) -> txn.addSuccess(nest(txn().addFailure(nest(txn().addSuccess(op))))));
-    places.forEach(
-        (place, add) -> {
-          all.add(inTxn(place, "range", Needs.READ, true, add, PermissionsTest::rangeOp));
-          all.add(inTxn(place, "put", Needs.WRITE, false, add, keys -> putOp(keys, false)));
-          all.add(inTxn(place, "put and prev", Needs.BOTH, false, add, keys -> putOp(keys, true)));
-          all.add(inTxn(place, "delete", Needs.WRITE, true, add, keys -> deleteOp(keys, false)));
-          all.add(
-              inTxn(place, "delete and prev", Needs.BOTH, true, add, keys -> deleteOp(keys, true)));
-        });
+    places.forEach((place, add) -> {
+      all.add(inTxn(place, "range", Needs.READ, true, add, PermissionsTest::rangeOp));
+      all.add(inTxn(place, "put", Needs.WRITE, false, add, keys -> putOp(keys, false)));
+      all.add(inTxn(place, "put and prev", Needs.BOTH, false, add, keys -> putOp(keys, true)));
+      all.add(inTxn(place, "delete", Needs.WRITE, true, add, keys -> deleteOp(keys, false)));
+      all.add(inTxn(place, "delete and prev", Needs.BOTH, true, add, keys -> deleteOp(keys, true)));
+    });
     all.add(
         new Operation(
             "nested compare",
@@ -295,11 +292,9 @@ final class PermissionsTest {
   @TestFactory
   Stream<DynamicTest> operationNeedsPermissionsForAllOfItsKeys() {
     return ROWS.stream()
-        .flatMap(
-            row ->
-                Stream.of(Permission.Type.READ, Permission.Type.WRITE, Permission.Type.READWRITE)
-                    .flatMap(
-                        type -> OPERATIONS.stream().map(operation -> test(row, type, operation))));
+        .flatMap(row ->
+            Stream.of(Permission.Type.READ, Permission.Type.WRITE, Permission.Type.READWRITE)
+                .flatMap(type -> OPERATIONS.stream().map(operation -> test(row, type, operation))));
   }
 
   private static DynamicTest test(Row row, Permission.Type type, Operation operation) {
@@ -337,16 +332,15 @@ final class PermissionsTest {
   Stream<DynamicTest> userWithoutPermissionsIsDeniedAndRootIsNot() {
     AuthState auth = after(after(AuthState.INITIAL, rootAndEnable()), userAdd("u"));
     return OPERATIONS.stream()
-        .map(
-            operation ->
-                DynamicTest.dynamicTest(
-                    operation.name(),
-                    () -> {
-                      expect(access(auth, "u"), operation, one("k"), false);
-                      expect(access(auth, "root"), operation, one("k"), true);
-                      expect(access(auth, "root"), operation, from("\0"), true);
-                      expect(Permissions.of(AuthState.INITIAL, null), operation, from("a"), true);
-                    }));
+        .map(operation ->
+            DynamicTest.dynamicTest(
+                operation.name(),
+                () -> {
+                  expect(access(auth, "u"), operation, one("k"), false);
+                  expect(access(auth, "root"), operation, one("k"), true);
+                  expect(access(auth, "root"), operation, from("\0"), true);
+                  expect(Permissions.of(AuthState.INITIAL, null), operation, from("a"), true);
+                }));
   }
 
   @Test

@@ -80,11 +80,10 @@ final class FlightRecorderPage implements HttpHandler {
     var unused =
         CompletableFuture.anyOf(timePassed, exchange.clientDisconnected())
             .thenRunAsync(() -> send(exchange, recording), threads)
-            .exceptionally(
-                failure -> { // The executor has been closed.
-                  finish(recording, null);
-                  return null;
-                });
+            .exceptionally(failure -> { // The executor has been closed.
+              finish(recording, null);
+              return null;
+            });
   }
 
   private void send(HttpExchange exchange, Profile recording) {
@@ -116,11 +115,10 @@ final class FlightRecorderPage implements HttpHandler {
         exchange
             .write(Unpooled.wrappedBuffer(chunk))
             .thenRunAsync(() -> sendNext(exchange, recording, file), threads)
-            .exceptionally(
-                disconnected -> {
-                  finish(recording, file);
-                  return null;
-                });
+            .exceptionally(disconnected -> {
+              finish(recording, file);
+              return null;
+            });
   }
 
   private void finish(Profile recording, @Nullable InputStream file) {

@@ -44,11 +44,10 @@ public final class FlagHelp {
     Map<String, StringJoiner> reasons = new LinkedHashMap<>();
     FlagTable.all().stream()
         .filter(flag -> flag.treatment() == treatment)
-        .forEach(
-            flag ->
-                reasons
-                    .computeIfAbsent(flag.description(), reason -> new StringJoiner(", "))
-                    .add(flag.spelling()));
+        .forEach(flag ->
+            reasons
+                .computeIfAbsent(flag.description(), reason -> new StringJoiner(", "))
+                .add(flag.spelling()));
     return reasons;
   }
 }

@@ -54,20 +54,19 @@ final class FlagParser {
   }
 
   private void readEnvironment(SortedMap<String, String> environment) {
-    environment.forEach(
-        (variable, value) -> {
-          if (variable.startsWith(ENV_PREFIX)) {
-            String name =
-                variable.substring(ENV_PREFIX.length()).toLowerCase(Locale.ROOT).replace('_', '-');
-            Optional<Flag> flag =
-                FlagTable.find(name).filter(found -> !FlagTable.COMMANDS.contains(found.name()));
-            if (flag.isPresent()) {
-              put(flag.get(), value, variable);
-            } else {
-              warnings.add("environment variable " + variable + " matches no flag and is ignored");
-            }
-          }
-        });
+    environment.forEach((variable, value) -> {
+      if (variable.startsWith(ENV_PREFIX)) {
+        String name =
+            variable.substring(ENV_PREFIX.length()).toLowerCase(Locale.ROOT).replace('_', '-');
+        Optional<Flag> flag =
+            FlagTable.find(name).filter(found -> !FlagTable.COMMANDS.contains(found.name()));
+        if (flag.isPresent()) {
+          put(flag.get(), value, variable);
+        } else {
+          warnings.add("environment variable " + variable + " matches no flag and is ignored");
+        }
+      }
+    });
   }
 
   /**
@@ -110,11 +109,10 @@ final class FlagParser {
       warnings.add(
           "ignoring the following settings, because --config-file contains the complete configuration: "
               + given.entrySet().stream()
-                  .map(
-                      flag ->
-                          flag.getValue().source().isEmpty()
-                              ? "--" + flag.getKey()
-                              : flag.getValue().source())
+                  .map(flag ->
+                      flag.getValue().source().isEmpty()
+                          ? "--" + flag.getKey()
+                          : flag.getValue().source())
                   .collect(Collectors.joining(", ")));
     }
     given.clear();
@@ -146,10 +144,9 @@ final class FlagParser {
         }
         Flag flag =
             FlagTable.findGate(name)
-                .orElseThrow(
-                    () ->
-                        new UsageException(
-                            "--feature-gates: unknown feature '" + name + "'; see --help"));
+                .orElseThrow(() ->
+                    new UsageException(
+                        "--feature-gates: unknown feature '" + name + "'; see --help"));
         put(flag, gate.substring(equals + 1).strip(), gates.source());
       }
     }

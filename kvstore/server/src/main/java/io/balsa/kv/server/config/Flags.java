@@ -134,14 +134,12 @@ public final class Flags {
   public UsageException withSource(UsageException error) {
     String message = String.valueOf(error.getMessage());
     Set<String> sources = new LinkedHashSet<>();
-    given.forEach(
-        (name, setting) -> {
-          Pattern mention =
-              Pattern.compile(Pattern.quote(FlagTable.get(name).spelling()) + "\\b(?!-)");
-          if (!setting.source().isEmpty() && mention.matcher(message).find()) {
-            sources.add(setting.source());
-          }
-        });
+    given.forEach((name, setting) -> {
+      Pattern mention = Pattern.compile(Pattern.quote(FlagTable.get(name).spelling()) + "\\b(?!-)");
+      if (!setting.source().isEmpty() && mention.matcher(message).find()) {
+        sources.add(setting.source());
+      }
+    });
     return sources.isEmpty()
         ? error
         : new UsageException(message + " (from " + String.join(", ", sources) + ")");

@@ -275,11 +275,10 @@ public record ServerConfig(
     }
     return urls.stream()
         .filter(url -> !MemberUrls.isTls(url))
-        .map(
-            url ->
-                ("connections to the %s URL %s are neither encrypted nor authenticated, because the"
-                        + " certificate flags apply only to https and unixs URLs")
-                    .formatted(port, url))
+        .map(url ->
+            ("connections to the %s URL %s are neither encrypted nor authenticated, because the"
+                    + " certificate flags apply only to https and unixs URLs")
+                .formatted(port, url))
         .toList();
   }
 

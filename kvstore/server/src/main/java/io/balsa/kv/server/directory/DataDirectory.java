@@ -268,10 +268,8 @@ public final class DataDirectory implements AutoCloseable {
 
   private static Closeable lock(Disk disk, Path dir) throws IOException {
     return disk.lock(filesIn(dir).resolve(LOCK))
-        .orElseThrow(
-            () ->
-                new StartupException(
-                    "the data directory " + dir + " is in use by another process"));
+        .orElseThrow(() ->
+            new StartupException("the data directory " + dir + " is in use by another process"));
   }
 
   private static Optional<MemberIdentity> readIdentity(Disk disk, Path dir) throws IOException {

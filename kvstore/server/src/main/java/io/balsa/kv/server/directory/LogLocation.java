@@ -204,9 +204,8 @@ final class LogLocation {
             + location.id().orElse("")
             + location
                 .owner()
-                .map(
-                    owner ->
-                        "\nowner=" + URLEncoder.encode(owner.toString(), StandardCharsets.UTF_8))
+                .map(owner ->
+                    "\nowner=" + URLEncoder.encode(owner.toString(), StandardCharsets.UTF_8))
                 .orElse("")
             + "\npath="
             + (isDefault ? NAME : location.path().toString())

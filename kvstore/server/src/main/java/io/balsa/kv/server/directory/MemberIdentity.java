@@ -76,12 +76,11 @@ public record MemberIdentity(long clusterId, MemberId member, String name, Boots
     StringBuilder peers = new StringBuilder();
     origin
         .peerUrls()
-        .forEach(
-            (id, urls) ->
-                peers
-                    .append(PEERS_KEY + id.toNodeId() + "=")
-                    .append(String.join(",", urls))
-                    .append('\n'));
+        .forEach((id, urls) ->
+            peers
+                .append(PEERS_KEY + id.toNodeId() + "=")
+                .append(String.join(",", urls))
+                .append('\n'));
     String body =
         FORMAT_KEY
             + "="
@@ -136,13 +135,12 @@ public record MemberIdentity(long clusterId, MemberId member, String name, Boots
 
   private static BootstrapInfo origin(Map<String, String> values) {
     SortedMap<MemberId, List<String>> peers = new TreeMap<>();
-    values.forEach(
-        (key, urls) -> {
-          if (key.startsWith(PEERS_KEY)) {
-            long id = HexFormat.fromHexDigitsToLong(key.substring(PEERS_KEY.length()));
-            peers.put(new MemberId(id), List.of(urls.split(",")));
-          }
-        });
+    values.forEach((key, urls) -> {
+      if (key.startsWith(PEERS_KEY)) {
+        long id = HexFormat.fromHexDigitsToLong(key.substring(PEERS_KEY.length()));
+        peers.put(new MemberId(id), List.of(urls.split(",")));
+      }
+    });
     String kind = values.getOrDefault("origin", "");
     for (BootstrapInfo.Kind known : BootstrapInfo.Kind.values()) {
       if (known.name().toLowerCase(Locale.ROOT).equals(kind)) {

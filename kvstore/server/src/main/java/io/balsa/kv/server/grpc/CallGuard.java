@@ -257,18 +257,17 @@ final class CallGuard extends Http2FrameListenerDecorator {
       return;
     }
     ctx.executor()
-        .execute(
-            () -> {
-              if (!ctx.channel().isActive()) {
-                return;
-              }
-              try {
-                requests.checkProgress();
-                responses.checkProgress(ctx);
-              } catch (Http2Exception e) {
-                handler.onError(ctx, true, e);
-              }
-            });
+        .execute(() -> {
+          if (!ctx.channel().isActive()) {
+            return;
+          }
+          try {
+            requests.checkProgress();
+            responses.checkProgress(ctx);
+          } catch (Http2Exception e) {
+            handler.onError(ctx, true, e);
+          }
+        });
   }
 
   /** Cancels a call for exceeding a limit. Clients treat a refused call as not processed and may retry it. */

@@ -39,14 +39,13 @@ public final class ConnectionGate {
   /** Opens or closes the gate for gRPC clients. Must be called whenever the member's ability to serve changes. */
   public void onChange(State next) {
     state = next;
-    connections.forEach(
-        (connection, listener) -> {
-          try {
-            connection.eventLoop().execute(listener);
-          } catch (RejectedExecutionException portIsClosed) {
-            connections.remove(connection);
-          }
-        });
+    connections.forEach((connection, listener) -> {
+      try {
+        connection.eventLoop().execute(listener);
+      } catch (RejectedExecutionException portIsClosed) {
+        connections.remove(connection);
+      }
+    });
   }
 
   /**

@@ -161,13 +161,12 @@ final class HttpStream extends AbstractChannel {
     boolean isEnd = isComplete && !isInterim && message instanceof LastHttpContent;
     ChannelPromise written = connection.newPromise();
     // Continue in a separate task, because the listener runs within HTTP/2's flow controller.
-    written.addListener(
-        result ->
-            eventLoop()
-                .execute(
-                    result.isSuccess()
-                        ? () -> onWritten(output, bytes, isComplete, isEnd)
-                        : this::abort));
+    written.addListener(result ->
+        eventLoop()
+            .execute(
+                result.isSuccess()
+                    ? () -> onWritten(output, bytes, isComplete, isEnd)
+                    : this::abort));
     boolean hasData = true;
     if (message instanceof HttpResponse response && !hasResponseBegun) {
       hasResponseBegun = !isInterim;

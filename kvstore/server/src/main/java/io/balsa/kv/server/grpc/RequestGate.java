@@ -101,14 +101,13 @@ final class RequestGate {
     List<Inbound> large = new ArrayList<>();
     connection
         .connection()
-        .forEachActiveStream(
-            stream -> {
-              Inbound inbound = stream.getProperty(key);
-              if (inbound != null && inbound.hasReserved) {
-                large.add(inbound);
-              }
-              return true;
-            });
+        .forEachActiveStream(stream -> {
+          Inbound inbound = stream.getProperty(key);
+          if (inbound != null && inbound.hasReserved) {
+            large.add(inbound);
+          }
+          return true;
+        });
     large.forEach(Inbound::checkProgress);
   }
 

@@ -59,15 +59,14 @@ final class ResponseMonitor {
     List<Http2Stream> unread = new ArrayList<>();
     connection
         .connection()
-        .forEachActiveStream(
-            stream -> {
-              if (flow.hasFlowControlled(stream)) {
-                unread.add(stream);
-              } else {
-                stream.removeProperty(key);
-              }
-              return true;
-            });
+        .forEachActiveStream(stream -> {
+          if (flow.hasFlowControlled(stream)) {
+            unread.add(stream);
+          } else {
+            stream.removeProperty(key);
+          }
+          return true;
+        });
     long sentByAll = measure(connection.connection().connectionStream()).sentBytes;
     boolean isBusy = sentByAll >= (long) PROGRESS_BYTES_MIN * unread.size();
     for (Http2Stream stream : unread) {

@@ -56,9 +56,8 @@ public final class PeerHttp implements HttpResponder {
         .answer(
             Bytes.wrap(MembersRequest.newBuilder().setLinearizable(false).build().toByteArray()))
         .thenApply(answer -> members(PeerPortClient.parse(answer)))
-        .exceptionally(
-            failure ->
-                new Reply("503 Service Unavailable", List.of(TEXT), "the member hasn't started\n"));
+        .exceptionally(failure ->
+            new Reply("503 Service Unavailable", List.of(TEXT), "the member hasn't started\n"));
   }
 
   private static Reply members(MembersResponse cluster) {

@@ -82,11 +82,10 @@ public final class PodReconciler {
       } else if (!member.hasLeader()) {
         return surplus(api.replicas()).stream()
             .max(Integer::compare)
-            .map(
-                last ->
-                    "there is no leader, and pods were deleted before their members could leave. Scale back to "
-                        + (last + 1)
-                        + " replicas");
+            .map(last ->
+                "there is no leader, and pods were deleted before their members could leave. Scale back to "
+                    + (last + 1)
+                    + " replicas");
       }
       return Optional.empty();
     } catch (IOException e) {

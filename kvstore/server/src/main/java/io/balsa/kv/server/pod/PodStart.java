@@ -84,9 +84,8 @@ public final class PodStart {
   public void reuseIfRemoved(Disk disk) {
     Optional<MemberIdentity> former =
         DataDirectory.findOwner(disk, config.dataDir())
-            .filter(
-                owner ->
-                    DataDirectory.isRemoved(disk, config.dataDir()) || wasRemovedWhileDown(owner));
+            .filter(owner ->
+                DataDirectory.isRemoved(disk, config.dataDir()) || wasRemovedWhileDown(owner));
     if (former.isEmpty()) {
       return;
     }
@@ -175,10 +174,9 @@ public final class PodStart {
 
   private boolean wasRemovedWhileDown(MemberIdentity owner) {
     return query(false, REMOVAL_TIMEOUT).stream()
-        .anyMatch(
-            answer ->
-                answer.getClusterId() == owner.clusterId()
-                    && answer.getRemovedIdsList().contains(owner.member().value()));
+        .anyMatch(answer ->
+            answer.getClusterId() == owner.clusterId()
+                && answer.getRemovedIdsList().contains(owner.member().value()));
   }
 
   private MemberIdentity awaitIdentity(Optional<MemberIdentity> former) {
@@ -247,13 +245,12 @@ public final class PodStart {
               .formatted(self.get().getPeerURLsList()));
       return Optional.empty();
     }
-    return self.map(
-        member ->
-            new MemberIdentity(
-                cluster,
-                new MemberId(member.getID()),
-                config.name(),
-                BootstrapInfo.joined(members.get())));
+    return self.map(member ->
+        new MemberIdentity(
+            cluster,
+            new MemberId(member.getID()),
+            config.name(),
+            BootstrapInfo.joined(members.get())));
   }
 
   private boolean isHereOrHasMoved(Member self) {

@@ -37,11 +37,10 @@ public final class CertificateReport {
         Stream.concat(used.server().stream(), used.client().stream())
             .map(X509Certificate::getIssuerX500Principal)
             .distinct()
-            .flatMap(
-                issuer ->
-                    lastToExpire(
-                        used.authorities().stream()
-                            .filter(ca -> ca.getSubjectX500Principal().equals(issuer))))
+            .flatMap(issuer ->
+                lastToExpire(
+                    used.authorities().stream()
+                        .filter(ca -> ca.getSubjectX500Principal().equals(issuer))))
             .toList();
     return issuers.isEmpty() ? lastToExpire(used.authorities().stream()).toList() : issuers;
   }

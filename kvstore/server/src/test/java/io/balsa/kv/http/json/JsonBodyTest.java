@@ -111,11 +111,8 @@ final class JsonBodyTest {
         "'x':'\\ud800'"
       })
   void invalidFieldIsRejectedWithItsPath(String field) {
-    assertThatThrownBy(
-            () ->
-                parse(
-                    "{'success':[{'request_put':{" + field + "}}]}",
-                    TxnRequest.getDefaultInstance()))
+    assertThatThrownBy(() ->
+            parse("{'success':[{'request_put':{" + field + "}}]}", TxnRequest.getDefaultInstance()))
         .hasMessageStartingWith("invalid JSON: ")
         .hasMessageContaining("$.success[0].request_put.");
   }
@@ -213,15 +210,14 @@ final class JsonBodyTest {
             "ASCII",
             "{\"x\":\"" + text + "\\u20ac\",\"y\":1}",
             "ASCII")
-        .forEach(
-            (json, reason) ->
-                assertThatThrownBy(
-                        new JsonBody(
-                                json.getBytes(StandardCharsets.UTF_8),
-                                PutRequest.getDefaultInstance(),
-                                count -> {})
-                            ::next)
-                    .hasMessageEndingWith(reason));
+        .forEach((json, reason) ->
+            assertThatThrownBy(
+                    new JsonBody(
+                            json.getBytes(StandardCharsets.UTF_8),
+                            PutRequest.getDefaultInstance(),
+                            count -> {})
+                        ::next)
+                .hasMessageEndingWith(reason));
   }
 
   @Test

@@ -69,11 +69,10 @@ final class FlagTableTest {
   @Test
   void helpExplainsEveryFlag() {
     assertThat(FlagTable.all())
-        .allSatisfy(
-            flag ->
-                assertThat(FlagHelp.text())
-                    .contains("--" + flag.name().replaceFirst("^([A-Z])", "feature-gates=$1"))
-                    .contains(flag.description()));
+        .allSatisfy(flag ->
+            assertThat(FlagHelp.text())
+                .contains("--" + flag.name().replaceFirst("^([A-Z])", "feature-gates=$1"))
+                .contains(flag.description()));
   }
 
   @ParameterizedTest
@@ -151,10 +150,8 @@ final class FlagTableTest {
 
   private static void appendReasons(Treatment treatment, StringBuilder text) {
     FlagHelp.reasons(treatment)
-        .forEach(
-            (reason, flags) ->
-                text.append(
-                    "| `" + flags.toString().replace(", ", "`, `") + "` | " + reason + " |\n"));
+        .forEach((reason, flags) ->
+            text.append("| `" + flags.toString().replace(", ", "`, `") + "` | " + reason + " |\n"));
   }
 
   private static Flags parse(String... args) {

@@ -193,10 +193,9 @@ final class ClientPortTest {
   void missingServiceIsUnimplemented() throws Exception {
     ManagedChannel channel = channelTo(first);
     try {
-      assertThatThrownBy(
-              () ->
-                  ClusterGrpc.newBlockingStub(channel)
-                      .memberList(MemberListRequest.getDefaultInstance()))
+      assertThatThrownBy(() ->
+              ClusterGrpc.newBlockingStub(channel)
+                  .memberList(MemberListRequest.getDefaultInstance()))
           .isInstanceOfSatisfying(
               StatusRuntimeException.class,
               e -> assertThat(e.getStatus().getCode()).isEqualTo(Status.Code.UNIMPLEMENTED));

@@ -53,10 +53,9 @@ final class GrpcServicesTest {
     PutRequest request = PutRequest.newBuilder().setKey(ByteString.fromHex("ff")).build();
     TestMember member = new TestMember(MemoryBudget.UNLIMITED);
     try (InProcessChannel server = new InProcessChannel(member.dispatcher, Runnable::run)) {
-      assertThatThrownBy(
-              () ->
-                  ClientCalls.blockingUnaryCall(
-                      server.open().orElseThrow(), method, CallOptions.DEFAULT, request))
+      assertThatThrownBy(() ->
+              ClientCalls.blockingUnaryCall(
+                  server.open().orElseThrow(), method, CallOptions.DEFAULT, request))
           .hasMessageStartingWith("INTERNAL: grpc: error unmarshalling request: ");
     }
   }

@@ -240,10 +240,9 @@ final class SecondSite {
       restore();
     }
     run.after(random.nextLong(SECOND), this::cutPower);
-    run.awaitNone(
-        () ->
-            Optional.of("no timeline")
-                .filter(any -> !hasBranched || List.of("", parent).contains(self.timeline())));
+    run.awaitNone(() ->
+        Optional.of("no timeline")
+            .filter(any -> !hasBranched || List.of("", parent).contains(self.timeline())));
     TimelineRow row = recording.state.timeline();
     oracle.compare(BRANCHES, row.getParent() + " " + row.getBranchIndex(), parent + " " + index);
     self.write("second");
@@ -298,10 +297,9 @@ final class SecondSite {
    */
   private void succeedSilentCluster() {
     BooleanSupplier isOwner = () -> oracle.latest().equals(Optional.of(self.timeline()));
-    run.awaitNone(
-        () ->
-            Optional.of("not the owner: " + self.error())
-                .filter(any -> !isOwner.getAsBoolean() && !oracle.isMisled(self)));
+    run.awaitNone(() ->
+        Optional.of("not the owner: " + self.error())
+            .filter(any -> !isOwner.getAsBoolean() && !oracle.isMisled(self)));
     if (!isOwner.getAsBoolean()) {
       oracle.bucket.cutOff(host -> false);
       return;

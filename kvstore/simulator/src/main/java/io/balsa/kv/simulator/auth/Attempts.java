@@ -58,13 +58,12 @@ final class Attempts {
 
   private static final List<Rpc> ALL =
       Stream.of(Rpc.values())
-          .filter(
-              rpc ->
-                  !rpc.has(Rpc.Trait.STATELESS)
-                      && rpc != Rpc.CLAIM_BACKUP // It would end the archive's timeline.
-                      && rpc != Rpc.FINALIZE_UPGRADE // The workload of upgrades decides when.
-                      && rpc != Rpc.AUTHENTICATE
-                      && rpc != Rpc.AUTH_STATUS)
+          .filter(rpc ->
+              !rpc.has(Rpc.Trait.STATELESS)
+                  && rpc != Rpc.CLAIM_BACKUP // It would end the archive's timeline.
+                  && rpc != Rpc.FINALIZE_UPGRADE // The workload of upgrades decides when.
+                  && rpc != Rpc.AUTHENTICATE
+                  && rpc != Rpc.AUTH_STATUS)
           .toList();
   private static final List<Rpc> FREQUENT =
       List.of(Rpc.RANGE, Rpc.PUT, Rpc.PUT, Rpc.TXN, Rpc.WATCH);

@@ -72,12 +72,11 @@ final class PermissionOracle implements CallOracle {
   void follow(SimCall call, Attempt attempt) {
     call.member()
         .process()
-        .ifPresent(
-            process -> {
-              Visit visit = new Visit(call, attempt, process);
-              visits.put(call, visit);
-              writers.put(attempt.value(), visit);
-            });
+        .ifPresent(process -> {
+          Visit visit = new Visit(call, attempt, process);
+          visits.put(call, visit);
+          writers.put(attempt.value(), visit);
+        });
   }
 
   private void onRevision(long revision, List<Event> events) {

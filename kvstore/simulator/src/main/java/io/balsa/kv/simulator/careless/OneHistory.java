@@ -69,12 +69,11 @@ final class OneHistory {
         context
             .router()
             .readBarrier()
-            .thenRun(
-                () -> {
-                  if (start > countsAfter) {
-                    check(member, context.state(), earlier);
-                  }
-                });
+            .thenRun(() -> {
+              if (start > countsAfter) {
+                check(member, context.state(), earlier);
+              }
+            });
   }
 
   private void check(SimMember member, KvStateMachine state, Optional<HashKv> earlier) {

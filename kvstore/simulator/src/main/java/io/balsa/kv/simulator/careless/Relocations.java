@@ -60,14 +60,13 @@ final class Relocations implements MemberListener {
     this.random = run.random();
     this.site = new SimMembers(run.world());
     site.addListener(this);
-    site.observeDials(
-        (from, to) ->
-            run.check(
-                stagingHosts.contains(from) == stagingHosts.contains(to),
-                "CopiesStayApart",
-                "%s dials %s",
-                from,
-                to));
+    site.observeDials((from, to) ->
+        run.check(
+            stagingHosts.contains(from) == stagingHosts.contains(to),
+            "CopiesStayApart",
+            "%s dials %s",
+            from,
+            to));
   }
 
   /** Blocks until the cluster has recovered from all mistakes. */
@@ -132,9 +131,8 @@ final class Relocations implements MemberListener {
     awaitService();
     // Restart the members without the flags of the move, which they must no longer need.
     site.all().forEach(SimMember::losePower);
-    members.forEach(
-        (name, machine) ->
-            machine.start(List.of("--name=" + name, "--initial-advertise-peer-urls=")));
+    members.forEach((name, machine) ->
+        machine.start(List.of("--name=" + name, "--initial-advertise-peer-urls=")));
     run.reach("members moved");
   }
 
@@ -151,17 +149,16 @@ final class Relocations implements MemberListener {
       copies.put(name, copy);
     }
     List<SimMember> forks = new ArrayList<>();
-    copies.forEach(
-        (name, copy) -> {
-          boolean isDamaged = random.nextInt(3) == 0 && copy.damageState();
-          refusal(start(name, copies), FORK_ADVICE);
-          if (random.nextBoolean()) {
-            start(name, copies, "--balsa-moved-from=" + machine(name).peerUrl());
-          } else if (!isDamaged) {
-            start(name, copies, FORK_ADVICE);
-            forks.add(copy);
-          }
-        });
+    copies.forEach((name, copy) -> {
+      boolean isDamaged = random.nextInt(3) == 0 && copy.damageState();
+      refusal(start(name, copies), FORK_ADVICE);
+      if (random.nextBoolean()) {
+        start(name, copies, "--balsa-moved-from=" + machine(name).peerUrl());
+      } else if (!isDamaged) {
+        start(name, copies, FORK_ADVICE);
+        forks.add(copy);
+      }
+    });
     for (SimMember fork : forks) {
       awaitData(fork);
       run.check(
@@ -246,14 +243,13 @@ final class Relocations implements MemberListener {
   private void awaitData(SimMember member) {
     awaitReady(member);
     repeat(member, () -> context(member).router().readBarrier());
-    written.ifPresent(
-        hash ->
-            run.check(
-                hash.equals(context(member).state().hashKv(hash.hashRevision())),
-                "OneHistory",
-                "%s lacks %s",
-                member,
-                hash));
+    written.ifPresent(hash ->
+        run.check(
+            hash.equals(context(member).state().hashKv(hash.hashRevision())),
+            "OneHistory",
+            "%s lacks %s",
+            member,
+            hash));
   }
 
   private void repeat(SimMember member, Supplier<CompletableFuture<?>> call) {
@@ -270,11 +266,10 @@ final class Relocations implements MemberListener {
   }
 
   private void await(BooleanSupplier condition, SimMember member, String problem) {
-    run.awaitNone(
-        () ->
-            condition.getAsBoolean()
-                ? Optional.empty()
-                : Optional.of(member + " " + problem + "; last exit: " + lastErrors.get(member)));
+    run.awaitNone(() ->
+        condition.getAsBoolean()
+            ? Optional.empty()
+            : Optional.of(member + " " + problem + "; last exit: " + lastErrors.get(member)));
   }
 
   @Override

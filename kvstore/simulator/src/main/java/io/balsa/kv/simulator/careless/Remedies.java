@@ -78,11 +78,9 @@ final class Remedies {
     Optional<SimMember> serving = members.stream().filter(history::serves).findFirst();
     Optional<SimMember> outsider =
         members.stream()
-            .filter(
-                member ->
-                    !history.serves(member)
-                        && advises(
-                            member, "empty director", "member add", "disk is probably failing"))
+            .filter(member ->
+                !history.serves(member)
+                    && advises(member, "empty director", "member add", "disk is probably failing"))
             .findFirst();
     if (serving.isPresent() && outsider.isPresent()) {
       joinEmpty(outsider.get(), serving.get());
@@ -145,11 +143,10 @@ final class Remedies {
 
   private String complaints() {
     return members.stream()
-        .map(
-            member ->
-                "\n"
-                    + member
-                    + (history.serves(member) ? " serves" : ": " + supervisor.complaint(member)))
+        .map(member ->
+            "\n"
+                + member
+                + (history.serves(member) ? " serves" : ": " + supervisor.complaint(member)))
         .collect(Collectors.joining());
   }
 }

@@ -86,9 +86,8 @@ final class Supervisor implements MemberListener {
   void stop(List<SimMember> machines) {
     machines.forEach(enabled::remove);
     machines.forEach(SimMember::stop);
-    run.awaitNone(
-        () ->
-            machines.stream().filter(SimMember::isUp).map(up -> up + " doesn't stop").findFirst());
+    run.awaitNone(() ->
+        machines.stream().filter(SimMember::isUp).map(up -> up + " doesn't stop").findFirst());
   }
 
   /** Blocks until the cluster of {@code via} lists the machine. */

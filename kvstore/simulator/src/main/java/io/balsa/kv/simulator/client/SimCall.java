@@ -111,12 +111,11 @@ public final class SimCall {
     if (clients.faults().stalls()) {
       stopReadingFor(clients.faults().durationNanos());
     }
-    unread.add(
-        () -> {
-          Objects.requireNonNull(transport).onRead(response);
-          clients.report(oracle -> oracle.onResponse(this, response));
-          receiver.onResponse(response);
-        });
+    unread.add(() -> {
+      Objects.requireNonNull(transport).onRead(response);
+      clients.report(oracle -> oracle.onResponse(this, response));
+      receiver.onResponse(response);
+    });
     read();
   }
 

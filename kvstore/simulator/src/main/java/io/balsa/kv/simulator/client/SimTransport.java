@@ -100,11 +100,10 @@ final class SimTransport implements CallTransport {
     var unused =
         process
             .clientLane()
-            .tryExecute(
-                () -> {
-                  event.run();
-                  deliverRequests();
-                });
+            .tryExecute(() -> {
+              event.run();
+              deliverRequests();
+            });
   }
 
   private void deliverRequests() {

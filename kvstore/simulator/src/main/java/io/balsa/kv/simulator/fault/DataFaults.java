@@ -90,12 +90,11 @@ final class DataFaults implements MemberListener {
     cluster
         .id(member)
         .filter(id -> lostDirectories.getOrDefault(id, member.directory()) != member.directory())
-        .ifPresent(
-            id -> {
-              lostDirectories.remove(id);
-              cluster.ledger().onRecovered(id);
-              run.reach("refill");
-            });
+        .ifPresent(id -> {
+          lostDirectories.remove(id);
+          cluster.ledger().onRecovered(id);
+          run.reach("refill");
+        });
   }
 
   private void damage(SimMember victim, Predicate<SimMember> damage) {

@@ -96,12 +96,11 @@ public final class Faults implements Workload, MemberListener {
     engine
         .context()
         .node()
-        .addListener(
-            status -> {
-              if (dice.random().nextInt(status.membership().isJoint() ? 6 : 30) == 0) {
-                dice.after(dice.random().nextLong(4 * MILLI), () -> strikeAny(process.member()));
-              }
-            });
+        .addListener(status -> {
+          if (dice.random().nextInt(status.membership().isJoint() ? 6 : 30) == 0) {
+            dice.after(dice.random().nextLong(4 * MILLI), () -> strikeAny(process.member()));
+          }
+        });
   }
 
   @Override

@@ -161,11 +161,10 @@ public final class KeysOracle implements Workload, CallOracle {
   private static boolean hasWritten(Message response) {
     if (response instanceof TxnResponse txn) {
       return txn.getResponsesList().stream()
-          .anyMatch(
-              op ->
-                  op.hasResponsePut()
-                      || hasWritten(op.getResponseDeleteRange())
-                      || (op.hasResponseTxn() && hasWritten(op.getResponseTxn())));
+          .anyMatch(op ->
+              op.hasResponsePut()
+                  || hasWritten(op.getResponseDeleteRange())
+                  || (op.hasResponseTxn() && hasWritten(op.getResponseTxn())));
     }
     return response instanceof PutResponse
         || (response instanceof DeleteRangeResponse delete && delete.getDeleted() > 0);
@@ -229,11 +228,10 @@ public final class KeysOracle implements Workload, CallOracle {
   private List<SimCall> possibleCauses(long revision) {
     return unknown.stream()
         .filter(operation -> operation.revision() < revision)
-        .filter(
-            operation ->
-                evaluate(operation, revision - 1, operation.compacted())
-                    .events()
-                    .equals(history().events(revision)))
+        .filter(operation ->
+            evaluate(operation, revision - 1, operation.compacted())
+                .events()
+                .equals(history().events(revision)))
         .map(Operation::call)
         .toList();
   }

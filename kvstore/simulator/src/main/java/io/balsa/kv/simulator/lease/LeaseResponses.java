@@ -93,9 +93,8 @@ final class LeaseResponses implements CallOracle {
         && response.getTTL() >= ((LeaseGrantRequest) request.call().request()).getTTL()
         && response.getTTL() * SECOND > run.electionNanos()
         && ledger.since(response.getID(), request.nanos()).stream()
-            .anyMatch(
-                lease ->
-                    lease.startNanos >= request.nanos() && lease.ttlSeconds == response.getTTL());
+            .anyMatch(lease ->
+                lease.startNanos >= request.nanos() && lease.ttlSeconds == response.getTTL());
   }
 
   private boolean acceptRenewal(Request request, LeaseKeepAliveResponse response) {

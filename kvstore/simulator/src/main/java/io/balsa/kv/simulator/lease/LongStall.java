@@ -51,9 +51,8 @@ public final class LongStall implements Workload {
     SimMember leader = cluster.leader().orElseThrow();
     List<SimMember> voters =
         cluster.running().stream()
-            .filter(
-                member ->
-                    cluster.listedAt(member).filter(listed -> !listed.getIsLearner()).isPresent())
+            .filter(member ->
+                cluster.listedAt(member).filter(listed -> !listed.getIsLearner()).isPresent())
             .toList();
     Kind kind = voters.size() < 3 ? Kind.ALL : Kind.values()[random.nextInt(Kind.values().length)];
     List<SimMember> survivors =
@@ -138,10 +137,9 @@ public final class LongStall implements Workload {
   }
 
   private void awaitHealth() {
-    run.awaitNone(
-        () ->
-            cluster.leader().isPresent() && cluster.healthy().stream().allMatch(LongStall::isFit)
-                ? Optional.empty()
-                : Optional.of("a leader and ready members"));
+    run.awaitNone(() ->
+        cluster.leader().isPresent() && cluster.healthy().stream().allMatch(LongStall::isFit)
+            ? Optional.empty()
+            : Optional.of("a leader and ready members"));
   }
 }

@@ -85,11 +85,10 @@ public final class ShortTerms implements Workload {
 
   /** Waits until a leader has loaded the leases, and connects the client to it. */
   private SimMember awaitLeader(SimClient client, long lease) {
-    run.awaitNone(
-        () ->
-            cluster.leader().filter(SimMember::isReady).isPresent()
-                ? Optional.empty()
-                : Optional.of("no leader"));
+    run.awaitNone(() ->
+        cluster.leader().filter(SimMember::isReady).isPresent()
+            ? Optional.empty()
+            : Optional.of("no leader"));
     SimMember leader = cluster.leader().orElseThrow();
     run.served(
         client.pin(leader),

@@ -79,12 +79,11 @@ final class ElectionOracle implements CallOracle {
         queues
             .since(progress.revision)
             .mapToObj(revision -> history.get(leader.getKey(), revision))
-            .anyMatch(
-                kv ->
-                    kv != null
-                        && kv.getCreateRevision() == leader.getRev()
-                        && kv.getLease() != 0
-                        && kv.getValue().equals(value));
+            .anyMatch(kv ->
+                kv != null
+                    && kv.getCreateRevision() == leader.getRev()
+                    && kv.getLease() != 0
+                    && kv.getValue().equals(value));
     run.check(
         isWritten,
         PROPERTY,
@@ -116,14 +115,13 @@ final class ElectionOracle implements CallOracle {
             .since(progress.revision)
             .filter(revision -> queues.holder(name(call), revision).equals(leader))
             .findFirst()
-            .orElseThrow(
-                () ->
-                    run.violation(
-                        PROPERTY,
-                        "%s reports the leader %s, which is false since revision %d",
-                        call,
-                        leader.map(MessageText::of).orElse("none"),
-                        progress.revision));
+            .orElseThrow(() ->
+                run.violation(
+                    PROPERTY,
+                    "%s reports the leader %s, which is false since revision %d",
+                    call,
+                    leader.map(MessageText::of).orElse("none"),
+                    progress.revision));
   }
 
   @Override
@@ -145,22 +143,21 @@ final class ElectionOracle implements CallOracle {
 
   /** Checks that the observers on stable members learn of the current leader. */
   void checkObservers() {
-    open.forEach(
-        (call, progress) -> {
-          boolean isOwed =
-              call.rpc() == Rpc.OBSERVE
-                  && run.isStable(call.member())
-                  && !call.isDisturbed()
-                  && !queues.holder(name(call)).orElse(progress.sent).equals(progress.sent);
-          if (!isOwed) {
-            progress.currentNanos = run.now();
-          }
-          run.check(
-              run.now() - progress.currentNanos <= NOTICE_NANOS_MAX,
-              PROPERTY,
-              "%s doesn't report the current leader",
-              call);
-        });
+    open.forEach((call, progress) -> {
+      boolean isOwed =
+          call.rpc() == Rpc.OBSERVE
+              && run.isStable(call.member())
+              && !call.isDisturbed()
+              && !queues.holder(name(call)).orElse(progress.sent).equals(progress.sent);
+      if (!isOwed) {
+        progress.currentNanos = run.now();
+      }
+      run.check(
+          run.now() - progress.currentNanos <= NOTICE_NANOS_MAX,
+          PROPERTY,
+          "%s doesn't report the current leader",
+          call);
+    });
   }
 
   private static ByteString name(SimCall call) {

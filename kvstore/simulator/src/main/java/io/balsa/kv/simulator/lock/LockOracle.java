@@ -151,12 +151,11 @@ final class LockOracle implements CallOracle {
   private boolean wasFirst(Attempt attempt, long ticket) {
     return queues
         .since(attempt.firstRevision)
-        .anyMatch(
-            revision ->
-                queues
-                    .holder(attempt.name, revision)
-                    .filter(kv -> kv.getCreateRevision() == ticket)
-                    .isPresent());
+        .anyMatch(revision ->
+            queues
+                .holder(attempt.name, revision)
+                .filter(kv -> kv.getCreateRevision() == ticket)
+                .isPresent());
   }
 
   void onEvent(Event event) {

@@ -155,11 +155,10 @@ public final class BackupWorkload implements Workload {
   /** Runs a restored member until it is ready, and returns the cluster id that it shows to clients. */
   private long serve(SimMember machine) {
     MemberProcess process = machine.start(List.of());
-    run.awaitNone(
-        () ->
-            machine.isReady()
-                ? Optional.empty()
-                : Optional.of("the restored member isn't ready: " + process.exited().getNow(null)));
+    run.awaitNone(() ->
+        machine.isReady()
+            ? Optional.empty()
+            : Optional.of("the restored member isn't ready: " + process.exited().getNow(null)));
     long clusterId = machine.engine().orElseThrow().context().router().header(0).getClusterId();
     machine.crash();
     return clusterId;
@@ -214,11 +213,10 @@ public final class BackupWorkload implements Workload {
     void onRequest(SimCall call) {
       call.member()
           .engine()
-          .ifPresent(
-              engine -> {
-                revisionMin = engine.context().state().events().currentRevision();
-                applied = engine.context().state().lastApplied();
-              });
+          .ifPresent(engine -> {
+            revisionMin = engine.context().state().events().currentRevision();
+            applied = engine.context().state().lastApplied();
+          });
     }
 
     void onSend(SimCall call) {

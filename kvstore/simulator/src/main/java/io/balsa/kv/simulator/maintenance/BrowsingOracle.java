@@ -90,18 +90,17 @@ final class BrowsingOracle implements CallOracle, MemberListener {
     long last = first == 0 ? Long.MAX_VALUE : first + 1;
     stamps
         .subMap(first, true, Math.min(last, found.getHeader().getRevision()), true)
-        .forEach(
-            (revision, stamp) ->
-                run.check(
-                    stamp.equals(Stamp.NONE)
-                        || (revision <= found.getRevision()) == (stamp.timeMillis() <= timeMillis),
-                    PROPERTY,
-                    "%s finds revision %d at time %d, but revision %d has %s",
-                    call,
-                    found.getRevision(),
-                    timeMillis,
-                    revision,
-                    stamp));
+        .forEach((revision, stamp) ->
+            run.check(
+                stamp.equals(Stamp.NONE)
+                    || (revision <= found.getRevision()) == (stamp.timeMillis() <= timeMillis),
+                PROPERTY,
+                "%s finds revision %d at time %d, but revision %d has %s",
+                call,
+                found.getRevision(),
+                timeMillis,
+                revision,
+                stamp));
   }
 
   /** Checks that all keys and members report the same time and user for a revision. Returns the change without these two fields. */

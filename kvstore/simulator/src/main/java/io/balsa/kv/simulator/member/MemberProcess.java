@@ -137,12 +137,11 @@ public final class MemberProcess {
       if (failure != null) {
         exit = Exit.of(Exit.Reason.FAILED, failure); // A crash during the stop mustn't hide it.
       }
-      runtime.spawn(
-          () -> {
-            note("stops");
-            started.close();
-            exit(failure == null ? Exit.of(Exit.Reason.STOPPED) : exit);
-          });
+      runtime.spawn(() -> {
+        note("stops");
+        started.close();
+        exit(failure == null ? Exit.of(Exit.Reason.STOPPED) : exit);
+      });
     }
   }
 

@@ -126,16 +126,15 @@ public final class MemoryOracle implements Workload, CallOracle {
 
   @Override
   public void check() {
-    run.awaitNone(
-        () -> {
-          // Cancel the open calls at each poll, because a client may have been between two
-          // attempts.
-          List.copyOf(openCalls).forEach(SimCall::cancel);
-          return run.cluster().running().stream()
-              .map(MemoryOracle::leak)
-              .flatMap(Optional::stream)
-              .findFirst();
-        });
+    run.awaitNone(() -> {
+      // Cancel the open calls at each poll, because a client may have been between two
+      // attempts.
+      List.copyOf(openCalls).forEach(SimCall::cancel);
+      return run.cluster().running().stream()
+          .map(MemoryOracle::leak)
+          .flatMap(Optional::stream)
+          .findFirst();
+    });
     if (run.cluster().running().stream()
         .anyMatch(member -> memoryOf(member).responses().waits() > 0)) {
       run.reach("response waited for memory");

@@ -54,12 +54,11 @@ public final class Caretaker implements Workload, MemberListener {
     run.every(run.electionNanos() / 2, this::tend);
     cluster
         .ledger()
-        .onChange(
-            previous -> {
-              if (previous.isJoint()) {
-                run.onAdminChange();
-              }
-            });
+        .onChange(previous -> {
+          if (previous.isJoint()) {
+            run.onAdminChange();
+          }
+        });
   }
 
   private void tend() {
@@ -88,10 +87,9 @@ public final class Caretaker implements Workload, MemberListener {
   private boolean waitsForItsVolume(SimMember machine) {
     return cluster.id(machine).filter(cluster.ledger()::isImpaired).isPresent()
         && SimCluster.status(machine)
-            .filter(
-                status ->
-                    status.participation() == Participation.BLANK
-                        && cluster.ledger().committed().isVoter(status.self()))
+            .filter(status ->
+                status.participation() == Participation.BLANK
+                    && cluster.ledger().committed().isVoter(status.self()))
             .isPresent()
         && !machine.process().orElseThrow().config().raft().refillEmptyDirectory();
   }
@@ -122,10 +120,8 @@ public final class Caretaker implements Workload, MemberListener {
   private boolean knowsAnyMember(SimMember machine) {
     Map<NodeId, String> current = cluster.ledger().committed().endpoints();
     return SimCluster.status(machine)
-        .filter(
-            status ->
-                !Collections.disjoint(
-                    status.membership().endpoints().entrySet(), current.entrySet()))
+        .filter(status ->
+            !Collections.disjoint(status.membership().endpoints().entrySet(), current.entrySet()))
         .isPresent();
   }
 

@@ -177,12 +177,11 @@ public final class Operator implements Workload {
    */
   private Stream<String> flagsAfterMoves(SimMember machine) {
     List<String> flags = new ArrayList<>(cluster.joinFlags(machine));
-    pendingMoves.forEach(
-        (from, to) -> {
-          if (to != machine) {
-            flags.replaceAll(flag -> flag.replace(from.peerUrl(), to.peerUrl()));
-          }
-        });
+    pendingMoves.forEach((from, to) -> {
+      if (to != machine) {
+        flags.replaceAll(flag -> flag.replace(from.peerUrl(), to.peerUrl()));
+      }
+    });
     return flags.stream();
   }
 

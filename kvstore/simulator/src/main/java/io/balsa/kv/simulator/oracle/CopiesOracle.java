@@ -42,10 +42,9 @@ public final class CopiesOracle implements Workload, MemberListener {
     Set<NodeId> voters = ledger.committed().voters();
     long copies =
         voters.stream()
-            .filter(
-                voter ->
-                    ledger.isImpaired(voter)
-                        || ledger.status(voter).map(this::storedIndex).orElse(0L) >= index)
+            .filter(voter ->
+                ledger.isImpaired(voter)
+                    || ledger.status(voter).map(this::storedIndex).orElse(0L) >= index)
             .count();
     // Entry 1 is exempt: a restore writes it to all disks, also to those of members that haven't
     // started and so report no status.

@@ -192,11 +192,10 @@ final class PeerLink {
     RaftRuntime.Timer deadline =
         to.server().process.io().schedule(request.timeout(), () -> result.cancel(false));
     var unused =
-        result.whenComplete(
-            (body, failure) -> {
-              deadline.cancel();
-              to.connection().toClient(() -> onResponse(request, body, failure));
-            });
+        result.whenComplete((body, failure) -> {
+          deadline.cancel();
+          to.connection().toClient(() -> onResponse(request, body, failure));
+        });
   }
 
   private void onResponse(Request request, Bytes body, @Nullable Throwable failure) {
@@ -240,13 +239,12 @@ final class PeerLink {
               owner.ports.network, process, server.process, unlessObsolete(this::onLost), () -> {});
       Socket opened = new Socket(server, connection);
       socket = opened;
-      connection.toServer(
-          () -> {
-            if (attempt == generation) {
-              PeerTransport.Handshake answer = server.accept(owner, peer, connection);
-              connection.toClient(unlessObsolete(() -> onHandshake(answer, opened)));
-            }
-          });
+      connection.toServer(() -> {
+        if (attempt == generation) {
+          PeerTransport.Handshake answer = server.accept(owner, peer, connection);
+          connection.toClient(unlessObsolete(() -> onHandshake(answer, opened)));
+        }
+      });
     }
   }
 

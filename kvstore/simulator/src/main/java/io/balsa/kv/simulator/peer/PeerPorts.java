@@ -111,10 +111,9 @@ public final class PeerPorts {
                   failure == null
                       ? () -> answer.complete(body)
                       : () -> fail.accept("no answer: " + failure.getMessage()));
-      connection.toServer(
-          () -> {
-            var unused = server.answer(question).whenComplete(reply);
-          });
+      connection.toServer(() -> {
+        var unused = server.answer(question).whenComplete(reply);
+      });
       return answer.whenComplete((body, failure) -> connection.close());
     }
 

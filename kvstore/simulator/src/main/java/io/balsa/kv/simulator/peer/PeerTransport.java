@@ -165,13 +165,12 @@ final class PeerTransport implements Transport, PeerPort.Connections {
     if (!peer.equals(self)) {
       var unused = connect(peer, endpoint);
     } else if (before != null && !before.equals(endpoint)) {
-      peers.forEach(
-          (node, link) -> {
-            SimConnection from = admitted.get(node);
-            if (from == null || !from.isOpen()) {
-              link.repeatHandshake();
-            }
-          });
+      peers.forEach((node, link) -> {
+        SimConnection from = admitted.get(node);
+        if (from == null || !from.isOpen()) {
+          link.repeatHandshake();
+        }
+      });
     }
   }
 

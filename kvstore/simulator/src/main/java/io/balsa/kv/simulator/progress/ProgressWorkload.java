@@ -46,36 +46,34 @@ public final class ProgressWorkload implements Workload {
     awaitRest();
     SteadyClients clients = new SteadyClients(run, name);
     clients.start();
-    run.whileUnstable(
-        () -> {
-          run.world().trace().note("run", name);
-          hardship.begin(run, run.world().random(name), NANOS);
-          for (long end = run.now() + NANOS; run.now() < end; ) {
-            run.sleep(100 * MILLI);
-            clients.checkProgress();
-          }
-          clients.finish();
-          awaitRest();
-        });
+    run.whileUnstable(() -> {
+      run.world().trace().note("run", name);
+      hardship.begin(run, run.world().random(name), NANOS);
+      for (long end = run.now() + NANOS; run.now() < end; ) {
+        run.sleep(100 * MILLI);
+        clients.checkProgress();
+      }
+      clients.finish();
+      awaitRest();
+    });
     run.reach("progress with " + name);
   }
 
   /** Waits until all members have stored and applied the leader's log. */
   private void awaitRest() {
     SimCluster cluster = run.cluster();
-    run.awaitNone(
-        () -> {
-          long last =
-              cluster
-                  .leader()
-                  .flatMap(SimCluster::status)
-                  .map(NodeStatus::lastIndex)
-                  .orElse(Long.MAX_VALUE);
-          return cluster.healthy().stream()
-              .filter(member -> !hasReached(member, last))
-              .findFirst()
-              .map(member -> member + " doesn't catch up");
-        });
+    run.awaitNone(() -> {
+      long last =
+          cluster
+              .leader()
+              .flatMap(SimCluster::status)
+              .map(NodeStatus::lastIndex)
+              .orElse(Long.MAX_VALUE);
+      return cluster.healthy().stream()
+          .filter(member -> !hasReached(member, last))
+          .findFirst()
+          .map(member -> member + " doesn't catch up");
+    });
   }
 
   private static boolean hasReached(SimMember member, long index) {

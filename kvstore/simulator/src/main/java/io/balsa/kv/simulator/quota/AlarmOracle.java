@@ -102,21 +102,20 @@ final class AlarmOracle implements MemberListener, CallOracle {
   public void onApplied(MemberProcess process, List<Entry> commands, EntryId through) {
     process
         .engine()
-        .ifPresent(
-            engine -> {
-              Map<Long, Alarm.RaisedBy> actual =
-                  engine.context().state().alarms().active().stream()
-                      .filter(alarm -> alarm.type() == AlarmType.NOSPACE)
-                      .collect(Collectors.toMap(Alarm::memberId, Alarm::raisedBy));
-              run.check(
-                  actual.equals(at(through.index())),
-                  "SameAlarms",
-                  "%s has the alarms %s at %s instead of %s",
-                  process,
-                  actual,
-                  through,
-                  at(through.index()));
-            });
+        .ifPresent(engine -> {
+          Map<Long, Alarm.RaisedBy> actual =
+              engine.context().state().alarms().active().stream()
+                  .filter(alarm -> alarm.type() == AlarmType.NOSPACE)
+                  .collect(Collectors.toMap(Alarm::memberId, Alarm::raisedBy));
+          run.check(
+              actual.equals(at(through.index())),
+              "SameAlarms",
+              "%s has the alarms %s at %s instead of %s",
+              process,
+              actual,
+              through,
+              at(through.index()));
+        });
   }
 
   @Override

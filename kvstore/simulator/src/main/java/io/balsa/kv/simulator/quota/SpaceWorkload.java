@@ -81,11 +81,10 @@ public final class SpaceWorkload implements Workload {
       case 9 ->
           run.cluster()
               .id(member)
-              .ifPresent(
-                  id ->
-                      call(
-                          Rpc.ALARM,
-                          alarm(MemberId.of(id).value(), AlarmRequest.AlarmAction.ACTIVATE)));
+              .ifPresent(id ->
+                  call(
+                      Rpc.ALARM,
+                      alarm(MemberId.of(id).value(), AlarmRequest.AlarmAction.ACTIVATE)));
       case 10 -> {
         member.setFreeBytes(random.nextInt(100 << 10));
         run.after(random.nextLong(SECOND), () -> member.setFreeBytes(AMPLE_BYTES));
@@ -180,11 +179,10 @@ public final class SpaceWorkload implements Workload {
     run.served(client, Rpc.COMPACT, compaction().build(), KvError.COMPACTED);
     disarmings().forEach(request -> run.served(client, Rpc.ALARM, request));
     if (!isManual) {
-      run.awaitNone(
-          () ->
-              Optional.of(alarms.active())
-                  .filter(active -> !active.isEmpty())
-                  .map(active -> "the store is empty, but has the alarms " + active));
+      run.awaitNone(() ->
+          Optional.of(alarms.active())
+              .filter(active -> !active.isEmpty())
+              .map(active -> "the store is empty, but has the alarms " + active));
       awaitPut();
     }
   }

@@ -130,10 +130,8 @@ public final class MemberLedger {
   public boolean hasQuorumWithout(Collection<NodeId> absent) {
     Stream<Membership> proposed =
         statuses.values().stream()
-            .filter(
-                status ->
-                    committed.contains(status.self())
-                        && status.membershipId().index() > commitIndex)
+            .filter(status ->
+                committed.contains(status.self()) && status.membershipId().index() > commitIndex)
             .map(NodeStatus::membership);
     return commitIndex > 0
         && Stream.concat(Stream.of(committed), proposed)
@@ -153,9 +151,8 @@ public final class MemberLedger {
   private boolean canVote(NodeId node) {
     return !isImpaired(node)
         && status(node)
-            .filter(
-                status ->
-                    status.persistedIndex() > 0 && status.participation() != Participation.BLANK)
+            .filter(status ->
+                status.persistedIndex() > 0 && status.participation() != Participation.BLANK)
             .isPresent();
   }
 }

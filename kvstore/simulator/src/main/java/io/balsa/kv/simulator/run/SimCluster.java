@@ -197,14 +197,13 @@ public final class SimCluster {
     StringBuilder text =
         new StringBuilder(
             "  committed through " + ledger.commitIndex() + ": " + ledger.committed());
-    supervisors.forEach(
-        (member, supervisor) ->
-            text.append("\n  " + member.name() + (absent.contains(member) ? " (absent): " : ": "))
-                .append(
-                    status(member)
-                        .map(SimCluster::describe)
-                        .orElse(member.isUp() ? "starting" : "down"))
-                .append("; last exit: " + supervisor.lastExit()));
+    supervisors.forEach((member, supervisor) ->
+        text.append("\n  " + member.name() + (absent.contains(member) ? " (absent): " : ": "))
+            .append(
+                status(member)
+                    .map(SimCluster::describe)
+                    .orElse(member.isUp() ? "starting" : "down"))
+            .append("; last exit: " + supervisor.lastExit()));
     return text.toString();
   }
 
@@ -242,11 +241,10 @@ public final class SimCluster {
       nodes.add(node);
       process
           .runtime()
-          .onCrash(
-              () -> {
-                nodes.remove(node);
-                ledger.update(node.status());
-              });
+          .onCrash(() -> {
+            nodes.remove(node);
+            ledger.update(node.status());
+          });
     }
 
     @Override

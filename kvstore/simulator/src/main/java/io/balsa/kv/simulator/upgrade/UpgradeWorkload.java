@@ -64,10 +64,9 @@ public final class UpgradeWorkload implements Workload {
     run.check(
         mayBeFinalized
             || engines().stream()
-                .allMatch(
-                    engine ->
-                        groupVersion(engine) < NextBuild.VERSION
-                            && stateVersion(engine) < NextBuild.VERSION),
+                .allMatch(engine ->
+                    groupVersion(engine) < NextBuild.VERSION
+                        && stateVersion(engine) < NextBuild.VERSION),
         PROPERTY,
         "a member has the new version, although nothing was finalized");
     // Begin the upgrade only after the bootstrap. A cluster that the next build has bootstrapped

@@ -28,13 +28,12 @@ final class OutvotedMemberTest {
 
   @Test
   void writesThatTheMajorityHasLostCanBeRestoredAfterSeveralRepairs() throws IOException {
-    members.forEach(
-        member ->
-            member.start(
-                List.of(
-                    SimMembers.initialCluster(members),
-                    "--snapshot-count=1",
-                    "--snapshot-catchup-entries=0")));
+    members.forEach(member ->
+        member.start(
+            List.of(
+                SimMembers.initialCluster(members),
+                "--snapshot-count=1",
+                "--snapshot-catchup-entries=0")));
     awaitReady(members);
     Map<SimMember, MemoryDisk> images =
         others.stream().collect(Collectors.toMap(member -> member, member -> member.disk().copy()));

@@ -49,12 +49,11 @@ public final class Links implements AutoCloseable {
 
   /** Makes the open connections from and to these members discard all bytes from now on. New connections work. */
   public synchronized void stall(Collection<String> members) {
-    proxies.forEach(
-        (direction, linkProxies) -> {
-          if (members.contains(direction.from()) || members.contains(direction.to())) {
-            linkProxies.forEach(LinkProxy::stallAll);
-          }
-        });
+    proxies.forEach((direction, linkProxies) -> {
+      if (members.contains(direction.from()) || members.contains(direction.to())) {
+        linkProxies.forEach(LinkProxy::stallAll);
+      }
+    });
   }
 
   /** Restores all links. Bytes that were delayed by a link are now delivered. */
@@ -64,13 +63,12 @@ public final class Links implements AutoCloseable {
 
   /** Resets all connections on impaired links, then restores all links. Bytes that were delayed by a link are lost. */
   public synchronized void healWithResets() {
-    proxies.forEach(
-        (direction, linkProxies) -> {
-          if (!wire(direction.from(), direction.to()).isNormal()
-              || !wire(direction.to(), direction.from()).isNormal()) {
-            linkProxies.forEach(LinkProxy::resetAll);
-          }
-        });
+    proxies.forEach((direction, linkProxies) -> {
+      if (!wire(direction.from(), direction.to()).isNormal()
+          || !wire(direction.to(), direction.from()).isNormal()) {
+        linkProxies.forEach(LinkProxy::resetAll);
+      }
+    });
     heal();
   }
 

@@ -27,13 +27,12 @@ public final class LogTail {
     try (Stream<String> lines = Files.lines(file, StandardCharsets.ISO_8859_1)) {
       lines
           .filter(filter)
-          .forEachOrdered(
-              line -> {
-                if (tail.size() == linesMax) {
-                  tail.removeFirst();
-                }
-                tail.addLast(line);
-              });
+          .forEachOrdered(line -> {
+            if (tail.size() == linesMax) {
+              tail.removeFirst();
+            }
+            tail.addLast(line);
+          });
       return List.copyOf(tail);
     } catch (IOException e) {
       return List.of("(no log: " + e + ")");

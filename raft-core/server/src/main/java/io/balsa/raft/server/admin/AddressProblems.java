@@ -48,20 +48,17 @@ record AddressProblems(ClusterView view) {
     // Compares the host's endpoint with the other hosts' copies of the metadata, because a host
     // that the cluster can't reach may have no copy.
     return endpointOf(report.getName())
-        .flatMap(
-            own ->
-                view.ready(Metadata.GROUP).stream()
-                    .map(Copy::source)
-                    .filter(source -> !source.getConfined())
-                    .map(
-                        source ->
-                            Metadata.of(source.getMetadata()).host(report.getName()).getEndpoint())
-                    .findFirst()
-                    .filter(recorded -> !own.equals(recorded))
-                    .map(
-                        recorded ->
-                            " runs at %s, but the cluster looks for it at %s. Correct its seeds, or call addHost"
-                                .formatted(own, recorded)));
+        .flatMap(own ->
+            view.ready(Metadata.GROUP).stream()
+                .map(Copy::source)
+                .filter(source -> !source.getConfined())
+                .map(source ->
+                    Metadata.of(source.getMetadata()).host(report.getName()).getEndpoint())
+                .findFirst()
+                .filter(recorded -> !own.equals(recorded))
+                .map(recorded ->
+                    " runs at %s, but the cluster looks for it at %s. Correct its seeds, or call addHost"
+                        .formatted(own, recorded)));
   }
 
   private boolean lacksSeed(HostReport report, String other) {

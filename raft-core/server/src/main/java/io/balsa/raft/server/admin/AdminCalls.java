@@ -54,11 +54,10 @@ public final class AdminCalls {
   /** Returns the metadata after a linearizable read. */
   public Metadata current() {
     AtomicReference<Metadata> metadata = new AtomicReference<>(Metadata.EMPTY);
-    repeatOnCurrent(
-        view -> {
-          metadata.set(view.metadata());
-          return NO_OBSTACLE;
-        });
+    repeatOnCurrent(view -> {
+      metadata.set(view.metadata());
+      return NO_OBSTACLE;
+    });
     return Objects.requireNonNull(metadata.get());
   }
 
@@ -88,10 +87,8 @@ public final class AdminCalls {
     Set<String> next = client.hosts().known();
     while (!next.isEmpty()) {
       Map<String, CompletableFuture<Outcome<Bytes>>> answers = new LinkedHashMap<>();
-      next.forEach(
-          endpoint ->
-              answers.put(
-                  endpoint, ask(endpoint, AdminRequest.newBuilder().setReport(isComplete))));
+      next.forEach(endpoint ->
+          answers.put(endpoint, ask(endpoint, AdminRequest.newBuilder().setReport(isComplete))));
       answers.forEach((endpoint, answer) -> collect(view, endpoint, answer));
       asked.addAll(next);
       next = new TreeSet<>(view.metadata().endpoints());
@@ -128,14 +125,13 @@ public final class AdminCalls {
   }
 
   public void execute(AdminRequest.Builder request) {
-    repeatOnCurrent(
-        view ->
-            sendToAny(
-                view.current(),
-                request
-                    .setVersion(view.metadata().version())
-                    .clearResponsiveHosts()
-                    .addAllResponsiveHosts(view.readyHosts(Metadata.GROUP))));
+    repeatOnCurrent(view ->
+        sendToAny(
+            view.current(),
+            request
+                .setVersion(view.metadata().version())
+                .clearResponsiveHosts()
+                .addAllResponsiveHosts(view.readyHosts(Metadata.GROUP))));
   }
 
   public String sendToAny(Collection<String> endpoints, AdminRequest.Builder request) {

@@ -214,15 +214,13 @@ public record ClusterView(
     List<Copy> ready = ready(Metadata.GROUP);
     return copies(Metadata.GROUP).stream()
         .filter(copy -> copy.hasData() && copy.report().getLeader().isEmpty())
-        .filter(
-            copy ->
-                !ready.isEmpty()
-                    && ready.stream()
-                        .allMatch(
-                            other ->
-                                other.report().getEpoch() >= copy.report().getEpoch()
-                                    && !other.timeline().equals(copy.timeline())
-                                    && !copy.hasKeptTermBeyond(other)))
+        .filter(copy ->
+            !ready.isEmpty()
+                && ready.stream()
+                    .allMatch(other ->
+                        other.report().getEpoch() >= copy.report().getEpoch()
+                            && !other.timeline().equals(copy.timeline())
+                            && !copy.hasKeptTermBeyond(other)))
         .toList();
   }
 
@@ -364,21 +362,18 @@ public record ClusterView(
                 .map(HostReport::getConfiguredGroupsList))
         .stream()
         .filter(name -> !recorded.contains(name))
-        .forEach(
-            name ->
-                pending.add(
-                    "the group " + name + " doesn't exist yet; if it is archived, restore it"));
+        .forEach(name ->
+            pending.add("the group " + name + " doesn't exist yet; if it is archived, restore it"));
     common(staying.stream().map(HostReport::getWantedHostsList)).stream()
         .filter(name -> metadata.host(name).getLeaving())
         .forEach(name -> pending.add(name + " isn't a host yet"));
     for (HostReport host : staying) {
       host.getMachinesMap()
-          .forEach(
-              (name, machine) -> {
-                if (!machine.getFailure().isEmpty() && !recorded.contains(name)) {
-                  pending.add(host.getName() + ": " + machine.getFailure());
-                }
-              });
+          .forEach((name, machine) -> {
+            if (!machine.getFailure().isEmpty() && !recorded.contains(name)) {
+              pending.add(host.getName() + ": " + machine.getFailure());
+            }
+          });
       if (staying.stream()
           .map(HostReport::getWantedHostsList)
           .noneMatch(wanted -> wanted.isEmpty() || wanted.contains(host.getName()))) {
@@ -425,9 +420,8 @@ public record ClusterView(
     return !host.getRefillsEmptyDirectory()
         && host.getReplicasList().stream()
             .filter(ReplicaReport::getBlank)
-            .map(
-                replica ->
-                    membership(replica.getGroup()).directories().get(NodeId.of(host.getName())))
+            .map(replica ->
+                membership(replica.getGroup()).directories().get(NodeId.of(host.getName())))
             .anyMatch(recorded -> recorded != null && recorded != host.getDirectory());
   }
 
@@ -488,19 +482,17 @@ public record ClusterView(
     List<NodeId> lost = new ArrayList<>();
     newestMembership(copies)
         .directories()
-        .forEach(
-            (voter, directory) -> {
-              HostReport report = reports.get(voter.value());
-              if (report != null && report.getDirectory() != directory) {
-                lost.add(voter);
-              }
-            });
+        .forEach((voter, directory) -> {
+          HostReport report = reports.get(voter.value());
+          if (report != null && report.getDirectory() != directory) {
+            lost.add(voter);
+          }
+        });
     for (NodeId voter : lost) {
       if (copies.stream()
-          .anyMatch(
-              copy ->
-                  copy.report().getLeader().equals(voter.value())
-                      && !copy.host().equals(voter.value()))) {
+          .anyMatch(copy ->
+              copy.report().getLeader().equals(voter.value())
+                  && !copy.host().equals(voter.value()))) {
         return " that answers. The directory of "
             + voter
             + " leads it at another address; move it back";
@@ -551,10 +543,8 @@ public record ClusterView(
         .map(copy -> copy.report().getLeader())
         .distinct()
         .filter(host -> !host.isEmpty() && !metadata.hosts().containsKey(host))
-        .forEach(
-            host ->
-                pending.add(
-                    "%s leads %s, but isn't a host. Add it".formatted(host, group.getName())));
+        .forEach(host ->
+            pending.add("%s leads %s, but isn't a host. Add it".formatted(host, group.getName())));
     leader.ifPresent(current -> addLostRecoveries(group, current, pending));
     // After an undeletion or a recovery, the group can still be assigned to hosts that were removed
     // meanwhile.
@@ -581,11 +571,10 @@ public record ClusterView(
       Membership members = leader.get().membership();
       List<String> behind = new ArrayList<>(group.getPlacesList());
       copies.stream()
-          .filter(
-              copy ->
-                  copy.report().getReady()
-                      && copy.isVoterIn(members)
-                      && members.directories().containsKey(NodeId.of(copy.host())))
+          .filter(copy ->
+              copy.report().getReady()
+                  && copy.isVoterIn(members)
+                  && members.directories().containsKey(NodeId.of(copy.host())))
           .forEach(copy -> behind.remove(copy.host()));
       if (!behind.isEmpty()) {
         pending.add(behind + " haven't caught up with " + group.getName());
@@ -634,11 +623,10 @@ public record ClusterView(
   private static SortedSet<String> common(Stream<List<String>> lists) {
     return lists
         .map(TreeSet::new)
-        .reduce(
-            (all, next) -> {
-              all.retainAll(next);
-              return all;
-            })
+        .reduce((all, next) -> {
+          all.retainAll(next);
+          return all;
+        })
         .orElseGet(TreeSet::new);
   }
 }

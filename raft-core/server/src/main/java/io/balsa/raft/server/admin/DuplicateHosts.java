@@ -31,10 +31,9 @@ record DuplicateHosts(ClusterView view, Set<String> lost) {
     return view.duplicates().entrySet().stream()
         .filter(duplicate -> isEmpty(duplicate.getValue()))
         .filter(duplicate -> !isEmpty(preferredTo(duplicate.getValue(), view)))
-        .map(
-            duplicate ->
-                "two processes answer as %s, and the one at %s has no data. Stop it"
-                    .formatted(duplicate.getValue().getName(), duplicate.getKey()))
+        .map(duplicate ->
+            "two processes answer as %s, and the one at %s has no data. Stop it"
+                .formatted(duplicate.getValue().getName(), duplicate.getKey()))
         .toList();
   }
 

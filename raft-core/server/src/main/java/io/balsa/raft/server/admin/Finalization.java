@@ -126,17 +126,16 @@ public final class Finalization {
         add(factories, host.getFactoryVersion(), host);
       }
       host.getMachinesMap()
-          .forEach(
-              (name, machine) -> {
-                if (machine.hasVersion()) {
-                  add(
-                      declared.computeIfAbsent(name, any -> new TreeMap<>()),
-                      machine.getVersion(),
-                      host);
-                } else if (machine.getFailure().isEmpty() && !live.contains(name)) {
-                  obstacles.add(host.getName() + " hasn't reported its version of " + name);
-                }
-              });
+          .forEach((name, machine) -> {
+            if (machine.hasVersion()) {
+              add(
+                  declared.computeIfAbsent(name, any -> new TreeMap<>()),
+                  machine.getVersion(),
+                  host);
+            } else if (machine.getFailure().isEmpty() && !live.contains(name)) {
+              obstacles.add(host.getName() + " hasn't reported its version of " + name);
+            }
+          });
     }
     AdminRequest.FirstVersions.Builder raised = AdminRequest.FirstVersions.newBuilder();
     if (factories.size() > 1) {
@@ -145,15 +144,13 @@ public final class Finalization {
         && factories.firstKey() > metadata.factoryVersion().orElse(UNRECORDED)) {
       raised.setFactoryVersion(factories.firstKey());
     }
-    declared.forEach(
-        (name, hosts) -> {
-          if (hosts.size() > 1 && !live.contains(name)) {
-            obstacles.add(older(hosts.values().iterator().next(), name));
-          } else if (hosts.firstKey()
-              > metadata.declaredVersions().getOrDefault(name, UNRECORDED)) {
-            raised.putDeclaredVersions(name, hosts.firstKey());
-          }
-        });
+    declared.forEach((name, hosts) -> {
+      if (hosts.size() > 1 && !live.contains(name)) {
+        obstacles.add(older(hosts.values().iterator().next(), name));
+      } else if (hosts.firstKey() > metadata.declaredVersions().getOrDefault(name, UNRECORDED)) {
+        raised.putDeclaredVersions(name, hosts.firstKey());
+      }
+    });
     return raised.build();
   }
 

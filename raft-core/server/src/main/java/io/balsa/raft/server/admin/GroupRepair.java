@@ -46,10 +46,8 @@ public final class GroupRepair {
             .named(name)
             .filter(each -> each.getState() == GroupRecord.State.LIVE)
             .findAny()
-            .orElseThrow(
-                () ->
-                    new IllegalStateException(
-                        "there is no group " + name + ". Nothing was changed"))
+            .orElseThrow(() ->
+                new IllegalStateException("there is no group " + name + ". Nothing was changed"))
             .getId();
     Copy leader = view.leader(group).orElse(null);
     if (leader == null) {

@@ -165,11 +165,10 @@ public record Recovery(ClusterView view, Set<String> lost, Optional<String> dupl
     Predicate<NodeId> votes =
         id ->
             copies.stream()
-                .anyMatch(
-                    copy ->
-                        copy.host().equals(id.value())
-                            && copy.isVoterIn(members)
-                            && copy.lastForVoting().compareTo(candidate.last()) <= 0);
+                .anyMatch(copy ->
+                    copy.host().equals(id.value())
+                        && copy.isVoterIn(members)
+                        && copy.lastForVoting().compareTo(candidate.last()) <= 0);
     return !candidate.isWitness()
         && !candidate.report().getRemoved()
         && votes.test(NodeId.of(candidate.host()))

@@ -90,13 +90,12 @@ public final class Calls {
     }
     var timer = lane.schedule(timeout, () -> call.abort(SessionException.Reason.TIMED_OUT));
     var unused =
-        call.result.whenComplete(
-            (result, thrown) -> {
-              timer.cancel();
-              synchronized (this) {
-                pending.remove(call);
-              }
-            });
+        call.result.whenComplete((result, thrown) -> {
+          timer.cancel();
+          synchronized (this) {
+            pending.remove(call);
+          }
+        });
     attempt.accept(call);
     return call.result;
   }

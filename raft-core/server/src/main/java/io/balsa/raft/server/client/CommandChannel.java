@@ -38,21 +38,18 @@ final class CommandChannel implements OrderedProposer.Channel<Bytes> {
     List<Outcome<SessionResult<Bytes>>> outcomes = new ArrayList<>(commands.size());
     return route
         .send(new Request(Kind.PROPOSE, group, SessionCodec.encodeCommands(commands)))
-        .thenCompose(
-            response -> {
-              if (!(response instanceof Outcome.Committed)) {
-                outcomes.addAll(
-                    Collections.nCopies(commands.size(), Response.uncommitted(response)));
-              }
-              return collect(response, outcomes);
-            })
-        .handle(
-            (done, malformed) -> {
-              while (outcomes.size() < commands.size()) {
-                outcomes.add(new Outcome.Unknown<>());
-              }
-              return outcomes;
-            });
+        .thenCompose(response -> {
+          if (!(response instanceof Outcome.Committed)) {
+            outcomes.addAll(Collections.nCopies(commands.size(), Response.uncommitted(response)));
+          }
+          return collect(response, outcomes);
+        })
+        .handle((done, malformed) -> {
+          while (outcomes.size() < commands.size()) {
+            outcomes.add(new Outcome.Unknown<>());
+          }
+          return outcomes;
+        });
   }
 
   private CompletableFuture<Void> collect(

@@ -51,12 +51,11 @@ public final class Commands {
   public void onSessionEnded(Runnable task) {
     RaftRuntime.Lane lane = client.runtime().lane("balsa-session-listener");
     AtomicBoolean isDue = new AtomicBoolean();
-    proposer.onEvent(
-        event -> {
-          if (event == SessionEvent.ENDED && !isDue.getAndSet(true)) {
-            lane.execute(() -> runWhileDue(task, isDue));
-          }
-        });
+    proposer.onEvent(event -> {
+      if (event == SessionEvent.ENDED && !isDue.getAndSet(true)) {
+        lane.execute(() -> runWhileDue(task, isDue));
+      }
+    });
   }
 
   /**
@@ -91,17 +90,16 @@ public final class Commands {
     var opening = OrderedProposer.openSession(channel, SessionLimits.DEFAULT, client.timer);
     var unused = result.whenComplete((opened, failure) -> opening.cancel(false));
     unused =
-        opening.whenComplete(
-            (opened, failure) -> {
-              if (failure != null) {
-                result.completeExceptionally(failure);
-                return;
-              }
-              client.own(opened);
-              if (!result.complete(opened)) {
-                opened.abandon();
-              }
-            });
+        opening.whenComplete((opened, failure) -> {
+          if (failure != null) {
+            result.completeExceptionally(failure);
+            return;
+          }
+          client.own(opened);
+          if (!result.complete(opened)) {
+            opened.abandon();
+          }
+        });
   }
 
   private Throwable failure(SessionException.Reason reason) {

@@ -280,11 +280,10 @@ final class EventStream {
         poll.responses
             .remove()
             .thenAccept(outcome -> onOutcome(host, poll, deadline, outcome))
-            .exceptionally(
-                failure -> {
-                  log.error("can't process the events of {} from {}", group, host, failure);
-                  return null;
-                });
+            .exceptionally(failure -> {
+              log.error("can't process the events of {} from {}", group, host, failure);
+              return null;
+            });
   }
 
   private synchronized void onOutcome(
@@ -349,10 +348,8 @@ final class EventStream {
         client.hosts().known().stream()
             .filter(host -> !host.equals(lacking))
             .map(host -> route.sendTo(host, Kind.EVENTS, request, POLL_TIMEOUT))
-            .map(
-                sent ->
-                    sent.thenAcceptAsync(
-                        outcome -> onProbed(lacking, probe, behind, outcome), lane))
+            .map(sent ->
+                sent.thenAcceptAsync(outcome -> onProbed(lacking, probe, behind, outcome), lane))
             .toArray(CompletableFuture<?>[]::new);
     var unused =
         CompletableFuture.allOf(answers)

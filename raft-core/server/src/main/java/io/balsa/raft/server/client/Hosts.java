@@ -141,9 +141,8 @@ public final class Hosts {
             ? CompletableFuture.failedFuture(
                 new ConnectException("too many requests are in flight"))
             : dialer.request(host, request.encode(expected), timeout);
-    return response.whenComplete(
-        (body, failure) ->
-            inFlightBytes.computeIfPresent(host, (key, sum) -> sum == size ? null : sum - size));
+    return response.whenComplete((body, failure) ->
+        inFlightBytes.computeIfPresent(host, (key, sum) -> sum == size ? null : sum - size));
   }
 
   /**

@@ -51,16 +51,15 @@ final class Queries {
           var unused =
               route
                   .send(kind, body)
-                  .thenAccept(
-                      outcome -> {
-                        if (outcome instanceof Outcome.Committed<Bytes> answer) {
-                          call.succeed(toResult.apply(answer));
-                        } else if (outcome instanceof Outcome.Refused<Bytes> refused) {
-                          call.fail(new IllegalStateException(refused.reason()));
-                        } else {
-                          call.retry();
-                        }
-                      });
+                  .thenAccept(outcome -> {
+                    if (outcome instanceof Outcome.Committed<Bytes> answer) {
+                      call.succeed(toResult.apply(answer));
+                    } else if (outcome instanceof Outcome.Refused<Bytes> refused) {
+                      call.fail(new IllegalStateException(refused.reason()));
+                    } else {
+                      call.retry();
+                    }
+                  });
         });
   }
 

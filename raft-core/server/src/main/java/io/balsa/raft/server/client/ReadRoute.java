@@ -78,16 +78,14 @@ final class ReadRoute {
   CompletableFuture<Outcome<Bytes>> sendTo(String host, Kind kind, Bytes body, Duration timeout) {
     return hosts
         .send(host, request(kind, body), timeout)
-        .handle(
-            (response, failure) -> {
-              rate(host, failure == null ? response.rank() : Rank.ABSENT);
-              Outcome<Bytes> outcome =
-                  failure == null ? response.outcome() : new Outcome.Unknown<>();
-              if (outcome instanceof Outcome.Rejected || outcome instanceof Outcome.Unknown) {
-                avoid(host);
-              }
-              return see(outcome);
-            });
+        .handle((response, failure) -> {
+          rate(host, failure == null ? response.rank() : Rank.ABSENT);
+          Outcome<Bytes> outcome = failure == null ? response.outcome() : new Outcome.Unknown<>();
+          if (outcome instanceof Outcome.Rejected || outcome instanceof Outcome.Unknown) {
+            avoid(host);
+          }
+          return see(outcome);
+        });
   }
 
   private Request request(Kind kind, Bytes body) {
@@ -161,11 +159,10 @@ final class ReadRoute {
       var unused =
           hosts
               .locate(host, group)
-              .whenComplete(
-                  (response, failure) -> {
-                    rate(host, failure == null ? response.rank() : Rank.ABSENT);
-                    asking.remove(host);
-                  });
+              .whenComplete((response, failure) -> {
+                rate(host, failure == null ? response.rank() : Rank.ABSENT);
+                asking.remove(host);
+              });
     }
   }
 

@@ -77,11 +77,10 @@ final class Route {
     CompletableFuture<Outcome<Bytes>> attempt =
         hosts
             .send(host, request, ATTEMPT_TIMEOUT)
-            .handle(
-                (response, failure) ->
-                    failure == null
-                        ? onResponse(host, response)
-                        : onFailure(host, Failures.unwrap(failure)));
+            .handle((response, failure) ->
+                failure == null
+                    ? onResponse(host, response)
+                    : onFailure(host, Failures.unwrap(failure)));
     if (request.kind() == Kind.PROPOSE
         || request.kind() == Kind.REMAINDER) { // A query may be slow itself.
       var timer = lane.repeat(SILENCE, () -> onSilence(host, attempt));

@@ -69,24 +69,22 @@ public final class Subscriber {
   }
 
   void deliver(Bytes state) {
-    call(
-        () -> {
-          onState.accept(state);
-          failure = null;
-          pauseSeconds = 1;
-          started.complete(null);
-        });
+    call(() -> {
+      onState.accept(state);
+      failure = null;
+      pauseSeconds = 1;
+      started.complete(null);
+    });
   }
 
   void deliver(List<Published> events, long afterIndex) {
-    call(
-        () -> {
-          for (Published event : events) {
-            if (event.index() > afterIndex && mailbox.isOpen()) {
-              onEvent.accept(event);
-            }
-          }
-        });
+    call(() -> {
+      for (Published event : events) {
+        if (event.index() > afterIndex && mailbox.isOpen()) {
+          onEvent.accept(event);
+        }
+      }
+    });
   }
 
   private void call(Runnable callback) {

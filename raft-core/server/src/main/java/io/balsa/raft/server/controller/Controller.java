@@ -154,16 +154,15 @@ public final class Controller {
 
   private void followWantedHosts(Metadata metadata, MetadataChange.Builder change) {
     SortedMap<NodeId, String> wanted = settings.wantedHosts();
-    wanted.forEach(
-        (id, endpoint) -> {
-          HostRecord host = metadata.host(id.value());
-          // Takes the endpoint from the configured list only for a new, leaving or unregistered
-          // host. A registered host records its own endpoint, which may be newer.
-          if (host.getLeaving()
-              || (host.getDirectory() == NO_DIRECTORY && !host.getEndpoint().equals(endpoint))) {
-            change.addHosts(host.toBuilder().setLeaving(false).setEndpoint(endpoint));
-          }
-        });
+    wanted.forEach((id, endpoint) -> {
+      HostRecord host = metadata.host(id.value());
+      // Takes the endpoint from the configured list only for a new, leaving or unregistered
+      // host. A registered host records its own endpoint, which may be newer.
+      if (host.getLeaving()
+          || (host.getDirectory() == NO_DIRECTORY && !host.getEndpoint().equals(endpoint))) {
+        change.addHosts(host.toBuilder().setLeaving(false).setEndpoint(endpoint));
+      }
+    });
     for (HostRecord host : metadata.hosts().values()) {
       if (!wanted.isEmpty()
           && !host.getLeaving()
@@ -192,9 +191,8 @@ public final class Controller {
     // that can't run it would make all hosts unready, and so stop the update.
     List<HostRecord> hosts =
         metadata.hosts().values().stream()
-            .filter(
-                host ->
-                    host.getDirectory() != NO_DIRECTORY && !host.getLeaving() && !host.getWitness())
+            .filter(host ->
+                host.getDirectory() != NO_DIRECTORY && !host.getLeaving() && !host.getWitness())
             .toList();
     Map<String, List<String>> undeclared = new TreeMap<>();
     for (String name :

@@ -200,12 +200,11 @@ public record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader)
             .allMatch(voter -> leader.membership().priority(voter) == priorityOf(voter))
         && leader.membership().members().stream()
             .filter(member -> metadata.hosts().containsKey(member.value()))
-            .allMatch(
-                member ->
-                    metadata
-                        .host(member.value())
-                        .getEndpoint()
-                        .equals(leader.membership().endpoints().get(member)));
+            .allMatch(member ->
+                metadata
+                    .host(member.value())
+                    .getEndpoint()
+                    .equals(leader.membership().endpoints().get(member)));
   }
 
   /**
@@ -215,10 +214,9 @@ public record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader)
   private boolean isMajorityUpToDate(Set<NodeId> voters) {
     long upToDate =
         voters.stream()
-            .filter(
-                voter ->
-                    leader.matchIndex().getOrDefault(voter, Long.MAX_VALUE)
-                        >= leader.membershipId().index())
+            .filter(voter ->
+                leader.matchIndex().getOrDefault(voter, Long.MAX_VALUE)
+                    >= leader.membershipId().index())
             .count();
     return 2 * upToDate > voters.size();
   }

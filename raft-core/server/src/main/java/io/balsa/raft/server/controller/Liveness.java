@@ -71,11 +71,10 @@ final class Liveness {
     term = leader.term();
     leader
         .matchIndex()
-        .forEach(
-            (host, index) ->
-                peers
-                    .computeIfAbsent(host.value(), any -> new Peer(index))
-                    .update(index, leader.lastIndex()));
+        .forEach((host, index) ->
+            peers
+                .computeIfAbsent(host.value(), any -> new Peer(index))
+                .update(index, leader.lastIndex()));
   }
 
   /** Returns false for a host that has left an entry unanswered for an election timeout. */

@@ -235,15 +235,14 @@ public final class DivergenceCheck implements ComparisonState.Observer {
 
   /** Begins a comparison round that declares this replica's state to be the correct one, unless such a round is already open. */
   public void choose() {
-    host.lane.execute(
-        () -> {
-          NodeStatus status = node.status();
-          Comparison now = comparison();
-          boolean isOpen = now.awaitsVerdict() || !now.reports().containsKey(status.self());
-          if (hasCaughtUp && !(isOpen && now.chosen().equals(status.self().value()))) {
-            begin(status, status.self().value());
-          }
-        });
+    host.lane.execute(() -> {
+      NodeStatus status = node.status();
+      Comparison now = comparison();
+      boolean isOpen = now.awaitsVerdict() || !now.reports().containsKey(status.self());
+      if (hasCaughtUp && !(isOpen && now.chosen().equals(status.self().value()))) {
+        begin(status, status.self().value());
+      }
+    });
   }
 
   @Override
@@ -254,11 +253,10 @@ public final class DivergenceCheck implements ComparisonState.Observer {
       own = digest;
       if (digest.value().isEmpty()) {
         RaftRuntime.Pool pool = begin.needsContent() ? host.scanPool : host.pool;
-        pool.execute(
-            () -> {
-              digest.compute();
-              onChange();
-            });
+        pool.execute(() -> {
+          digest.compute();
+          onChange();
+        });
       }
       onChange();
     }
@@ -269,11 +267,10 @@ public final class DivergenceCheck implements ComparisonState.Observer {
     forgetDigest();
     own = null;
     pendingLoads.incrementAndGet();
-    host.lane.execute(
-        () -> {
-          quarantine.onLoaded(loaded, summary);
-          pendingLoads.decrementAndGet();
-        });
+    host.lane.execute(() -> {
+      quarantine.onLoaded(loaded, summary);
+      pendingLoads.decrementAndGet();
+    });
     onChange();
   }
 
@@ -400,11 +397,10 @@ public final class DivergenceCheck implements ComparisonState.Observer {
     if (newResultsAt != NEVER
         && nanos - newResultsAt >= host.pauseNanos(costNanos())
         && (last == null || isLate(now, status, last, doublings))) {
-      request.maybeStart(
-          () -> {
-            missedRounds = last != null && isAnySlow(now, status) ? doublings + 1 : 0;
-            return commit(new Begin(status.committedMembership().version(), "", false));
-          });
+      request.maybeStart(() -> {
+        missedRounds = last != null && isAnySlow(now, status) ? doublings + 1 : 0;
+        return commit(new Begin(status.committedMembership().version(), "", false));
+      });
     }
   }
 
@@ -418,11 +414,10 @@ public final class DivergenceCheck implements ComparisonState.Observer {
   private static boolean isAnySlow(Comparison now, NodeStatus leader) {
     return !now.reports().containsKey(leader.self())
         || leader.matchIndex().entrySet().stream()
-            .anyMatch(
-                peer ->
-                    peer.getValue() >= now.round()
-                        && !leader.membership().isWitness(peer.getKey())
-                        && !now.reports().containsKey(peer.getKey()));
+            .anyMatch(peer ->
+                peer.getValue() >= now.round()
+                    && !leader.membership().isWitness(peer.getKey())
+                    && !now.reports().containsKey(peer.getKey()));
   }
 
   private void begin(NodeStatus status, String chosen) {
@@ -439,23 +434,22 @@ public final class DivergenceCheck implements ComparisonState.Observer {
         rule.losesHistory(winner)
             ? quarantine.findings.lostHistory(winner.replica(), quarantine.suspects(now))
             : "";
-    request.maybeStart(
-        () -> {
-          if (!loss.isEmpty()) {
-            log.error(
-                "{}: all replicas of {} have diverged",
-                status.self(),
-                quarantine.findings.group(),
-                new DivergenceException(loss));
-          }
-          return commit(
-              new Verdict(
-                  now.round(),
-                  winner.digest(),
-                  rule.unheard(winner),
-                  status.membership().members(),
-                  loss));
-        });
+    request.maybeStart(() -> {
+      if (!loss.isEmpty()) {
+        log.error(
+            "{}: all replicas of {} have diverged",
+            status.self(),
+            quarantine.findings.group(),
+            new DivergenceException(loss));
+      }
+      return commit(
+          new Verdict(
+              now.round(),
+              winner.digest(),
+              rule.unheard(winner),
+              status.membership().members(),
+              loss));
+    });
   }
 
   /**
@@ -471,15 +465,13 @@ public final class DivergenceCheck implements ComparisonState.Observer {
       saveNanos = 0;
     } else if (savedIndex < index && hasAgreed(host.settings.self())) {
       long start = node.runtime().nanoTime();
-      snapshot.maybeStart(
-          () ->
-              node.compactLog(1)
-                  .thenApply(
-                      done -> {
-                        savedIndex = index;
-                        saveNanos = node.runtime().nanoTime() - start;
-                        return true;
-                      }));
+      snapshot.maybeStart(() ->
+          node.compactLog(1)
+              .thenApply(done -> {
+                savedIndex = index;
+                saveNanos = node.runtime().nanoTime() - start;
+                return true;
+              }));
     }
   }
 

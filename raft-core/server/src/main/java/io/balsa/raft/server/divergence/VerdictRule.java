@@ -89,10 +89,9 @@ record VerdictRule(Comparison round, Set<NodeId> voters, NodeId leader) {
   private boolean hasMorePreciseTwin(Report report) {
     return report.digest().state().isEmpty()
         && supporters(report)
-            .anyMatch(
-                other ->
-                    other.standing().isAtLeast(report.standing())
-                        && other.digest().state().isPresent());
+            .anyMatch(other ->
+                other.standing().isAtLeast(report.standing())
+                    && other.digest().state().isPresent());
   }
 
   /**
@@ -119,11 +118,10 @@ record VerdictRule(Comparison round, Set<NodeId> voters, NodeId leader) {
   private Stream<Report> supporters(Report candidate) {
     return reports()
         .filter(report -> report.digest().matches(candidate.digest()))
-        .filter(
-            report ->
-                report.digest().state().isPresent()
-                    || candidate.digest().state().isEmpty()
-                    || candidate.standing().isAtLeast(report.standing()));
+        .filter(report ->
+            report.digest().state().isPresent()
+                || candidate.digest().state().isEmpty()
+                || candidate.standing().isAtLeast(report.standing()));
   }
 
   private boolean isChosen(Report report) {

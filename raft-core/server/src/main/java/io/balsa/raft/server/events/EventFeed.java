@@ -109,12 +109,11 @@ public final class EventFeed {
       RaftRuntime.Lane lane) {
     EventFeed feed = new EventFeed(node, machine, buffer, disputedAt, lane);
     buffer.setListener(feed::onEvents);
-    node.addListener(
-        status -> {
-          if (status.leader().isEmpty()) {
-            lane.execute(feed::answerAll);
-          }
-        });
+    node.addListener(status -> {
+      if (status.leader().isEmpty()) {
+        lane.execute(feed::answerAll);
+      }
+    });
     var unused = node.stopped().whenComplete((done, failure) -> lane.execute(feed::close));
     return feed;
   }
@@ -163,12 +162,11 @@ public final class EventFeed {
     var unused = poll.ended.thenRun(() -> buffer.memory().releasePoll(bytes));
     return caughtUp
         .thenCompose(any -> submit(poll))
-        .whenComplete(
-            (outcome, failure) -> {
-              if (!(outcome instanceof Outcome.Committed)) {
-                poll.ended.complete(null);
-              }
-            });
+        .whenComplete((outcome, failure) -> {
+          if (!(outcome instanceof Outcome.Committed)) {
+            poll.ended.complete(null);
+          }
+        });
   }
 
   private CompletableFuture<Outcome<Bytes>> submit(Poll poll) {

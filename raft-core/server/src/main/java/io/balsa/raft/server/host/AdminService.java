@@ -156,39 +156,37 @@ final class AdminService {
             .map(replica -> replica.report(tooLate))
             .toList();
     return CompletableFuture.allOf(reports.toArray(CompletableFuture<?>[]::new))
-        .thenApply(
-            done -> {
-              HostIdentity identity = server.host().identity();
-              HostReport.Builder report =
-                  HostReport.newBuilder()
-                      .setName(server.name())
-                      .setCluster(identity.cluster())
-                      .setDirectory(identity.directory())
-                      .setNanos(server.runtime().nanoTime())
-                      .setRefillsEmptyDirectory(server.settings().config().refillEmptyDirectory())
-                      .setConfined(server.addresses().isConfined())
-                      .setMetadata(server.metadataForClients().toReport());
-              server
-                  .settings()
-                  .seeds()
-                  .forEach((id, endpoint) -> report.putSeeds(id.value(), endpoint));
-              report.addAllConfiguredGroups(server.settings().automaticGroups());
-              server.settings().factoryVersion().ifPresent(report::setFactoryVersion);
-              report.putAllMachines(replicas.machines.report());
-              server
-                  .settings()
-                  .wantedHosts()
-                  .keySet()
-                  .forEach(host -> report.addWantedHosts(host.value()));
-              reports.forEach(replica -> report.addReplicas(replica.join()));
-              replicas.failures.forEach(
-                  (group, failure) ->
-                      report.addReplicasBuilder().setGroup(group).setFailure(failure));
-              report.getReplicasBuilderList().forEach(repairs::explain);
-              report.getReplicasBuilderList().forEach(diverged::explain);
-              report.getReplicasBuilderList().forEach(replicas.rehearsals::explain);
-              return Protobuf.encode(report);
-            });
+        .thenApply(done -> {
+          HostIdentity identity = server.host().identity();
+          HostReport.Builder report =
+              HostReport.newBuilder()
+                  .setName(server.name())
+                  .setCluster(identity.cluster())
+                  .setDirectory(identity.directory())
+                  .setNanos(server.runtime().nanoTime())
+                  .setRefillsEmptyDirectory(server.settings().config().refillEmptyDirectory())
+                  .setConfined(server.addresses().isConfined())
+                  .setMetadata(server.metadataForClients().toReport());
+          server
+              .settings()
+              .seeds()
+              .forEach((id, endpoint) -> report.putSeeds(id.value(), endpoint));
+          report.addAllConfiguredGroups(server.settings().automaticGroups());
+          server.settings().factoryVersion().ifPresent(report::setFactoryVersion);
+          report.putAllMachines(replicas.machines.report());
+          server
+              .settings()
+              .wantedHosts()
+              .keySet()
+              .forEach(host -> report.addWantedHosts(host.value()));
+          reports.forEach(replica -> report.addReplicas(replica.join()));
+          replicas.failures.forEach(
+              (group, failure) -> report.addReplicasBuilder().setGroup(group).setFailure(failure));
+          report.getReplicasBuilderList().forEach(repairs::explain);
+          report.getReplicasBuilderList().forEach(diverged::explain);
+          report.getReplicasBuilderList().forEach(replicas.rehearsals::explain);
+          return Protobuf.encode(report);
+        });
   }
 
   private CompletableFuture<Bytes> bootstrap() {
@@ -219,11 +217,10 @@ final class AdminService {
       return CompletableFuture.completedFuture(Bytes.utf8("it has no replica with data"));
     }
     return node.finalizeUpgrade()
-        .thenApply(
-            outcome ->
-                node.status().committedMembership().version() >= request.getVersion()
-                    ? Bytes.EMPTY
-                    : Bytes.utf8("the finalization isn't confirmed: " + outcome));
+        .thenApply(outcome ->
+            node.status().committedMembership().version() >= request.getVersion()
+                ? Bytes.EMPTY
+                : Bytes.utf8("the finalization isn't confirmed: " + outcome));
   }
 
   /**
@@ -253,10 +250,9 @@ final class AdminService {
     }
     versions
         .getDeclaredVersionsMap()
-        .forEach(
-            (name, version) ->
-                change.putDeclaredVersions(
-                    name, Math.max(version, metadata.declaredVersions().getOrDefault(name, 0))));
+        .forEach((name, version) ->
+            change.putDeclaredVersions(
+                name, Math.max(version, metadata.declaredVersions().getOrDefault(name, 0))));
     return NO_OBSTACLE;
   }
 
@@ -302,11 +298,10 @@ final class AdminService {
     int remaining = groups - change.getGroupsCount();
     String rest = remaining == 0 ? NO_OBSTACLE : remaining + " groups remain";
     return node.propose(Protobuf.encode(change))
-        .thenApply(
-            outcome ->
-                outcome instanceof Outcome.Committed<Boolean> done && done.result()
-                    ? rest
-                    : "the metadata group hasn't confirmed the change");
+        .thenApply(outcome ->
+            outcome instanceof Outcome.Committed<Boolean> done && done.result()
+                ? rest
+                : "the metadata group hasn't confirmed the change");
   }
 
   private CompletableFuture<Bytes> place(
@@ -358,11 +353,10 @@ final class AdminService {
     return groups
         .obstacle(name)
         .or(() -> isEmptyLocks ? formerHolds(metadata) : Optional.empty())
-        .orElseGet(
-            () -> {
-              groups.create(draft.build(), version.getAsInt()).ifPresent(change::addGroups);
-              return "too few hosts have joined";
-            });
+        .orElseGet(() -> {
+          groups.create(draft.build(), version.getAsInt()).ifPresent(change::addGroups);
+          return "too few hosts have joined";
+        });
   }
 
   /**
@@ -442,18 +436,17 @@ final class AdminService {
     }
     return newGroups(metadata, List.of())
         .obstacle(group)
-        .orElseGet(
-            () -> {
-              // Lists all hosts as possible holders of a replica, because a move may have been
-              // under way at the deletion. Each host that still has a replica then opens it.
-              GroupRecord live =
-                  group.toBuilder()
-                      .setState(State.LIVE)
-                      .addAllHolders(metadata.hosts().keySet())
-                      .build();
-              change.addGroups(Placement.withPlaces(live, group.getPlacesList()));
-              return NO_OBSTACLE;
-            });
+        .orElseGet(() -> {
+          // Lists all hosts as possible holders of a replica, because a move may have been
+          // under way at the deletion. Each host that still has a replica then opens it.
+          GroupRecord live =
+              group.toBuilder()
+                  .setState(State.LIVE)
+                  .addAllHolders(metadata.hosts().keySet())
+                  .build();
+          change.addGroups(Placement.withPlaces(live, group.getPlacesList()));
+          return NO_OBSTACLE;
+        });
   }
 
   private static String releaseName(Metadata metadata, MetadataChange.Builder change, String name) {
@@ -475,9 +468,8 @@ final class AdminService {
       Metadata metadata, MetadataChange.Builder change, List<String> names) {
     names.stream()
         .filter(metadata.hosts()::containsKey)
-        .forEach(
-            name ->
-                change.addHosts(metadata.host(name).toBuilder().clearDirectory().clearReplaced()));
+        .forEach(name ->
+            change.addHosts(metadata.host(name).toBuilder().clearDirectory().clearReplaced()));
     change.addAllGroups(HolderRelease.LOST.apply(metadata.groups().values(), names::contains));
     return NO_OBSTACLE;
   }
@@ -509,11 +501,10 @@ final class AdminService {
                   : action.apply(request).thenApply(done -> NO_OBSTACLE);
             },
             lane)
-        .exceptionallyCompose(
-            failure ->
-                Failures.unwrap(failure) instanceof IllegalStateException obstacle
-                    ? CompletableFuture.completedFuture(String.valueOf(obstacle.getMessage()))
-                    : CompletableFuture.failedFuture(failure))
+        .exceptionallyCompose(failure ->
+            Failures.unwrap(failure) instanceof IllegalStateException obstacle
+                ? CompletableFuture.completedFuture(String.valueOf(obstacle.getMessage()))
+                : CompletableFuture.failedFuture(failure))
         .thenApply(Bytes::utf8);
   }
 }

@@ -79,14 +79,13 @@ final class ArchiveReads {
       throw new UnavailableException("the object store still hasn't answered an earlier request");
     }
     CompletableFuture<T> result = new CompletableFuture<>();
-    pool.execute(
-        () -> {
-          try {
-            result.complete(read.call());
-          } catch (Exception e) {
-            result.completeExceptionally(e);
-          }
-        });
+    pool.execute(() -> {
+      try {
+        result.complete(read.call());
+      } catch (Exception e) {
+        result.completeExceptionally(e);
+      }
+    });
     try {
       if (runtime.awaitQuietly(CompletableFuture.anyOf(result, closed), timeout)
           && result.isDone()) {

@@ -63,23 +63,22 @@ final class Archives {
   /** Starts an archiver, which uploads while this replica leads and hasn't diverged. It ends when the replica stops. */
   void startArchiver(String name, RaftNode<?> node, DivergenceCheck check) {
     of(name)
-        .ifPresent(
-            archive -> {
-              Archiver archiver =
-                  Archiver.start(
-                      node,
-                      archive,
-                      server.settings().archiverConfig(),
-                      () -> GroupTags.target(node).filter(any -> !check.isQuarantined()),
-                      () -> Bytes.EMPTY);
-              // Archives a snapshot after a divergence, so that a restore doesn't replay the
-              // disputed commands. Not if all replicas have diverged: only a replay with the former
-              // release then brings the correct state back.
-              archiver.requireSnapshotFrom(() -> check.loss().isEmpty() ? check.disputedAt() : 0);
-              archivers.put(name, archiver);
-              var unused =
-                  node.stopped().whenComplete((done, failure) -> archivers.remove(name, archiver));
-            });
+        .ifPresent(archive -> {
+          Archiver archiver =
+              Archiver.start(
+                  node,
+                  archive,
+                  server.settings().archiverConfig(),
+                  () -> GroupTags.target(node).filter(any -> !check.isQuarantined()),
+                  () -> Bytes.EMPTY);
+          // Archives a snapshot after a divergence, so that a restore doesn't replay the
+          // disputed commands. Not if all replicas have diverged: only a replay with the former
+          // release then brings the correct state back.
+          archiver.requireSnapshotFrom(() -> check.loss().isEmpty() ? check.disputedAt() : 0);
+          archivers.put(name, archiver);
+          var unused =
+              node.stopped().whenComplete((done, failure) -> archivers.remove(name, archiver));
+        });
   }
 
   /** Returns the archivers of the running replicas. Thread-safe. */
@@ -182,10 +181,9 @@ final class Archives {
 
   private Archive require(String name) {
     return of(name)
-        .orElseThrow(
-            () ->
-                new IllegalStateException(
-                    server.name() + " has no archive; see RaftServer.Builder.archive"))
+        .orElseThrow(() ->
+            new IllegalStateException(
+                server.name() + " has no archive; see RaftServer.Builder.archive"))
         .through(reads::limit)
         .withReadAhead(server.runtime());
   }

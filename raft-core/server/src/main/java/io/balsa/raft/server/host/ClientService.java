@@ -193,11 +193,10 @@ final class ClientService implements ClientHandler, LocalServer {
     CompletableFuture<Outcome<Bytes>> query(ReadMode mode, Request request) {
       lag.onRead(mode != ReadMode.LOCAL);
       return node.query(mode, request.body())
-          .thenApply(
-              result -> {
-                NodeStatus status = node.status();
-                return Response.ofQuery(new EntryId(status.term(), status.appliedIndex()), result);
-              });
+          .thenApply(result -> {
+            NodeStatus status = node.status();
+            return Response.ofQuery(new EntryId(status.term(), status.appliedIndex()), result);
+          });
     }
 
     CompletableFuture<Outcome<Bytes>> whenSaved(Outcome<Bytes> outcome) {

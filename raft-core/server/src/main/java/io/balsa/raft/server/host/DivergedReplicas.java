@@ -19,13 +19,12 @@ record DivergedReplicas(ServerContext server, Replicas replicas) {
     server
         .checks()
         .of(report.getGroup())
-        .ifPresent(
-            check ->
-                report
-                    .setComparing(check.isPending())
-                    .setDivergence(check.finding())
-                    .setLostHistory(check.loss())
-                    .setCanRefill(check.canRefill()));
+        .ifPresent(check ->
+            report
+                .setComparing(check.isPending())
+                .setDivergence(check.finding())
+                .setLostHistory(check.loss())
+                .setCanRefill(check.canRefill()));
   }
 
   void keep(AdminRequest.Replica request) {

@@ -83,12 +83,11 @@ public final class Host implements AutoCloseable {
 
   /** Starts a host, and blocks until it has opened its replicas. Closes everything on failure. */
   public static Host open(ServerSettings settings, RaftRuntime runtime) {
-    return Startup.run(
-        startup -> {
-          HostDirectory directory = startup.add(new HostDirectory(settings, runtime));
-          return directory.openRepaired(
-              () -> Startup.run(attempt -> open(settings, runtime, directory, attempt)));
-        });
+    return Startup.run(startup -> {
+      HostDirectory directory = startup.add(new HostDirectory(settings, runtime));
+      return directory.openRepaired(
+          () -> Startup.run(attempt -> open(settings, runtime, directory, attempt)));
+    });
   }
 
   private static Host open(
@@ -174,17 +173,15 @@ public final class Host implements AutoCloseable {
 
   /** Calls back with the present replica of a group, and with each later one. */
   public void onOpen(String group, Consumer<RaftNode<?>> callback) {
-    lane.execute(
-        () -> {
-          onOpen =
-              onOpen.andThen(
-                  (name, node) -> {
-                    if (name.equals(group)) {
-                      callback.accept(node);
-                    }
-                  });
-          service.node(group).ifPresent(callback);
-        });
+    lane.execute(() -> {
+      onOpen =
+          onOpen.andThen((name, node) -> {
+            if (name.equals(group)) {
+              callback.accept(node);
+            }
+          });
+      service.node(group).ifPresent(callback);
+    });
   }
 
   /**

@@ -335,13 +335,12 @@ final class HostAgent {
     GroupRecord report = move.report();
     if (report.equals(group) && !moves.containsKey(group.getId())) {
       move.nextChange()
-          .filter(
-              next ->
-                  server
-                      .checks()
-                      .of(group.getId())
-                      .map(check -> check.allows(next, this::wake))
-                      .orElse(true))
+          .filter(next ->
+              server
+                  .checks()
+                  .of(group.getId())
+                  .map(check -> check.allows(next, this::wake))
+                  .orElse(true))
           .ifPresentOrElse(
               next ->
                   moves.put(

@@ -95,10 +95,9 @@ final class Machines {
   /** Returns why a declared state machine can't be opened, if its group has never existed. The host then isn't ready. Thread-safe. */
   Optional<String> whyNotReady(Metadata metadata) {
     return declared.entrySet().stream()
-        .filter(
-            each ->
-                !each.getValue().getFailure().isEmpty()
-                    && metadata.named(each.getKey()).findAny().isEmpty())
+        .filter(each ->
+            !each.getValue().getFailure().isEmpty()
+                && metadata.named(each.getKey()).findAny().isEmpty())
         .map(each -> each.getValue().getFailure())
         .findFirst();
   }

@@ -89,11 +89,10 @@ final class MarkerFiles {
   /** Deletes the group's file, if any, and with it the flags. */
   void remove(long group) {
     if (contains(group)) {
-      apply(
-          () -> {
-            disk.deleteAll(path(group));
-            disk.force(directory);
-          });
+      apply(() -> {
+        disk.deleteAll(path(group));
+        disk.force(directory);
+      });
       contents.remove(group);
       names.remove(group);
     }
@@ -112,12 +111,11 @@ final class MarkerFiles {
   void setFlag(long group, Flag flag, boolean isSet) {
     if (contains(group) && hasFlag(group, flag) != isSet) {
       String renamed = isSet ? name(group) + flag.suffix : name(group).replace(flag.suffix, "");
-      apply(
-          () -> {
-            disk.rename(path(group), directory.resolve(renamed));
-            names.put(group, renamed);
-            disk.force(directory);
-          });
+      apply(() -> {
+        disk.rename(path(group), directory.resolve(renamed));
+        names.put(group, renamed);
+        disk.force(directory);
+      });
     }
   }
 

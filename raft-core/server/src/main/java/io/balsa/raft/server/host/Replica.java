@@ -75,9 +75,8 @@ record Replica(
   Optional<String> failure() {
     return stopped.isCompletedExceptionally()
         ? stopped
-            .handle(
-                (done, failure) ->
-                    Optional.of(String.valueOf(Failures.unwrap(failure).getMessage())))
+            .handle((done, failure) ->
+                Optional.of(String.valueOf(Failures.unwrap(failure).getMessage())))
             .join()
         : Optional.empty();
   }
@@ -155,12 +154,11 @@ record Replica(
               .setProblem(
                   node.flatMap(RaftNode::problem)
                       .filter(problem -> !isBlank())
-                      .map(
-                          problem ->
-                              problem
-                                  + ". To give up the history of "
-                                  + status.self()
-                                  + ", start it with an empty directory")
+                      .map(problem ->
+                          problem
+                              + ". To give up the history of "
+                              + status.self()
+                              + ", start it with an empty directory")
                       .orElse(""))
               .setEpoch(epoch())
               .setTerm(status.term())

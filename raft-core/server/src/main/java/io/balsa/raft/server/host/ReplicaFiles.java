@@ -162,10 +162,9 @@ final class ReplicaFiles {
     return !marks(disk, root, DELETED).contents().isEmpty()
         || (disk.exists(root.resolve(STATE))
             && disk.list(root.resolve(STATE)).stream()
-                .anyMatch(
-                    name ->
-                        (name.matches(ID) || name.startsWith(SupersededReplicas.STATE_PREFIX))
-                            && !running.contains(name)));
+                .anyMatch(name ->
+                    (name.matches(ID) || name.startsWith(SupersededReplicas.STATE_PREFIX))
+                        && !running.contains(name)));
   }
 
   /** Deletes the marker files of all replicas. No host may be using the directory. */
@@ -286,13 +285,12 @@ final class ReplicaFiles {
    * replica has stopped, because a new replica may have replaced it. Thread-safe.
    */
   void markDivergedSoon(long group, String finding, CompletableFuture<Void> stopped) {
-    lane.execute(
-        () -> {
-          if (!stopped.isDone()) {
-            unwrittenFindings.put(group, new Finding(finding, stopped));
-            writeFinding(group);
-          }
-        });
+    lane.execute(() -> {
+      if (!stopped.isDone()) {
+        unwrittenFindings.put(group, new Finding(finding, stopped));
+        writeFinding(group);
+      }
+    });
   }
 
   /** Writes the group's latest finding. Retries while the disk is full, because the replica reports each finding only once. */
@@ -361,21 +359,19 @@ final class ReplicaFiles {
   /** Returns the directory of a state machine, and creates it if necessary. */
   Path state(long group) {
     Path directory = root.resolve(STATE).resolve(Long.toString(group));
-    return onDisk(
-        () -> {
-          disk.createDirectory(root.resolve(STATE), Long.toString(group));
-          return directory;
-        });
+    return onDisk(() -> {
+      disk.createDirectory(root.resolve(STATE), Long.toString(group));
+      return directory;
+    });
   }
 
   void deleteState(long group) {
     Path state = root.resolve(STATE).resolve(Long.toString(group));
     delete(
-        onDisk(
-            () -> {
-              superseded.finish(GroupId.of(group), state, causeOfReplacement(group));
-              return state;
-            }));
+        onDisk(() -> {
+          superseded.finish(GroupId.of(group), state, causeOfReplacement(group));
+          return state;
+        }));
     storeDivergence(group, "");
     synchronized (lockOf(group)) {
       marksOf(group).setFlag(group, Flag.OUTVOTED, false);
@@ -393,12 +389,11 @@ final class ReplicaFiles {
 
   private void delete(Path path) {
     var unused =
-        onDisk(
-            () -> {
-              disk.deleteAll(path);
-              disk.force(Objects.requireNonNull(path.getParent()));
-              return path;
-            });
+        onDisk(() -> {
+          disk.deleteAll(path);
+          disk.force(Objects.requireNonNull(path.getParent()));
+          return path;
+        });
   }
 
   private <T> T onDisk(Step<T> step) {

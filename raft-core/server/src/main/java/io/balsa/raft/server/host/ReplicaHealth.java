@@ -63,11 +63,10 @@ final class ReplicaHealth {
           "the cluster looks for it at " + own.getEndpoint() + "; see RaftAdmin.status");
     }
     return unhealthy(metadata)
-        .filter(
-            group ->
-                mayHaveDivergedAtStart(group)
-                    || (!replicas.isReady(group)
-                        && (own.getReplaced() || holdsHostBack(withOwnStop(group)))))
+        .filter(group ->
+            mayHaveDivergedAtStart(group)
+                || (!replicas.isReady(group)
+                    && (own.getReplaced() || holdsHostBack(withOwnStop(group)))))
         .findFirst()
         .map(this::describe)
         .or(() -> replicas.machines.whyNotReady(metadata))
@@ -95,9 +94,8 @@ final class ReplicaHealth {
 
   private Stream<GroupRecord> unhealthy(Metadata metadata) {
     return metadata.live().stream()
-        .filter(
-            group ->
-                isNeededBy(group) && (!replicas.isReady(group) || disagreement(group).isPresent()));
+        .filter(group ->
+            isNeededBy(group) && (!replicas.isReady(group) || disagreement(group).isPresent()));
   }
 
   private Optional<String> disagreement(GroupRecord group) {
@@ -109,10 +107,9 @@ final class ReplicaHealth {
         .filter(text -> !text.isEmpty())
         .findFirst()
         .map(text -> " has diverged: " + text)
-        .or(
-            () ->
-                Optional.of(" hasn't been compared with the others yet")
-                    .filter(text -> check.isPending() && replicas.isReady(group)));
+        .or(() ->
+            Optional.of(" hasn't been compared with the others yet")
+                .filter(text -> check.isPending() && replicas.isReady(group)));
   }
 
   /**

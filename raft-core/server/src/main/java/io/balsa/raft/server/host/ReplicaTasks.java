@@ -100,19 +100,18 @@ final class ReplicaTasks {
   void finish() {
     List<RuntimeException> failures = new ArrayList<>();
     new TreeMap<>(tasks)
-        .forEach(
-            (group, task) -> {
-              if (task.next().isDone()) {
-                tasks.remove(group);
-                try {
-                  task.next().join().ifPresent(Runnable::run);
-                } catch (CompletionException e) {
-                  failures.add(e.getCause() instanceof RuntimeException cause ? cause : e);
-                } finally {
-                  task.waiting().forEach(whenIdle(group)::execute);
-                }
-              }
-            });
+        .forEach((group, task) -> {
+          if (task.next().isDone()) {
+            tasks.remove(group);
+            try {
+              task.next().join().ifPresent(Runnable::run);
+            } catch (CompletionException e) {
+              failures.add(e.getCause() instanceof RuntimeException cause ? cause : e);
+            } finally {
+              task.waiting().forEach(whenIdle(group)::execute);
+            }
+          }
+        });
     if (!failures.isEmpty()) {
       throw failures.get(0);
     }

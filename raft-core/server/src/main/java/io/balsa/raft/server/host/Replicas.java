@@ -168,12 +168,11 @@ final class Replicas {
       onFailure(Metadata.GROUP, Metadata.NAME, "open", e);
       return;
     }
-    node.onFailure(
-        failure -> {
-          if (DataCorruptionException.findIn(failure).isEmpty()) {
-            listener.onFailure(failure);
-          }
-        });
+    node.onFailure(failure -> {
+      if (DataCorruptionException.findIn(failure).isEmpty()) {
+        listener.onFailure(failure);
+      }
+    });
     node.onRemoved(
         () -> log.info("{}: this host isn't a part of the cluster at present", server.name()));
     register(id, node::status, node::addListener, Optional.of(node), node.stopped(), node::close);
@@ -339,19 +338,18 @@ final class Replicas {
    */
   private Optional<Runnable> tryLoad(long group, String name, Membership initial) {
     return attempt(group, name, "open", () -> load(GroupId.of(group), name, initial))
-        .map(
-            start ->
-                () -> {
-                  var unused =
-                      attempt(
-                          group,
-                          name,
-                          "open",
-                          () -> {
-                            start.run();
-                            return true;
-                          });
-                });
+        .map(start ->
+            () -> {
+              var unused =
+                  attempt(
+                      group,
+                      name,
+                      "open",
+                      () -> {
+                        start.run();
+                        return true;
+                      });
+            });
   }
 
   /**
@@ -482,13 +480,12 @@ final class Replicas {
         id.value(),
         new Replica(id, statuses, node, stopped, closer, leaderSeenAt, new AtomicReference<>()));
     var unused = stopped.whenComplete((done, failure) -> listener.onStatusChange(id.value()));
-    addListener.accept(
-        status -> {
-          if (hadLeader.getAndSet(status.leader().isPresent())) {
-            leaderSeenAt.set(server.runtime().nanoTime());
-          }
-          listener.onStatusChange(id.value());
-        });
+    addListener.accept(status -> {
+      if (hadLeader.getAndSet(status.leader().isPresent())) {
+        leaderSeenAt.set(server.runtime().nanoTime());
+      }
+      listener.onStatusChange(id.value());
+    });
   }
 
   /** Returns whether a task is opening, filling or deleting a replica, so that its marker files and failures may change at any time. */
@@ -672,15 +669,14 @@ final class Replicas {
           }
           runInto(change, changed);
           Optional<Runnable> start = tryLoad(group, name, Membership.NONE);
-          return Optional.of(
-              () -> {
-                unregister(group);
-                start.ifPresent(Runnable::run);
-                if (!files.running.containsKey(group)) { // It was deleted meanwhile.
-                  closeThen(group, () -> {});
-                }
-                reopened.complete(null);
-              });
+          return Optional.of(() -> {
+            unregister(group);
+            start.ifPresent(Runnable::run);
+            if (!files.running.containsKey(group)) { // It was deleted meanwhile.
+              closeThen(group, () -> {});
+            }
+            reopened.complete(null);
+          });
         });
     return reopened.thenCompose(done -> changed);
   }

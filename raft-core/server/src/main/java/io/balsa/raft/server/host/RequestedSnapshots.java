@@ -75,11 +75,10 @@ final class RequestedSnapshots {
   private CompletableFuture<String> take(long group) {
     return Optional.ofNullable(replicas.get(group))
         .flatMap(Replica::node)
-        .map(
-            node ->
-                node.readBarrier()
-                    .thenCompose(index -> node.takeSnapshot())
-                    .handle((index, failure) -> describe(failure)))
+        .map(node ->
+            node.readBarrier()
+                .thenCompose(index -> node.takeSnapshot())
+                .handle((index, failure) -> describe(failure)))
         .orElseGet(() -> CompletableFuture.completedFuture("it has no running replica"));
   }
 }

@@ -54,11 +54,10 @@ public final class LockClient {
     Bytes query = Protobuf.encode(LocksWire.Query.newBuilder().setElection(name));
     return group
         .query(ReadMode.LINEARIZABLE, query, queryTimeout)
-        .thenApply(
-            answer ->
-                Optional.of(LockMachine.decode(Leader.parser(), answer))
-                    .filter(Leader::hasCandidate)
-                    .map(Leader::getCandidate));
+        .thenApply(answer ->
+            Optional.of(LockMachine.decode(Leader.parser(), answer))
+                .filter(Leader::hasCandidate)
+                .map(Leader::getCandidate));
   }
 
   /** Asks for a permit. If the timeout passes, {@link Hold#acquired} is cancelled. */
@@ -80,12 +79,11 @@ public final class LockClient {
     }
     clock.execute(() -> start(hold));
     var unused =
-        hold.acquired.whenComplete(
-            (delivered, failure) -> {
-              if (delivered != hold) {
-                hold.close();
-              }
-            });
+        hold.acquired.whenComplete((delivered, failure) -> {
+          if (delivered != hold) {
+            hold.close();
+          }
+        });
     return hold;
   }
 

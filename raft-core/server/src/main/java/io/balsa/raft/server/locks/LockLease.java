@@ -171,12 +171,11 @@ final class LockLease {
                 command,
                 Duration.ofNanos(trustNanos),
                 result -> LockMachine.decode(UpdateResult.parser(), result))
-            .whenComplete(
-                (result, failure) ->
-                    clock.execute(
-                        failure == null
-                            ? () -> onResult(update, sentAt, result)
-                            : () -> onFailure(update, failure)));
+            .whenComplete((result, failure) ->
+                clock.execute(
+                    failure == null
+                        ? () -> onResult(update, sentAt, result)
+                        : () -> onFailure(update, failure)));
   }
 
   private Update nextUpdate() {
@@ -271,22 +270,21 @@ final class LockLease {
       return;
     }
     String name = hold.request.getName();
-    callbacks.execute(
-        () -> {
-          switch (refusal.getReason()) {
-            case TAKEN -> hold.acquired.cancel(false);
-            case OTHER_PERMITS ->
-                hold.end(
-                    new IllegalArgumentException(
-                        "%s is in use with %s permits, not %s: all callers must pass the same number"
-                            .formatted(name, refusal.getPermits(), hold.request.getPermits())));
-            case FULL, UNRECOGNIZED ->
-                hold.end(
-                    new IllegalStateException(
-                        name
-                            + " wasn't acquired, because the group has no room for more holders and waiters; release some"));
-          }
-        });
+    callbacks.execute(() -> {
+      switch (refusal.getReason()) {
+        case TAKEN -> hold.acquired.cancel(false);
+        case OTHER_PERMITS ->
+            hold.end(
+                new IllegalArgumentException(
+                    "%s is in use with %s permits, not %s: all callers must pass the same number"
+                        .formatted(name, refusal.getPermits(), hold.request.getPermits())));
+        case FULL, UNRECOGNIZED ->
+            hold.end(
+                new IllegalStateException(
+                    name
+                        + " wasn't acquired, because the group has no room for more holders and waiters; release some"));
+      }
+    });
   }
 
   private Subscriber subscribeToGrants() {
@@ -300,11 +298,10 @@ final class LockLease {
 
   /** Records the token of a grant that the subscription has reported, and sends an update to fetch the grant. Thread-safe. */
   private void announce(Bytes token) {
-    clock.execute(
-        () -> {
-          announcedToken = Math.max(announcedToken, token.getLong(0));
-          maybeUpdate();
-        });
+    clock.execute(() -> {
+      announcedToken = Math.max(announcedToken, token.getLong(0));
+      maybeUpdate();
+    });
   }
 
   /**

@@ -316,10 +316,9 @@ public final class LockMachine implements RaftNode.Aware, StateMachine<Bytes> {
   @Override
   public String describeState() {
     return table.tickets().stream()
-        .map(
-            ticket ->
-                ticket.getRequest().getName()
-                    + (ticket.getToken() == 0 ? " awaited" : " held with " + ticket.getToken()))
+        .map(ticket ->
+            ticket.getRequest().getName()
+                + (ticket.getToken() == 0 ? " awaited" : " held with " + ticket.getToken()))
         .collect(Collectors.joining(", "));
   }
 

@@ -63,11 +63,8 @@ public final class Balancer {
     targets =
         placement
             .candidates()
-            .filter(
-                host ->
-                    !placement.isSilent(host)
-                        && !placement.isWitness(host)
-                        && !suspects.contains(host))
+            .filter(host ->
+                !placement.isSilent(host) && !placement.isWitness(host) && !suspects.contains(host))
             .toList();
   }
 
@@ -107,11 +104,10 @@ public final class Balancer {
     List<String> places = new ArrayList<>(group.getPlacesList());
     usefulMoves(group).stream()
         .max(Move.BY_GAIN)
-        .ifPresent(
-            move -> {
-              places.set(places.indexOf(move.from()), move.to());
-              places.sort(placement.leaderFirst(group));
-            });
+        .ifPresent(move -> {
+          places.set(places.indexOf(move.from()), move.to());
+          places.sort(placement.leaderFirst(group));
+        });
     return places;
   }
 
@@ -142,9 +138,8 @@ public final class Balancer {
     if (group.getId() != Metadata.GROUP) {
       places.stream()
           .filter(host -> placement.leadershipsOf(leader) - placement.leadershipsOf(host) >= 2)
-          .filter(
-              host ->
-                  targets.contains(host) && placement.leaderFirst(group).compare(host, leader) <= 0)
+          .filter(host ->
+              targets.contains(host) && placement.leaderFirst(group).compare(host, leader) <= 0)
           .min(Comparator.comparing(placement::leadershipsOf))
           .ifPresent(host -> Collections.swap(places, 0, places.indexOf(host)));
     }

@@ -83,11 +83,10 @@ public record Metadata(
             .collect(Collectors.toSet());
     List<GroupRecord> shown =
         groups.values().stream()
-            .filter(
-                group ->
-                    group.getState() != State.PURGED
-                        || group.getHoldersCount() > 0
-                        || declared.contains(group.getName()))
+            .filter(group ->
+                group.getState() != State.PURGED
+                    || group.getHoldersCount() > 0
+                    || declared.contains(group.getName()))
             .toList();
     return toSnapshot().toBuilder().clearGroups().addAllGroups(shown).build();
   }
@@ -234,12 +233,11 @@ public record Metadata(
   public List<GroupRecord> groupsThatNeed(String host) {
     return groups.values().stream()
         .filter(group -> group.getHoldersList().contains(host))
-        .filter(
-            group ->
-                group.getState() == State.LIVE
-                    || !isSettled(group)
-                    || 2 * (group.getHoldersCount() + group.getUnconfirmedCount())
-                        > group.getPlacesCount())
+        .filter(group ->
+            group.getState() == State.LIVE
+                || !isSettled(group)
+                || 2 * (group.getHoldersCount() + group.getUnconfirmedCount())
+                    > group.getPlacesCount())
         .toList();
   }
 

@@ -80,20 +80,19 @@ public final class NewGroups {
     GroupTag tag = GroupTag.newBuilder().setTimeline(timeline).setHistory(timeline).build();
     return placement
         .forNewGroup(importer)
-        .map(
-            places -> {
-              // One host restores or imports the group, so that the hosts needn't agree on the
-              // data.
-              List<String> source = draft.hasRestoreMillis() ? places.subList(0, 1) : importer;
-              Membership first =
-                  firstMembership(source.isEmpty() ? places : source, tag).withVersions(versions);
-              return Placement.withPlaces(
-                  draft.toBuilder()
-                      .setTimeline(timeline)
-                      .setFirstMembership(Protobuf.wrap(first.encode()))
-                      .build(),
-                  places);
-            });
+        .map(places -> {
+          // One host restores or imports the group, so that the hosts needn't agree on the
+          // data.
+          List<String> source = draft.hasRestoreMillis() ? places.subList(0, 1) : importer;
+          Membership first =
+              firstMembership(source.isEmpty() ? places : source, tag).withVersions(versions);
+          return Placement.withPlaces(
+              draft.toBuilder()
+                  .setTimeline(timeline)
+                  .setFirstMembership(Protobuf.wrap(first.encode()))
+                  .build(),
+              places);
+        });
   }
 
   public static String firstTimeline(long group) {

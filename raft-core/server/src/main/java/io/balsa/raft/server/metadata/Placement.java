@@ -131,11 +131,8 @@ public final class Placement {
   private Optional<String> substitute(GroupRecord group, List<String> places, String failed) {
     List<String> staying = places.stream().filter(place -> !place.equals(failed)).toList();
     return candidates()
-        .filter(
-            host ->
-                !places.contains(host)
-                    && isWitness(host) == isWitness(failed)
-                    && mayRun(group, host))
+        .filter(host ->
+            !places.contains(host) && isWitness(host) == isWitness(failed) && mayRun(group, host))
         .min(
             Comparator.comparing((String host) -> !group.getFormerPlacesList().contains(host))
                 .thenComparing(host -> inZoneOf(host, staying))

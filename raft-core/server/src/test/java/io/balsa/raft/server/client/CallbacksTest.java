@@ -30,11 +30,10 @@ final class CallbacksTest {
 
   private Callbacks.Mailbox open(Runnable first) throws InterruptedException {
     Callbacks.Mailbox mailbox = callbacks.new Mailbox(() -> calls.add("gap"));
-    mailbox.open(
-        () -> {
-          calls.add("open");
-          first.run();
-        });
+    mailbox.open(() -> {
+      calls.add("open");
+      first.run();
+    });
     assertThat(calls.take()).isEqualTo("open");
     return mailbox;
   }
@@ -63,14 +62,13 @@ final class CallbacksTest {
     Set<Thread> threads = ConcurrentHashMap.newKeySet();
     AtomicInteger left = new AtomicInteger(200);
     for (int i = left.get(); i > 0; i--) {
-      callbacks.afterReady(
-          () -> {
-            threads.add(Thread.currentThread());
-            runtime.awaitQuietly(unblocked, Duration.ofMillis(3));
-            if (left.decrementAndGet() == 0) {
-              unblocked.complete(null);
-            }
-          });
+      callbacks.afterReady(() -> {
+        threads.add(Thread.currentThread());
+        runtime.awaitQuietly(unblocked, Duration.ofMillis(3));
+        if (left.decrementAndGet() == 0) {
+          unblocked.complete(null);
+        }
+      });
     }
     unblocked.join();
     assertThat(threads).hasSizeGreaterThan(3);

@@ -153,12 +153,11 @@ public final class Application {
     Map<Replica<?>, Long> before = new LinkedHashMap<>();
     replicas().forEach(replica -> before.put(replica, replica.node().status().commitIndex()));
     stage.world.sleep(stage.elections(2) + 11 * 7 * flushNanos);
-    before.forEach(
-        (replica, index) -> {
-          if (replica.node().status().commitIndex() == index) {
-            replica.expectCommitHint();
-          }
-        });
+    before.forEach((replica, index) -> {
+      if (replica.node().status().commitIndex() == index) {
+        replica.expectCommitHint();
+      }
+    });
   }
 
   private void settle() {
@@ -183,12 +182,11 @@ public final class Application {
    */
   private void raiseLogLimits() {
     replicas()
-        .forEach(
-            replica -> {
-              if (replica.isOpen() && !replica.node().status().snapshotTransfers().isEmpty()) {
-                replica.node().limitLog(1 << 30);
-              }
-            });
+        .forEach(replica -> {
+          if (replica.isOpen() && !replica.node().status().snapshotTransfers().isEmpty()) {
+            replica.node().limitLog(1 << 30);
+          }
+        });
   }
 
   private Optional<String> unsettled() {

@@ -35,26 +35,24 @@ final class Calls {
     Call call = new Call(method, future);
     open.add(call);
     var unused =
-        future.whenComplete(
-            (result, failure) -> {
-              open.remove(call);
-              if (!process.isAlive() || future.isCancelled()) {
-                return;
-              }
-              if (failure == null) {
-                stage.world.check(() -> check.accept(result));
-              } else {
-                Throwable cause =
-                    failure instanceof CompletionException ? failure.getCause() : failure;
-                stage.check(
-                    documented.isInstance(cause) || cause instanceof NodeStoppedException,
-                    "DocumentedFailure",
-                    "%s of %s has failed with %s",
-                    method,
-                    name,
-                    cause);
-              }
-            });
+        future.whenComplete((result, failure) -> {
+          open.remove(call);
+          if (!process.isAlive() || future.isCancelled()) {
+            return;
+          }
+          if (failure == null) {
+            stage.world.check(() -> check.accept(result));
+          } else {
+            Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+            stage.check(
+                documented.isInstance(cause) || cause instanceof NodeStoppedException,
+                "DocumentedFailure",
+                "%s of %s has failed with %s",
+                method,
+                name,
+                cause);
+          }
+        });
     if (stage.isActive() && stage.oneIn(20)) {
       stage.world.after(stage.random.nextLong(stage.elections(1) / 8), () -> future.cancel(false));
     }

@@ -267,9 +267,8 @@ final class Group {
   @Override
   public String toString() {
     return replicas.stream()
-        .map(
-            replica ->
-                replica.isOpen() ? replica.node().status().toString() : replica + " is closed")
+        .map(replica ->
+            replica.isOpen() ? replica.node().status().toString() : replica + " is closed")
         .collect(Collectors.joining("\n"));
   }
 }

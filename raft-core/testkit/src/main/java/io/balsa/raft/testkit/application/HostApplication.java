@@ -59,15 +59,14 @@ public final class HostApplication {
       return;
     }
     blockingCalls++;
-    lane.execute(
-        () -> {
-          try {
-            call.run();
-          } catch (RaftException e) {
-            onFailure.accept(e);
-          }
-          blockingCalls--;
-        });
+    lane.execute(() -> {
+      try {
+        call.run();
+      } catch (RaftException e) {
+        onFailure.accept(e);
+      }
+      blockingCalls--;
+    });
   }
 
   void act() {

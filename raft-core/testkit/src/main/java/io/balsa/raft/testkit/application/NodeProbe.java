@@ -152,11 +152,10 @@ final class NodeProbe {
     }
     return calls
         .unsettled()
-        .or(
-            () ->
-                logReads
-                    .unsettled()
-                    .filter(read -> isStopped() || logReadFrom <= state.appliedIndex()));
+        .or(() ->
+            logReads
+                .unsettled()
+                .filter(read -> isStopped() || logReadFrom <= state.appliedIndex()));
   }
 
   private final class Listener implements Consumer<NodeStatus> {

@@ -123,14 +123,13 @@ abstract class Replica<R> {
     start();
     isOpen = true;
 
-    opened.onFailure(
-        failure -> {
-          if (!(failure.getCause() instanceof InjectedException)) {
-            owner.onFailure.accept(failure);
-          } else if (node == opened) {
-            close();
-          }
-        });
+    opened.onFailure(failure -> {
+      if (!(failure.getCause() instanceof InjectedException)) {
+        owner.onFailure.accept(failure);
+      } else if (node == opened) {
+        close();
+      }
+    });
   }
 
   /** Records the current commit index, which the node must store before it stops, and must know when it is opened again. */
@@ -146,14 +145,13 @@ abstract class Replica<R> {
   /** Deletes the replica, and lets it return later. */
   final void delete() {
     HostApplication owner = application();
-    stop(
-        () -> {
-          note("is deleted");
-          owner.host.deleteGroup(group.id);
-          owner.process.checkAlive();
-          isDeleted = true;
-          deletedInTerm = node().status().term();
-        });
+    stop(() -> {
+      note("is deleted");
+      owner.host.deleteGroup(group.id);
+      owner.process.checkAlive();
+      isDeleted = true;
+      deletedInTerm = node().status().term();
+    });
   }
 
   private void stop(Runnable call) {
@@ -163,41 +161,39 @@ abstract class Replica<R> {
     isOpen = false;
     group.onDisturbed(this);
     HostApplication owner = application();
-    owner.runBlocking(
-        () -> {
-          note("is closed");
-          long commitIndex = node().status().commitIndex();
-          boolean isHealthy = stage.phase() == Stage.Phase.HEALTHY_HOSTS;
-          call.run();
-          owner.process.checkAlive();
-          owner.statuses().remove(status);
-          if (isHealthy && !node().stopped().isCompletedExceptionally()) {
-            hintedIndex = commitIndex;
-          }
-          onClosed();
-          stage.world.reached("GROUP_CLOSED");
-          stage.world.after(
-              stage.oneIn(2) ? 0 : stage.random.nextLong(stage.elections(10)),
-              () -> owner.runBlocking(this::open));
-        });
+    owner.runBlocking(() -> {
+      note("is closed");
+      long commitIndex = node().status().commitIndex();
+      boolean isHealthy = stage.phase() == Stage.Phase.HEALTHY_HOSTS;
+      call.run();
+      owner.process.checkAlive();
+      owner.statuses().remove(status);
+      if (isHealthy && !node().stopped().isCompletedExceptionally()) {
+        hintedIndex = commitIndex;
+      }
+      onClosed();
+      stage.world.reached("GROUP_CLOSED");
+      stage.world.after(
+          stage.oneIn(2) ? 0 : stage.random.nextLong(stage.elections(10)),
+          () -> owner.runBlocking(this::open));
+    });
   }
 
   /** Removes the node from its group, and restarts it, as the application's process would. */
   final void leave() {
     RaftNode<R> leaving = node();
     application()
-        .runBlocking(
-            () -> {
-              try {
-                leaving.leave();
-                stage.world.reached("GROUP_LEFT");
-              } catch (IllegalStateException
-                  | IllegalArgumentException
-                  | CompletionException
-                  | NodeStoppedException e) {
-                note("can't leave: " + e.getClass().getSimpleName());
-              }
-            });
+        .runBlocking(() -> {
+          try {
+            leaving.leave();
+            stage.world.reached("GROUP_LEFT");
+          } catch (IllegalStateException
+              | IllegalArgumentException
+              | CompletionException
+              | NodeStoppedException e) {
+            note("can't leave: " + e.getClass().getSimpleName());
+          }
+        });
     close();
   }
 

@@ -29,15 +29,14 @@ final class Answers {
    */
   Map<String, String> acknowledged(Machine machine) {
     Map<String, String> acknowledged = new TreeMap<>(latest);
-    acknowledged.replaceAll(
-        (group, known) -> {
-          String own = machine.applied(group);
-          if (own.startsWith(known)) {
-            return known;
-          }
-          String kept = excuses.keptBy(machine.name, group, known);
-          return kept.startsWith(own) ? kept : own;
-        });
+    acknowledged.replaceAll((group, known) -> {
+      String own = machine.applied(group);
+      if (own.startsWith(known)) {
+        return known;
+      }
+      String kept = excuses.keptBy(machine.name, group, known);
+      return kept.startsWith(own) ? kept : own;
+    });
     return acknowledged;
   }
 

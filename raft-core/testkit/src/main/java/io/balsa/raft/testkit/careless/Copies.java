@@ -87,11 +87,8 @@ final class Copies {
     for (Machine copy : site.machines) {
       Declared seen =
           copy.server()
-              .map(
-                  server ->
-                      server.identity().cluster() == original.cluster
-                          ? Declared.MOVE
-                          : Declared.FORK)
+              .map(server ->
+                  server.identity().cluster() == original.cluster ? Declared.MOVE : Declared.FORK)
               .orElse(Declared.NOTHING);
       lab.check(
           seen == declared,

@@ -58,11 +58,10 @@ final class Lab {
   /** Fails the run for a logged exception, unless damaged files, an I/O error or a killed process have caused it. */
   private void checkLogged(Throwable failure) {
     if (Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
-        .noneMatch(
-            cause ->
-                cause instanceof DataCorruptionException
-                    || cause instanceof IOException
-                    || cause instanceof ProcessKilled)) {
+        .noneMatch(cause ->
+            cause instanceof DataCorruptionException
+                || cause instanceof IOException
+                || cause instanceof ProcessKilled)) {
       world.fail(failure);
     }
   }

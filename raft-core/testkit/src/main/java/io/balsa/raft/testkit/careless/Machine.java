@@ -83,11 +83,10 @@ final class Machine {
     SimProcess caller = Objects.requireNonNull(process);
     CompletableFuture<Optional<T>> answer = new CompletableFuture<>();
     caller.onCrash(() -> answer.complete(Optional.empty()));
-    caller.spawn(
-        () -> {
-          var unused =
-              call.get().handle((result, failure) -> answer.complete(Optional.ofNullable(result)));
-        });
+    caller.spawn(() -> {
+      var unused =
+          call.get().handle((result, failure) -> answer.complete(Optional.ofNullable(result)));
+    });
     return answer;
   }
 
@@ -205,10 +204,9 @@ final class Machine {
 
   private void onOpen(String group, RaftNode<?> node) {
     Optional.ofNullable(replicas.get(group)).ifPresent(replica -> replica.attach(node));
-    node.addListener(
-        status ->
-            site.excuses.onVoters(
-                group, status.membership().voters().stream().map(NodeId::value).toList()));
+    node.addListener(status ->
+        site.excuses.onVoters(
+            group, status.membership().voters().stream().map(NodeId::value).toList()));
   }
 
   @Override

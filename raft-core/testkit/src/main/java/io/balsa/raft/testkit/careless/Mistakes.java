@@ -51,10 +51,8 @@ final class Mistakes {
     lab = site.lab;
     kinds =
         Stream.of(Kind.values())
-            .filter(
-                kind ->
-                    world.isEnabled(
-                        kind.name().toLowerCase(Locale.ROOT).replace('_', '-'), kind.share))
+            .filter(kind ->
+                world.isEnabled(kind.name().toLowerCase(Locale.ROOT).replace('_', '-'), kind.share))
             .toList();
   }
 
@@ -106,10 +104,9 @@ final class Mistakes {
       case ROLLED_BACK -> rollBack(victims, isAlone);
       case SWAPPED -> victims.forEach(this::mountDirectoryOfOtherHost);
       case FOREIGN ->
-          victims.forEach(
-              machine ->
-                  Optional.ofNullable(foreign.get(machine.name))
-                      .ifPresent(files -> mount(machine, files)));
+          victims.forEach(machine ->
+              Optional.ofNullable(foreign.get(machine.name))
+                  .ifPresent(files -> mount(machine, files)));
       case MOVED -> victims.forEach(this::move);
       case COPIED -> new Copies(site, String.valueOf(++lastSite)).run(victims);
     }

@@ -146,14 +146,13 @@ final class Operator {
 
   private List<String> unready() {
     return site.running().stream()
-        .flatMap(
-            machine ->
-                machine
-                    .server()
-                    .map(RaftServer::whyNotReady)
-                    .orElse(Optional.of("it is down"))
-                    .map(reason -> machine.name + " isn't ready: " + reason)
-                    .stream())
+        .flatMap(machine ->
+            machine
+                .server()
+                .map(RaftServer::whyNotReady)
+                .orElse(Optional.of("it is down"))
+                .map(reason -> machine.name + " isn't ready: " + reason)
+                .stream())
         .toList();
   }
 

@@ -117,10 +117,9 @@ final class Site {
     Consumer<String> check = answers.expect(machine, group, command);
     return machine
         .call(call)
-        .thenApply(
-            history -> {
-              history.ifPresent(check);
-              return history;
-            });
+        .thenApply(history -> {
+          history.ifPresent(check);
+          return history;
+        });
   }
 }

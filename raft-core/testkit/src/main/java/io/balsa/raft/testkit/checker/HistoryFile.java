@@ -75,15 +75,14 @@ public enum HistoryFile {
 
   private String map(Map<?, ?> map) {
     StringJoiner all = new StringJoiner(this == EDN ? ", " : ",", "{", "}");
-    map.forEach(
-        (key, value) -> {
-          if (this == EDN) {
-            String name = String.valueOf(key);
-            all.add(value(isKeyword(":" + name) ? ":" + name : name) + " " + value(value));
-          } else {
-            all.add(quoted(String.valueOf(key)) + ":" + value(value));
-          }
-        });
+    map.forEach((key, value) -> {
+      if (this == EDN) {
+        String name = String.valueOf(key);
+        all.add(value(isKeyword(":" + name) ? ":" + name : name) + " " + value(value));
+      } else {
+        all.add(quoted(String.valueOf(key)) + ":" + value(value));
+      }
+    });
     return all.toString();
   }
 

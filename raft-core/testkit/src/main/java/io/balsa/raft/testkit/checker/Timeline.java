@@ -109,21 +109,18 @@ public final class Timeline {
         .append("\" height=\"")
         .append(height)
         .append("\" xmlns=\"http://www.w3.org/2000/svg\">\n");
-    columns.forEach(
-        (event, column) -> {
-          int x = x(event);
-          html.append(
-              "<line class=\"grid\" x1=\"%d\" y1=\"%d\" x2=\"%d\" y2=\"%d\"/>"
-                  .formatted(x, TOP - 8, x, height));
-          html.append(
-              "<text class=\"event\" x=\"%d\" y=\"%d\">%d</text>\n"
-                  .formatted(x, TOP - 14, event + 1));
-        });
-    rows.forEach(
-        (process, row) ->
-            html.append(
-                "<text class=\"process\" x=\"6\" y=\"%d\">process %s</text>\n"
-                    .formatted(TOP + row * ROW + BAR - 8, escape(process))));
+    columns.forEach((event, column) -> {
+      int x = x(event);
+      html.append(
+          "<line class=\"grid\" x1=\"%d\" y1=\"%d\" x2=\"%d\" y2=\"%d\"/>"
+              .formatted(x, TOP - 8, x, height));
+      html.append(
+          "<text class=\"event\" x=\"%d\" y=\"%d\">%d</text>\n".formatted(x, TOP - 14, event + 1));
+    });
+    rows.forEach((process, row) ->
+        html.append(
+            "<text class=\"process\" x=\"6\" y=\"%d\">process %s</text>\n"
+                .formatted(TOP + row * ROW + BAR - 8, escape(process))));
     shown.forEach(this::renderOperation);
     html.append("</svg></div>\n");
   }

@@ -67,11 +67,10 @@ final class Administrator {
     if (isIdle) {
       isIdle = false;
       Runnable action = actions.get(choice % actions.size());
-      client.process.spawn(
-          () -> {
-            action.run();
-            isIdle = true;
-          });
+      client.process.spawn(() -> {
+        action.run();
+        isIdle = true;
+      });
     }
   }
 
@@ -102,12 +101,11 @@ final class Administrator {
     String former = center.pick(site.hosts).name;
     Host host = center.pick(site.hosts);
     site.damage.hasRemovedHosts = true;
-    site.damage.risk(
-        () ->
-            !Client.isUnknown(
-                client.attempt(
-                    "replace " + former + " by " + host.name,
-                    admin -> admin.replaceHost(former, host.name, host.endpoint))));
+    site.damage.risk(() ->
+        !Client.isUnknown(
+            client.attempt(
+                "replace " + former + " by " + host.name,
+                admin -> admin.replaceHost(former, host.name, host.endpoint))));
   }
 
   private void giveOrder() {
@@ -116,10 +114,9 @@ final class Administrator {
 
   private void setGroupReplicas() {
     int count = center.random.nextInt(6);
-    site.damage.risk(
-        () ->
-            !Client.isUnknown(
-                client.attempt("replicas of x " + count, admin -> admin.setReplicas("x", count))));
+    site.damage.risk(() ->
+        !Client.isUnknown(
+            client.attempt("replicas of x " + count, admin -> admin.setReplicas("x", count))));
   }
 
   /** Sets the list of hosts in the servers' configuration. Restarts only some hosts, so the others keep the old list. */
@@ -168,36 +165,29 @@ final class Administrator {
             .flatMap(ClusterStatus.Group::leader);
     List<String> places =
         status.groups().stream()
-            .filter(
-                group ->
-                    !group.isDeleted()
-                        && GroupCalls.NAMES.contains(group.name())
-                        && !group.leader().equals(leader))
+            .filter(group ->
+                !group.isDeleted()
+                    && GroupCalls.NAMES.contains(group.name())
+                    && !group.leader().equals(leader))
             .findAny()
             .map(ClusterStatus.Group::places)
             .orElse(List.of());
     leader
         .map(site::host)
-        .ifPresent(
-            from ->
-                places.stream()
-                    .skip(1)
-                    .map(site::host)
-                    .filter(to -> to != from)
-                    .limit(1)
-                    .forEach(
-                        to ->
-                            center.network.delay(
-                                new Link(from.address, to.address),
-                                2 * World.SECOND,
-                                3 * World.SECOND)));
+        .ifPresent(from ->
+            places.stream()
+                .skip(1)
+                .map(site::host)
+                .filter(to -> to != from)
+                .limit(1)
+                .forEach(to ->
+                    center.network.delay(
+                        new Link(from.address, to.address), 2 * World.SECOND, 3 * World.SECOND)));
   }
 
   private void setReplicas(int count) {
-    site.damage.risk(
-        () ->
-            !Client.isUnknown(
-                client.attempt("replicas " + count, admin -> admin.setReplicas(count))));
+    site.damage.risk(() ->
+        !Client.isUnknown(client.attempt("replicas " + count, admin -> admin.setReplicas(count))));
   }
 
   private void changeGroup() {

@@ -179,11 +179,10 @@ public final class ApplicationRun implements AutoCloseable {
   private CompletableFuture<Void> spawn(Consumer<RaftClient> action) {
     requireHosts();
     CompletableFuture<Void> done = new CompletableFuture<>();
-    tester.spawn(
-        () -> {
-          action.accept(client);
-          done.complete(null);
-        });
+    tester.spawn(() -> {
+      action.accept(client);
+      done.complete(null);
+    });
     return done;
   }
 
@@ -195,20 +194,19 @@ public final class ApplicationRun implements AutoCloseable {
 
   public void eventually(Consumer<RaftClient> check) {
     long start = world.now();
-    call(
-        own -> {
-          while (true) {
-            try {
-              check.accept(own);
-              return;
-            } catch (AssertionError e) {
-              if (world.now() - start >= PATIENCE.toNanos()) {
-                throw e;
-              }
-              world.sleep(World.SECOND + (world.now() - start) / 4);
-            }
+    call(own -> {
+      while (true) {
+        try {
+          check.accept(own);
+          return;
+        } catch (AssertionError e) {
+          if (world.now() - start >= PATIENCE.toNanos()) {
+            throw e;
           }
-        });
+          world.sleep(World.SECOND + (world.now() - start) / 4);
+        }
+      }
+    });
   }
 
   /** Deletes the real files. Close the world first. */

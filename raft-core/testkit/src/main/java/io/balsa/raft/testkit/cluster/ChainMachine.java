@@ -79,11 +79,10 @@ class ChainMachine implements StateMachine<Bytes>, SessionListener, AutoCloseabl
   void attach(RaftNode<?> opened) {
     process.checkAlive();
     node = opened;
-    opened.addListener(
-        status -> {
-          onLeader(status.leader().isPresent());
-          histories.onMembership(group, status);
-        });
+    opened.addListener(status -> {
+      onLeader(status.leader().isPresent());
+      histories.onMembership(group, status);
+    });
     histories.onOpen(this, directory.replicas.put(group, this));
   }
 

@@ -49,13 +49,12 @@ final class Client {
    * afterwards, because a client can't tell that the first cluster it reaches is the wrong one.
    */
   void meetCluster() {
-    process.spawn(
-        () -> {
-          while (raft.admin().status().hosts().isEmpty()) {
-            center.world.sleep(300 * World.MILLI);
-          }
-          knowsCluster = true;
-        });
+    process.spawn(() -> {
+      while (raft.admin().status().hosts().isEmpty()) {
+        center.world.sleep(300 * World.MILLI);
+      }
+      knowsCluster = true;
+    });
   }
 
   boolean knowsCluster() {
@@ -98,12 +97,11 @@ final class Client {
   String recover(Collection<String> lost) {
     Damage damage = site.damage;
     if (damage.recoveries++ == 0) {
-      site.hosts.forEach(
-          host ->
-              host.directory
-                  .replicas
-                  .values()
-                  .forEach(replica -> replica.beforeRecovery = replica.chain));
+      site.hosts.forEach(host ->
+          host.directory
+              .replicas
+              .values()
+              .forEach(replica -> replica.beforeRecovery = replica.chain));
     }
     damage.named.addAll(lost);
     damage.mayHaveLostMajority |= !lost.isEmpty();

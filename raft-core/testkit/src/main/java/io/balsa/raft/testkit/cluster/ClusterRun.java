@@ -46,10 +46,9 @@ final class ClusterRun {
     administrators.forEach(
         administrator -> center.repeat(end, 4 * World.SECOND, administrator::act));
     center.repeat(end, 3 * World.SECOND, this::administerAtOnce);
-    users.forEach(
-        user ->
-            center.repeat(
-                end, (user.site() == center.sites.get(0) ? 700 : 2_000) * World.MILLI, user::act));
+    users.forEach(user ->
+        center.repeat(
+            end, (user.site() == center.sites.get(0) ? 700 : 2_000) * World.MILLI, user::act));
     Site main = center.sites.get(0);
     LockUsers locks =
         new LockUsers(

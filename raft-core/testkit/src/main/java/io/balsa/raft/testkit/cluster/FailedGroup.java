@@ -35,14 +35,13 @@ record FailedGroup(Datacenter center, Client operator, List<Host> hosts) {
 
   private List<String> unready() {
     return hosts.stream()
-        .flatMap(
-            host ->
-                host
-                    .server()
-                    .map(RaftServer::whyNotReady)
-                    .orElse(Optional.of("it is down"))
-                    .map(reason -> host + ": " + reason)
-                    .stream())
+        .flatMap(host ->
+            host
+                .server()
+                .map(RaftServer::whyNotReady)
+                .orElse(Optional.of("it is down"))
+                .map(reason -> host + ": " + reason)
+                .stream())
         .toList();
   }
 }

@@ -77,28 +77,25 @@ final class Faults {
   private void stopGracefully() {
     Machine host = anyHost();
     host.server()
-        .ifPresent(
-            server -> {
-              SimProcess process = host.process().orElseThrow();
-              center.note(host, "closes");
-              process.spawn(
-                  () -> {
-                    server.close();
-                    center.world.join(server.stopped().exceptionally(failure -> null));
-                    process.crash();
-                  });
-            });
+        .ifPresent(server -> {
+          SimProcess process = host.process().orElseThrow();
+          center.note(host, "closes");
+          process.spawn(() -> {
+            server.close();
+            center.world.join(server.stopped().exceptionally(failure -> null));
+            process.crash();
+          });
+        });
   }
 
   private void pause() {
     long nanos = center.someNanos();
     Optional<SimProcess> process =
         center.oneIn(4) ? Optional.of(center.pick(clients.get())) : anyHost().process();
-    process.ifPresent(
-        paused -> {
-          center.note(paused, "pauses for " + nanos / World.MILLI + " ms");
-          paused.pause(nanos);
-        });
+    process.ifPresent(paused -> {
+      center.note(paused, "pauses for " + nanos / World.MILLI + " ms");
+      paused.pause(nanos);
+    });
   }
 
   /**
@@ -109,11 +106,10 @@ final class Faults {
     long nanos = center.someNanos();
     anyHost()
         .process()
-        .ifPresent(
-            process -> {
-              center.note(process, "stalls its agent for " + nanos / World.MILLI + " ms");
-              process.stall("balsa-agent", nanos);
-            });
+        .ifPresent(process -> {
+          center.note(process, "stalls its agent for " + nanos / World.MILLI + " ms");
+          process.stall("balsa-agent", nanos);
+        });
   }
 
   private void partition() {

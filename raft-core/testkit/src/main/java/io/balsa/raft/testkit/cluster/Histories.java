@@ -198,10 +198,9 @@ final class Histories {
     NodeStatus own = replica.status();
     return own.membership().isVoter(own.self())
         && replicas.stream()
-            .noneMatch(
-                other ->
-                    other.group == replica.group
-                        && other.status().membershipId().compareTo(own.membershipId()) > 0);
+            .noneMatch(other ->
+                other.group == replica.group
+                    && other.status().membershipId().compareTo(own.membershipId()) > 0);
   }
 
   /**
@@ -243,10 +242,8 @@ final class Histories {
         () -> replica + " applies " + command + ", whose client was told that it has no effect");
     RaftService caller = callers.get(command.number());
     center.check(
-        !replica.chain.anyPrefix(
-            chain ->
-                chain.last.number() > command.number()
-                    && callers.get(chain.last.number()) == caller),
+        !replica.chain.anyPrefix(chain ->
+            chain.last.number() > command.number() && callers.get(chain.last.number()) == caller),
         "CallOrder",
         () -> replica + " applies " + command + " after a later call of its client");
     checkVersion(replica, new Logged(id, command));

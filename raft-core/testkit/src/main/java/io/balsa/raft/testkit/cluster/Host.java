@@ -104,10 +104,9 @@ final class Host extends Machine {
             .timeout(Client.TIMEOUT)
             .group("x", state -> machines.apply("x", state))
             .groups(machines, version)
-            .onOpen(
-                (group, node) ->
-                    Optional.ofNullable(opening.remove(group))
-                        .ifPresent(machine -> machine.attach(node)))
+            .onOpen((group, node) ->
+                Optional.ofNullable(opening.remove(group))
+                    .ifPresent(machine -> machine.attach(node)))
             .allowAdministration(certificate -> true);
     wanted = site.wanted;
     endpoints = Site.seeds(site.hosts);

@@ -35,11 +35,10 @@ final class Importer {
         host.directory.disk.beforeChange(center.random.nextInt(1, 60), process::crash);
       }
       callers.add(process);
-      process.spawn(
-          () -> {
-            run(host, process, server);
-            callers.remove(process);
-          });
+      process.spawn(() -> {
+        run(host, process, server);
+        callers.remove(process);
+      });
     }
   }
 

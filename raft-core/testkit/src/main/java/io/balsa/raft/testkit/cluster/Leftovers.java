@@ -35,11 +35,10 @@ final class Leftovers {
     Map<String, String> kept = marks(host, "deleted");
     List<String> placed =
         status.groups().stream()
-            .filter(
-                group ->
-                    !group.isDeleted()
-                        && group.places().contains(host.name)
-                        && !group.name().equals("balsa.metadata"))
+            .filter(group ->
+                !group.isDeleted()
+                    && group.places().contains(host.name)
+                    && !group.name().equals("balsa.metadata"))
             .map(ClusterStatus.Group::name)
             .toList();
     List<String> deleted =

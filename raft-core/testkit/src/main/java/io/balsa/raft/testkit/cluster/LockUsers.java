@@ -70,15 +70,14 @@ final class LockUsers {
             () -> service.locks().withTtl(ttl).tryAcquirePermit("lock", permits, timeout),
             process::spawn)
         .thenCompose(Function.identity())
-        .handle(
-            (hold, failure) -> {
-              waiters.remove(process);
-              boolean isGranted = failure == null && hold.isPresent() && process.isAlive();
-              if (isGranted) {
-                center.world.check(() -> onAcquired(process, hold.get(), holdNanos));
-              }
-              return isGranted;
-            });
+        .handle((hold, failure) -> {
+          waiters.remove(process);
+          boolean isGranted = failure == null && hold.isPresent() && process.isAlive();
+          if (isGranted) {
+            center.world.check(() -> onAcquired(process, hold.get(), holdNanos));
+          }
+          return isGranted;
+        });
   }
 
   private void onAcquired(SimProcess process, LockHold hold, long holdNanos) {

@@ -109,12 +109,11 @@ final class Mistakes {
     directory
         .replicas
         .values()
-        .forEach(
-            replica -> {
-              replica.wasNeeded = replica.isRunning() && center.histories.isNeeded(replica);
-              replica.keptLog =
-                  Optional.of(directory.nextKeptLog()).filter(name -> isMarkedAsDeleted(replica));
-            });
+        .forEach(replica -> {
+          replica.wasNeeded = replica.isRunning() && center.histories.isNeeded(replica);
+          replica.keptLog =
+              Optional.of(directory.nextKeptLog()).filter(name -> isMarkedAsDeleted(replica));
+        });
     host.stop(0);
     host.site.damage.onLoss(host.name);
     directory.wasDamaged = true;
@@ -165,16 +164,12 @@ final class Mistakes {
     Optional<Host> one =
         Optional.of(center.pick(center.hosts()))
             .filter(host -> isInPlace(host) && !host.directory.owner.isEmpty());
-    one.ifPresent(
-        host ->
-            partnerOf(host)
-                .filter(other -> !other.directory.owner.isEmpty())
-                .ifPresent(
-                    other ->
-                        forAWhile(
-                            List.of(host, other),
-                            "swap directories",
-                            () -> host.swapDirectories(other))));
+    one.ifPresent(host ->
+        partnerOf(host)
+            .filter(other -> !other.directory.owner.isEmpty())
+            .ifPresent(other ->
+                forAWhile(
+                    List.of(host, other), "swap directories", () -> host.swapDirectories(other))));
   }
 
   private void copyDirectory() {
@@ -182,35 +177,33 @@ final class Mistakes {
     anyHost()
         .filter(
             host -> !source.directory.owner.isEmpty() && !source.directory.owner.equals(host.name))
-        .ifPresent(
-            host -> {
-              AtomicReference<Directory> spare =
-                  new AtomicReference<>(source.directory.copy(center.world));
-              forAWhile(
-                  List.of(host),
-                  "swap with a copy of " + source,
-                  () -> spare.set(host.mount(Objects.requireNonNull(spare.get()), 0)));
-            });
+        .ifPresent(host -> {
+          AtomicReference<Directory> spare =
+              new AtomicReference<>(source.directory.copy(center.world));
+          forAWhile(
+              List.of(host),
+              "swap with a copy of " + source,
+              () -> spare.set(host.mount(Objects.requireNonNull(spare.get()), 0)));
+        });
   }
 
   private void swapAddresses() {
     Host host = center.pick(center.hosts());
     partnerOf(host)
         .filter(other -> isInPlace(host))
-        .ifPresent(
-            other ->
-                forAWhile(
-                    List.of(host, other),
-                    "swap addresses",
-                    () -> {
-                      String address = host.address;
-                      host.address = other.address;
-                      other.address = address;
-                      for (Host moved : List.of(host, other)) {
-                        moved.stop(0);
-                        moved.hasLeftHome = true;
-                      }
-                    }));
+        .ifPresent(other ->
+            forAWhile(
+                List.of(host, other),
+                "swap addresses",
+                () -> {
+                  String address = host.address;
+                  host.address = other.address;
+                  other.address = address;
+                  for (Host moved : List.of(host, other)) {
+                    moved.stop(0);
+                    moved.hasLeftHome = true;
+                  }
+                }));
   }
 
   /** @param swap undoes itself if it runs again */

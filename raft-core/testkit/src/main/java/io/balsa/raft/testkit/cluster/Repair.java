@@ -291,10 +291,9 @@ final class Repair {
     for (var move : REVERTED.matcher(String.join("\n", status.problems())).results().toList()) {
       Host target = site.host(move.group(2));
       if (status.groups().stream()
-          .anyMatch(
-              group ->
-                  group.name().equals(move.group(1))
-                      && group.versions().finalized() > target.version)) {
+          .anyMatch(group ->
+              group.name().equals(move.group(1))
+                  && group.versions().finalized() > target.version)) {
         upgrade(target);
       }
     }

@@ -17,9 +17,8 @@ record StaleSurvivor(Datacenter center, Client operator) {
     if (survivors.size() < 2 || site.damage.recoveries > 0 || !site.wanted.isEmpty()) {
       return;
     }
-    site.hosts.forEach(
-        host ->
-            operator.attempt("add " + host.name, admin -> admin.addHost(host.name, host.endpoint)));
+    site.hosts.forEach(host ->
+        operator.attempt("add " + host.name, admin -> admin.addHost(host.name, host.endpoint)));
     operator.attempt("replicas 5", admin -> admin.setReplicas(5));
     if (!operator.attempt("await", admin -> admin.awaitReady(Duration.ofSeconds(10))).isEmpty()) {
       return;

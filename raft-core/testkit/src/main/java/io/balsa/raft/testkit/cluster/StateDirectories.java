@@ -58,12 +58,11 @@ final class StateDirectories {
 
   /** Called at the moment of a crash. The state machines remain open, because one may be in the middle of a call. */
   void onCrash() {
-    realPaths.replaceAll(
-        (simulated, used) -> {
-          Path copy = newDirectory();
-          Directories.copy(used, copy);
-          return copy;
-        });
+    realPaths.replaceAll((simulated, used) -> {
+      Path copy = newDirectory();
+      Directories.copy(used, copy);
+      return copy;
+    });
   }
 
   /** Frees the resources of a process that has ended. */

@@ -55,27 +55,23 @@ final class User {
     Host host = center.pick(site().hosts);
     if (center.oneIn(5) && host.cluster() == site().cluster) {
       host.server()
-          .ifPresent(
-              server ->
-                  host.process()
-                      .ifPresent(
-                          process ->
-                              process.spawn(
-                                  () -> {
-                                    var unused = propose(server, process, group);
-                                  })));
+          .ifPresent(server ->
+              host.process()
+                  .ifPresent(process ->
+                      process.spawn(() -> {
+                        var unused = propose(server, process, group);
+                      })));
     } else if (pending < PENDING_MAX) {
       pending++;
-      client.process.spawn(
-          () -> {
-            ReadMode mode = center.oneIn(2) ? ReadMode.LOCAL : ReadMode.LINEARIZABLE;
-            while (center.oneIn(4)) {
-              var unused = propose(client.raft, client.process, group);
-            }
-            var call =
-                center.oneIn(3) ? query(group, mode) : propose(client.raft, client.process, group);
-            var unused = call.thenRun(() -> pending--);
-          });
+      client.process.spawn(() -> {
+        ReadMode mode = center.oneIn(2) ? ReadMode.LOCAL : ReadMode.LINEARIZABLE;
+        while (center.oneIn(4)) {
+          var unused = propose(client.raft, client.process, group);
+        }
+        var call =
+            center.oneIn(3) ? query(group, mode) : propose(client.raft, client.process, group);
+        var unused = call.thenRun(() -> pending--);
+      });
       if (losesResponses && center.oneIn(6)) {
         center.world.after(center.random.nextLong(3 * World.MILLI), this::disconnect);
       }
@@ -117,20 +113,19 @@ final class User {
     return service
         .group(group)
         .propose(command.encode())
-        .handle(
-            (result, failure) -> {
-              if (failure != null) {
-                center.world.check(() -> onFailure(process, command, failure));
-                return Optional.empty();
-              }
-              Chain chain = histories.chain(result.getLong(0));
-              center.world.reached("COMMAND_ACKNOWLEDGED");
-              center.check(
-                  chain.last.equals(command),
-                  "ExactlyOnce",
-                  () -> command + " has received the result of " + chain.last);
-              return see(process, histories.origin(chain), chain, before);
-            });
+        .handle((result, failure) -> {
+          if (failure != null) {
+            center.world.check(() -> onFailure(process, command, failure));
+            return Optional.empty();
+          }
+          Chain chain = histories.chain(result.getLong(0));
+          center.world.reached("COMMAND_ACKNOWLEDGED");
+          center.check(
+              chain.last.equals(command),
+              "ExactlyOnce",
+              () -> command + " has received the result of " + chain.last);
+          return see(process, histories.origin(chain), chain, before);
+        });
   }
 
   private void onFailure(SimProcess process, Command command, Throwable failure) {
@@ -150,20 +145,19 @@ final class User {
         .raft
         .group(group)
         .query(mode, Bytes.EMPTY)
-        .handle(
-            (result, failure) -> {
-              center.check(
-                  failure == null || failure instanceof ReadFailedException,
-                  "KnownFailure",
-                  () -> "a query fails with " + failure);
-              return failure != null
-                  ? Optional.empty()
-                  : see(
-                      client.process,
-                      histories.eras().get((int) result.getLong(8)),
-                      histories.chain(result.getLong(0)),
-                      before);
-            });
+        .handle((result, failure) -> {
+          center.check(
+              failure == null || failure instanceof ReadFailedException,
+              "KnownFailure",
+              () -> "a query fails with " + failure);
+          return failure != null
+              ? Optional.empty()
+              : see(
+                  client.process,
+                  histories.eras().get((int) result.getLong(8)),
+                  histories.chain(result.getLong(0)),
+                  before);
+        });
   }
 
   private Map<Era, Chain> acknowledged() {

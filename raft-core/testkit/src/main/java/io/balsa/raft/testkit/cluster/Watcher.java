@@ -126,14 +126,13 @@ final class Watcher {
             .raft
             .group(group)
             .query(ReadMode.LOCAL, Bytes.EMPTY)
-            .thenAccept(
-                state -> {
-                  Chain read = center.histories.chain(state.getLong(0));
-                  check(
-                      eraOf(state) != itsEra || read.startsWith(event),
-                      "AcknowledgedStays",
-                      () -> "reads " + read + " after an event of " + event);
-                });
+            .thenAccept(state -> {
+              Chain read = center.histories.chain(state.getLong(0));
+              check(
+                  eraOf(state) != itsEra || read.startsWith(event),
+                  "AcknowledgedStays",
+                  () -> "reads " + read + " after an event of " + event);
+            });
   }
 
   private List<Seen> eventsThrough(Chain last) {

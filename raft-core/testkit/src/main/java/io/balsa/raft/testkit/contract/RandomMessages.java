@@ -122,9 +122,8 @@ public final class RandomMessages {
         append,
         IntStream.range(0, append.entries().size())
             .filter(position -> append.entries().get(position).kind() == Entry.Kind.COMMAND)
-            .mapToObj(
-                position ->
-                    new Message.AbridgedAppend.Reference(position, number(), random.nextInt()))
+            .mapToObj(position ->
+                new Message.AbridgedAppend.Reference(position, number(), random.nextInt()))
             .toList());
   }
 

@@ -87,12 +87,11 @@ public final class MemoryDisk implements Disk {
       }
     }
     Map<Inode, Inode> copies = new HashMap<>();
-    surviving.forEach(
-        (path, inode) -> {
-          Inode copy = copies.computeIfAbsent(inode, old -> old.losePower(random));
-          after.names.put(path, copy);
-          after.durableNames.put(path, copy);
-        });
+    surviving.forEach((path, inode) -> {
+      Inode copy = copies.computeIfAbsent(inode, old -> old.losePower(random));
+      after.names.put(path, copy);
+      after.durableNames.put(path, copy);
+    });
     Set<Path> allDirectories = new TreeSet<>(directories);
     allDirectories.addAll(durableDirectories);
     for (Path directory : allDirectories) {
@@ -365,12 +364,11 @@ public final class MemoryDisk implements Disk {
     if (!locked.add(file)) {
       return Optional.empty();
     }
-    return Optional.of(
-        () -> {
-          synchronized (this) {
-            locked.remove(file);
-          }
-        });
+    return Optional.of(() -> {
+      synchronized (this) {
+        locked.remove(file);
+      }
+    });
   }
 
   /** Runs the action that {@link #beforeEachChange} has set, and then the given action, which changes a file. */

@@ -26,14 +26,13 @@ public final class CommittedStays implements Property {
     PersistBatch batch = ready.persist().get();
     batch
         .resetTo()
-        .ifPresent(
-            meta ->
-                PropertyViolation.check(
-                    committed.holds(meta.last()),
-                    this,
-                    "%s resets its log to %s, which isn't committed",
-                    node.id(),
-                    meta.last()));
+        .ifPresent(meta ->
+            PropertyViolation.check(
+                committed.holds(meta.last()),
+                this,
+                "%s resets its log to %s, which isn't committed",
+                node.id(),
+                meta.last()));
     EntryId hint = batch.hardState().map(HardState::commitHint).orElse(EntryId.ZERO);
     PropertyViolation.check(
         hint.index() <= node.status().commitIndex(),

@@ -48,11 +48,9 @@ public final class LogMatching implements Property {
     }
     return node.cache()
         .idAt(index)
-        .orElseThrow(
-            () ->
-                new PropertyViolation(
-                    name(),
-                    node.id() + " writes after " + index + ", but doesn't have that entry"));
+        .orElseThrow(() ->
+            new PropertyViolation(
+                name(), node.id() + " writes after " + index + ", but doesn't have that entry"));
   }
 
   private void record(NodeView node, EntryId before, List<Entry> entries) {

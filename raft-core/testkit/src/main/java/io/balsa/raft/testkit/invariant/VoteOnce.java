@@ -33,10 +33,9 @@ public final class VoteOnce implements Property {
     if (node.status().role() == Role.LEADER && termsWithLeader.add(term)) {
       boolean isElected =
           new JointQuorum(node.status().membership().membership())
-              .isMetBy(
-                  voter ->
-                      voter.equals(node.id())
-                          || node.id().equals(votes.getOrDefault(voter, Map.of()).get(term)));
+              .isMetBy(voter ->
+                  voter.equals(node.id())
+                      || node.id().equals(votes.getOrDefault(voter, Map.of()).get(term)));
       PropertyViolation.check(
           isElected, this, "%s leads term %d without the votes of a quorum", node.id(), term);
     }

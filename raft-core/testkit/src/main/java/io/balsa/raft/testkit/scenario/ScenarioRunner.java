@@ -159,16 +159,15 @@ final class ScenarioRunner {
 
   private void elect(Command command) {
     ScenarioNode candidate = cluster.get(command.word(0));
-    cluster.quietly(
-        () -> {
-          for (ScenarioNode node : cluster.nodes()) {
-            if (node != candidate) {
-              node.driftTime(electionNanos);
-            }
-          }
-          candidate.passElectionTimeout();
-          cluster.settle(all());
-        });
+    cluster.quietly(() -> {
+      for (ScenarioNode node : cluster.nodes()) {
+        if (node != candidate) {
+          node.driftTime(electionNanos);
+        }
+      }
+      candidate.passElectionTimeout();
+      cluster.settle(all());
+    });
     Command.require(
         candidate.status().role() == Role.LEADER,
         "not elected: " + ProtocolPrinter.status(candidate.status()));

@@ -161,14 +161,13 @@ final class ClientHistory {
         "a write was acknowledged at %d, but the log ends at %d",
         acknowledged.isEmpty() ? 0 : acknowledged.lastKey(),
         log.size());
-    rejected.forEach(
-        (number, command) ->
-            check(
-                !indexes.containsKey(command),
-                "RejectedNeverAppears",
-                "write %d was rejected, but is committed at %s",
-                number,
-                indexes.get(command)));
+    rejected.forEach((number, command) ->
+        check(
+            !indexes.containsKey(command),
+            "RejectedNeverAppears",
+            "write %d was rejected, but is committed at %s",
+            number,
+            indexes.get(command)));
   }
 
   private void checkOrigin(Entry entry, @Nullable Long before) {

@@ -192,10 +192,9 @@ final class CoreEvents {
       long dataCopies =
           membership.voters().stream()
               .filter(voter -> !membership.isWitness(voter))
-              .filter(
-                  voter ->
-                      status.matchIndex().getOrDefault(voter, status.last().index())
-                          >= status.commitIndex())
+              .filter(voter ->
+                  status.matchIndex().getOrDefault(voter, status.last().index())
+                      >= status.commitIndex())
               .count();
       countIf(dataCopies <= membership.voters().size() / 2, Coverage.COMMITTED_BY_WITNESS);
     }

@@ -38,15 +38,14 @@ final class DemotedVoterDiskLoss<S extends StateMachine<?>> {
 
   void begin() {
     roles()
-        .ifPresent(
-            roles -> {
-              phase.start(
-                  Coverage.DEMOTED_VOTER_LOST_DISK,
-                  roles.demoted().id() + " is demoted and will lose its disk");
-              network.cutOff(roles.uninformed());
-              demote(roles);
-              runWhen(() -> isLearner(roles.demoted().id()), () -> loseDisk(roles));
-            });
+        .ifPresent(roles -> {
+          phase.start(
+              Coverage.DEMOTED_VOTER_LOST_DISK,
+              roles.demoted().id() + " is demoted and will lose its disk");
+          network.cutOff(roles.uninformed());
+          demote(roles);
+          runWhen(() -> isLearner(roles.demoted().id()), () -> loseDisk(roles));
+        });
   }
 
   private Optional<Roles<S>> roles() {

@@ -29,11 +29,10 @@ final class DiskFaults<S extends StateMachine<?>> {
 
   /** Stalls the disk of a leader that has something to write. */
   void stallLeader() {
-    phase.withLeader(
-        leader -> {
-          stall(leader);
-          phase.newClient().write(leader);
-        });
+    phase.withLeader(leader -> {
+      stall(leader);
+      phase.newClient().write(leader);
+    });
   }
 
   /** Temporarily makes flushes 10 to 100 times slower. */

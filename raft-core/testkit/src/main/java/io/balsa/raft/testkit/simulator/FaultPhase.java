@@ -30,11 +30,10 @@ final class FaultPhase<S extends StateMachine<?>> {
     over = true;
     simulation.crashPoints().disarm();
     nodes()
-        .forEach(
-            node -> {
-              node.disk().failCall(0);
-              node.disk().beforeChange(0, () -> {});
-            });
+        .forEach(node -> {
+          node.disk().failCall(0);
+          node.disk().beforeChange(0, () -> {});
+        });
   }
 
   void later(long delayNanos, Runnable action) {

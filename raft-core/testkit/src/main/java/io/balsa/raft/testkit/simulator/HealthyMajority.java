@@ -130,15 +130,13 @@ final class HealthyMajority<S extends StateMachine<?>> {
     Set<NodeId> blank = DiskLoss.blank(simulation);
     return nodes.stream()
         .filter(node -> membershipOf(node).isVoter(node.id()) && !node.isWitness())
-        .anyMatch(
-            candidate ->
-                new JointQuorum(membershipOf(candidate))
-                    .isMetBy(
-                        voter ->
-                            nodes.stream()
-                                .filter(node -> node.id().equals(voter))
-                                .filter(node -> !blank.contains(node.id()))
-                                .anyMatch(node -> wouldVote(node, logOf(candidate).last()))));
+        .anyMatch(candidate ->
+            new JointQuorum(membershipOf(candidate))
+                .isMetBy(voter ->
+                    nodes.stream()
+                        .filter(node -> node.id().equals(voter))
+                        .filter(node -> !blank.contains(node.id()))
+                        .anyMatch(node -> wouldVote(node, logOf(candidate).last()))));
   }
 
   private boolean wouldVote(SimNode<S> node, EntryId last) {

@@ -56,12 +56,11 @@ final class LeaseFaults<S extends StateMachine<?>> {
   /** Isolates the leader and tells the other nodes that the leader's process has ended. */
   private void reset() {
     leader()
-        .ifPresent(
-            leader -> {
-              simulation.reached(Coverage.LEADER_RESET);
-              network.isolate(leader.id());
-              reportLeaderFailure(leader, allBut(leader));
-            });
+        .ifPresent(leader -> {
+          simulation.reached(Coverage.LEADER_RESET);
+          network.isolate(leader.id());
+          reportLeaderFailure(leader, allBut(leader));
+        });
   }
 
   /**
@@ -70,16 +69,15 @@ final class LeaseFaults<S extends StateMachine<?>> {
    */
   private void keepMinority() {
     leader()
-        .ifPresent(
-            leader -> {
-              List<SimNode<S>> others = allBut(leader);
-              int voters = leader.status().membership().membership().voters().size();
-              int kept = Math.min(Math.max(0, (voters - 1) / 2 - 1), others.size());
-              List<SimNode<S>> lost = others.subList(kept, others.size());
-              simulation.reached(Coverage.LEADER_KEEPS_MINORITY);
-              network.cutOff(lost.stream().map(SimNode::id).toList());
-              reportLeaderFailure(leader, lost);
-            });
+        .ifPresent(leader -> {
+          List<SimNode<S>> others = allBut(leader);
+          int voters = leader.status().membership().membership().voters().size();
+          int kept = Math.min(Math.max(0, (voters - 1) / 2 - 1), others.size());
+          List<SimNode<S>> lost = others.subList(kept, others.size());
+          simulation.reached(Coverage.LEADER_KEEPS_MINORITY);
+          network.cutOff(lost.stream().map(SimNode::id).toList());
+          reportLeaderFailure(leader, lost);
+        });
   }
 
   /**
@@ -88,19 +86,18 @@ final class LeaseFaults<S extends StateMachine<?>> {
    */
   private void delayResponses() {
     leader()
-        .ifPresent(
-            leader -> {
-              long election = simulation.swarm().electionNanos;
-              long late = election / 4 + phase.random().nextLong(election);
-              simulation.reached(Coverage.DELAYED_RESPONSES);
-              network.delayResponses(leader.id(), late);
-              phase.later(
-                  late + phase.random().nextLong(election),
-                  () -> {
-                    network.mute(leader.id());
-                    reportLeaderFailure(leader, allBut(leader));
-                  });
-            });
+        .ifPresent(leader -> {
+          long election = simulation.swarm().electionNanos;
+          long late = election / 4 + phase.random().nextLong(election);
+          simulation.reached(Coverage.DELAYED_RESPONSES);
+          network.delayResponses(leader.id(), late);
+          phase.later(
+              late + phase.random().nextLong(election),
+              () -> {
+                network.mute(leader.id());
+                reportLeaderFailure(leader, allBut(leader));
+              });
+        });
   }
 
   /**
@@ -109,13 +106,12 @@ final class LeaseFaults<S extends StateMachine<?>> {
    */
   private void driftApart(Runnable then) {
     leader()
-        .ifPresent(
-            leader -> {
-              simulation.reached(Coverage.DRIFTED_APART);
-              leader.drift(-SwarmConfig.DRIFT_PPM_MAX);
-              allBut(leader).forEach(node -> node.drift(SwarmConfig.DRIFT_PPM_MAX));
-              phase.later(phase.random().nextLong(simulation.swarm().electionNanos), then);
-            });
+        .ifPresent(leader -> {
+          simulation.reached(Coverage.DRIFTED_APART);
+          leader.drift(-SwarmConfig.DRIFT_PPM_MAX);
+          allBut(leader).forEach(node -> node.drift(SwarmConfig.DRIFT_PPM_MAX));
+          phase.later(phase.random().nextLong(simulation.swarm().electionNanos), then);
+        });
   }
 
   private void reportLeaderFailure(SimNode<S> leader, List<SimNode<S>> nodes) {
@@ -129,35 +125,33 @@ final class LeaseFaults<S extends StateMachine<?>> {
    */
   private void restartFollowers() {
     leader()
-        .ifPresent(
-            leader -> {
-              simulation.reached(Coverage.FOLLOWERS_RESTARTED);
-              network.isolate(leader.id());
-              rivals.watch();
-              for (SimNode<S> follower : allBut(leader)) {
-                follower.crash("");
-                phase.later(phase.between(1, 50), follower::restart);
-              }
-            });
+        .ifPresent(leader -> {
+          simulation.reached(Coverage.FOLLOWERS_RESTARTED);
+          network.isolate(leader.id());
+          rivals.watch();
+          for (SimNode<S> follower : allBut(leader)) {
+            follower.crash("");
+            phase.later(phase.between(1, 50), follower::restart);
+          }
+        });
   }
 
   /** Transfers leadership and then isolates the old leader. */
   private void transferAndCut() {
     leader()
-        .ifPresent(
-            leader -> {
-              List<SimNode<S>> others = allBut(leader);
-              if (!others.isEmpty()) {
-                simulation.reached(Coverage.TRANSFER_AND_CUT);
-                NodeId target = others.get(phase.random().nextInt(others.size())).id();
-                leader.transferLeadership(target);
-                phase.later(
-                    phase.random().nextLong(3 * simulation.swarm().delayNanos),
-                    () -> {
-                      network.isolate(leader.id());
-                      rivals.watch();
-                    });
-              }
-            });
+        .ifPresent(leader -> {
+          List<SimNode<S>> others = allBut(leader);
+          if (!others.isEmpty()) {
+            simulation.reached(Coverage.TRANSFER_AND_CUT);
+            NodeId target = others.get(phase.random().nextInt(others.size())).id();
+            leader.transferLeadership(target);
+            phase.later(
+                phase.random().nextLong(3 * simulation.swarm().delayNanos),
+                () -> {
+                  network.isolate(leader.id());
+                  rivals.watch();
+                });
+          }
+        });
   }
 }

@@ -39,14 +39,13 @@ final class LedgerOutcomes {
               1 + random.nextLong(simulation.swarm().electionNanos),
               () -> call.completeExceptionally(timeout));
     }
-    return call.whenComplete(
-        (result, failure) -> {
-          if (failure instanceof SessionException reason) {
-            failed(command, reason);
-          } else if (failure == null) {
-            results.put(command, result);
-          }
-        });
+    return call.whenComplete((result, failure) -> {
+      if (failure instanceof SessionException reason) {
+        failed(command, reason);
+      } else if (failure == null) {
+        results.put(command, result);
+      }
+    });
   }
 
   private void failed(long command, SessionException failure) {
@@ -64,14 +63,13 @@ final class LedgerOutcomes {
    */
   void check() {
     SimNode<?> node = simulation.nodes().get(0);
-    results.forEach(
-        (command, result) -> {
-          long position = SessionWorkload.position(node, command).orElse(0L);
-          if (position != result) {
-            throw new PropertyViolation(
-                "EffectOnce", command + " returned position " + result + ", but is at " + position);
-          }
-        });
+    results.forEach((command, result) -> {
+      long position = SessionWorkload.position(node, command).orElse(0L);
+      if (position != result) {
+        throw new PropertyViolation(
+            "EffectOnce", command + " returned position " + result + ", but is at " + position);
+      }
+    });
     for (long command : neverApplied) {
       if (SessionWorkload.position(node, command).isPresent()) {
         throw new PropertyViolation(

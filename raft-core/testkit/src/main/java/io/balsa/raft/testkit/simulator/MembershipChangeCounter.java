@@ -55,10 +55,9 @@ final class MembershipChangeCounter {
 
   private static boolean wasProposed(EntryId change, Ready ready) {
     return ready.proposals().stream()
-        .anyMatch(
-            decision ->
-                decision instanceof ProposalDecision.Accepted accepted
-                    && accepted.first().equals(change));
+        .anyMatch(decision ->
+            decision instanceof ProposalDecision.Accepted accepted
+                && accepted.first().equals(change));
   }
 
   void onStepped(SimNode<?> node) {

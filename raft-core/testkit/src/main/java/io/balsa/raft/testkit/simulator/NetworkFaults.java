@@ -153,12 +153,11 @@ final class NetworkFaults<S extends StateMachine<?>> {
   void cutSnapshot() {
     simulation
         .sent()
-        .onNextChunk(
-            link ->
-                cut(
-                    Coverage.SNAPSHOT_CUT,
-                    List.of(phase.random().nextBoolean() ? link : link.reversed()),
-                    phase.between(50, phase.random().nextBoolean() ? 3_000 : 15_000)));
+        .onNextChunk(link ->
+            cut(
+                Coverage.SNAPSHOT_CUT,
+                List.of(phase.random().nextBoolean() ? link : link.reversed()),
+                phase.between(50, phase.random().nextBoolean() ? 3_000 : 15_000)));
   }
 
   void reportFalseFailure() {

@@ -83,16 +83,15 @@ final class NodeRequests {
         id ->
             node.raftNode()
                 .changeMembership(change)
-                .thenAccept(
-                    outcome ->
-                        complete(
-                            id,
-                            () -> {
-                              onUnknown.run();
-                              if (outcome instanceof Outcome.Rejected) {
-                                life.simulation().reached(Coverage.CHANGE_REJECTED);
-                              }
-                            })));
+                .thenAccept(outcome ->
+                    complete(
+                        id,
+                        () -> {
+                          onUnknown.run();
+                          if (outcome instanceof Outcome.Rejected) {
+                            life.simulation().reached(Coverage.CHANGE_REJECTED);
+                          }
+                        })));
   }
 
   /** @param byLease whether the leader may use its lease */

@@ -107,16 +107,15 @@ final class NodeState<S extends StateMachine<?>> implements ReplicaState {
     @Override
     public EntryId lastApplied() {
       EntryId recovered = call("lastApplied", () -> files.lastApplied(state()));
-      life.observe(
-          () -> {
-            if (recovered.index() < flushedIndex) {
-              throw new PropertyViolation(
-                  "FlushIsDurable",
-                  "flush of %s had returned index %d, but after a crash, lastApplied returns %s"
-                      .formatted(life.node().id(), flushedIndex, recovered));
-            }
-            onRecovered(recovered);
-          });
+      life.observe(() -> {
+        if (recovered.index() < flushedIndex) {
+          throw new PropertyViolation(
+              "FlushIsDurable",
+              "flush of %s had returned index %d, but after a crash, lastApplied returns %s"
+                  .formatted(life.node().id(), flushedIndex, recovered));
+        }
+        onRecovered(recovered);
+      });
       return recovered;
     }
 

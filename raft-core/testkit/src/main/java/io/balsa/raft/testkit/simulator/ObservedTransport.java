@@ -22,18 +22,17 @@ final class ObservedTransport extends SimTransport {
 
   @Override
   public void send(NodeId to, List<GroupMessage> messages) {
-    life.observe(
-        () -> {
-          for (GroupMessage message : messages) {
-            life.pass(CrashPoint.MESSAGES_PARTLY_SENT);
-            if (message.group().equals(GroupId.DEFAULT)) {
-              check(to, message.message());
-            }
-            super.send(to, List.of(message));
-            passPoints(message.message());
-          }
-          life.pass(CrashPoint.MESSAGES_SENT);
-        });
+    life.observe(() -> {
+      for (GroupMessage message : messages) {
+        life.pass(CrashPoint.MESSAGES_PARTLY_SENT);
+        if (message.group().equals(GroupId.DEFAULT)) {
+          check(to, message.message());
+        }
+        super.send(to, List.of(message));
+        passPoints(message.message());
+      }
+      life.pass(CrashPoint.MESSAGES_SENT);
+    });
   }
 
   @Override

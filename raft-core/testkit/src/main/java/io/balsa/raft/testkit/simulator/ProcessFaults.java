@@ -45,9 +45,8 @@ final class ProcessFaults<S extends StateMachine<?>> {
     List<SimNode<S>> late = phase.nodes().subList(initial - simulation.swarm().lateVoters, initial);
     phase
         .nodes()
-        .forEach(
-            node ->
-                phase.later(late.contains(node) ? phase.between(10, 20_000) : 0, node::restart));
+        .forEach(node ->
+            phase.later(late.contains(node) ? phase.between(10, 20_000) : 0, node::restart));
   }
 
   // ---- Crashes

@@ -373,11 +373,10 @@ final class Run<S extends StateMachine<?>> {
         && simulation.nodes().stream().allMatch(this::knowsIfRemoved)
         && members().stream().anyMatch(SimNode::isLeader)
         && members().stream()
-            .allMatch(
-                node ->
-                    node.appliedIndex() == last
-                        && node.cache().lastIndex() == last
-                        && !node.core().hasUndecided());
+            .allMatch(node ->
+                node.appliedIndex() == last
+                    && node.cache().lastIndex() == last
+                    && !node.core().hasUndecided());
   }
 
   private void checkHistory() {

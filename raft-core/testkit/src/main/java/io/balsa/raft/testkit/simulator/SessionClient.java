@@ -125,13 +125,12 @@ final class SessionClient<R> implements RaftSession.Timer {
     pendingWork++;
     var unused =
         work.start(openSession, random)
-            .whenComplete(
-                (result, failure) -> {
-                  pendingWork--;
-                  if (failure != null && !(unwrap(failure) instanceof SessionException)) {
-                    fail(openSession, unwrap(failure));
-                  }
-                });
+            .whenComplete((result, failure) -> {
+              pendingWork--;
+              if (failure != null && !(unwrap(failure) instanceof SessionException)) {
+                fail(openSession, unwrap(failure));
+              }
+            });
   }
 
   private static Throwable unwrap(Throwable failure) {

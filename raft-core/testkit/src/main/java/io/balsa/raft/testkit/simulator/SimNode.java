@@ -327,15 +327,14 @@ final class SimNode<S extends StateMachine<?>> implements NodeView {
     } else if (state == State.RUNNING) {
       state = State.STOPPING;
       SimProcess stopping = process();
-      stopping.spawn(
-          () -> {
-            host().close();
-            stopping.checkAlive();
-            requests().checkAllCompleted();
-            application().checkClosed();
-            simulation.reached(Coverage.GRACEFUL_STOP);
-            exit("after it has closed its host");
-          });
+      stopping.spawn(() -> {
+        host().close();
+        stopping.checkAlive();
+        requests().checkAllCompleted();
+        application().checkClosed();
+        simulation.reached(Coverage.GRACEFUL_STOP);
+        exit("after it has closed its host");
+      });
     }
   }
 

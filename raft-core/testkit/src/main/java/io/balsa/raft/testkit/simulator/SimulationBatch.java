@@ -54,12 +54,11 @@ public final class SimulationBatch {
     }
 
     private static <T> void addAll(SortedMap<T, Long> some, SortedMap<T, Long> totals) {
-      some.forEach(
-          (what, times) -> {
-            if (times > 0) {
-              totals.merge(what, times, Long::sum);
-            }
-          });
+      some.forEach((what, times) -> {
+        if (times > 0) {
+          totals.merge(what, times, Long::sum);
+        }
+      });
     }
   }
 

@@ -122,11 +122,10 @@ final class Scheduler {
     Waiter waiter = new Waiter();
     queue.after(timeoutNanos, waiter);
     var unused =
-        future.handle(
-            (result, error) -> {
-              queue.after(waiter.pool == null ? 0 : waiter.pool.process.wakeUpNanos(), waiter);
-              return true;
-            });
+        future.handle((result, error) -> {
+          queue.after(waiter.pool == null ? 0 : waiter.pool.process.wakeUpNanos(), waiter);
+          return true;
+        });
     block(waiter);
     checkCallerMayContinue();
     return future.isDone();

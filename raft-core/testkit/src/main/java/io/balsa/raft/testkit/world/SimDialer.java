@@ -22,26 +22,22 @@ public record SimDialer(SimNetwork network, SimProcess process) implements Diale
     Runnable fail = () -> response.completeExceptionally(new IOException("no response"));
     SimConnection connection = new SimConnection(network, process, host.process, fail, () -> {});
     var timer = process.io.schedule(timeout, fail);
-    connection.toServer(
-        () -> {
-          var unused =
-              handler
-                  .handle(Optional.empty(), request)
-                  .whenComplete(
-                      (body, failure) -> {
-                        boolean isLost =
-                            !network.isCalm()
-                                && network.random.nextDouble() < network.quality().drop();
-                        connection.toClient(
-                            isLost || failure != null ? fail : () -> response.complete(body));
-                      });
-        });
+    connection.toServer(() -> {
+      var unused =
+          handler
+              .handle(Optional.empty(), request)
+              .whenComplete((body, failure) -> {
+                boolean isLost =
+                    !network.isCalm() && network.random.nextDouble() < network.quality().drop();
+                connection.toClient(
+                    isLost || failure != null ? fail : () -> response.complete(body));
+              });
+    });
     var unused =
-        response.whenComplete(
-            (body, failure) -> {
-              timer.cancel();
-              connection.close();
-            });
+        response.whenComplete((body, failure) -> {
+          timer.cancel();
+          connection.close();
+        });
     return response;
   }
 }

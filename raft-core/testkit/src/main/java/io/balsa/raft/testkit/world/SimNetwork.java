@@ -140,16 +140,14 @@ public final class SimNetwork {
 
   /** Ends the faults of the matching links. */
   public void heal(Predicate<Link> matches) {
-    links.forEach(
-        (from, states) ->
-            states.forEach(
-                (to, state) -> {
-                  if (matches.test(new Link(from, to))) {
-                    state.cutUntil = 0;
-                    state.slowUntil = 0;
-                    state.delayedUntil = 0;
-                  }
-                }));
+    links.forEach((from, states) ->
+        states.forEach((to, state) -> {
+          if (matches.test(new Link(from, to))) {
+            state.cutUntil = 0;
+            state.slowUntil = 0;
+            state.delayedUntil = 0;
+          }
+        }));
   }
 
   /** Ends all injected faults. The random faults of the {@link Quality} continue; see {@link #setCalm}. */

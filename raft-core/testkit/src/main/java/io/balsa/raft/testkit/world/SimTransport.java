@@ -57,9 +57,8 @@ public class SimTransport implements Transport {
    */
   private Optional<String> connectedFrom(NodeId peer) {
     return network.transports.values().stream()
-        .filter(
-            other ->
-                other.self.equals(peer) && passesHandshake(other) && !other.released.contains(self))
+        .filter(other ->
+            other.self.equals(peer) && passesHandshake(other) && !other.released.contains(self))
         .filter(other -> process.host().equals(other.endpoints.get(self)))
         .map(other -> other.process.host())
         .filter(host -> !network.isCut(host, process.host()))

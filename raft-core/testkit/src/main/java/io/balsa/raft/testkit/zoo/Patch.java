@@ -38,10 +38,8 @@ public final class Patch {
     this.loader = new PatchedLoader(classes);
     this.keepsInitializers =
         bug.patchedSources().entrySet().stream()
-            .allMatch(
-                file ->
-                    initializers(file.getValue())
-                        .equals(initializers(Sources.read(file.getKey()))));
+            .allMatch(file ->
+                initializers(file.getValue()).equals(initializers(Sources.read(file.getKey()))));
   }
 
   private static List<String> initializers(String source) {

@@ -48,9 +48,8 @@ public final class PatchCompiler {
   public static synchronized Map<String, byte[]> compile(PlantedBug bug) {
     List<Source> sources = new ArrayList<>();
     bug.patchedSources()
-        .forEach(
-            (file, text) ->
-                sources.add(new Source(file, ANNOTATIONS.matcher(text).replaceAll(""))));
+        .forEach((file, text) ->
+            sources.add(new Source(file, ANNOTATIONS.matcher(text).replaceAll(""))));
     Map<String, byte[]> classes = new TreeMap<>();
     JavaFileManager files =
         new ForwardingJavaFileManager<>(FILES) {

@@ -216,11 +216,10 @@ final class ClusterIdentityTest {
   }
 
   private void awaitVoting(NodeId id) {
-    await(
-        () ->
-            Objects.equals(
-                node(id).status().committedMembership().directories().get(id),
-                node(id).identity().directory()));
+    await(() ->
+        Objects.equals(
+            node(id).status().committedMembership().directories().get(id),
+            node(id).identity().directory()));
   }
 
   private void await(BooleanSupplier condition) {

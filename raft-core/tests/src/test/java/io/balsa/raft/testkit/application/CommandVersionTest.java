@@ -230,12 +230,11 @@ final class CommandVersionTest {
     Versions first = new Versions(2);
     RaftNode<Long> node = a.host.openGroup(GROUP, first, initial).bootstrap();
     for (RaftNode<Long> each : List.of(node, b.host.openGroup(GROUP, new Versions(2), initial))) {
-      each.addListener(
-          status -> {
-            if (status.isLeader() && status.commitIndex() == 0) {
-              var unused = each.propose(Bytes.ofLong(0));
-            }
-          });
+      each.addListener(status -> {
+        if (status.isLeader() && status.commitIndex() == 0) {
+          var unused = each.propose(Bytes.ofLong(0));
+        }
+      });
     }
     runtime.advance(PAUSE);
 

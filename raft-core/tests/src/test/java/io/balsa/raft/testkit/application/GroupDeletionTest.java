@@ -111,36 +111,34 @@ final class GroupDeletionTest {
   @Test
   void stoppingHostKeepsItsStoresUntilADeletionReturns() {
     World world = new World(1);
-    world.runAndClose(
-        () -> {
-          SimProcess process = world.newProcess("a");
-          LogStore store = new MemoryLogStore();
-          List<String> calls = new ArrayList<>();
-          InvocationHandler slowOpen =
-              (proxy, method, arguments) -> {
-                if (method.getName().equals("open")) {
-                  var unused = process.await(new CompletableFuture<>(), PAUSE);
-                }
-                calls.add(method.getName());
-                return method.invoke(store, arguments);
-              };
-          Class<?>[] types = {LogStore.class};
-          RaftHost host =
-              RaftHost.builder(a.id)
-                  .runtime(process)
-                  .transport(new MemoryNetwork(process).transport(a.id))
-                  .logStore(
-                      (LogStore)
-                          Proxy.newProxyInstance(getClass().getClassLoader(), types, slowOpen))
-                  .snapshotStore(new MemorySnapshotStore())
-                  .start();
-          var deletion = CompletableFuture.runAsync(() -> host.deleteGroup(GROUP), process::spawn);
-          world.sleep(World.SECOND);
-          process.spawn(host::close);
-          world.sleep(2 * PAUSE.toNanos());
-          assertThat(calls).endsWith("open", "close");
-          assertThat(deletion).isCompletedExceptionally();
-        });
+    world.runAndClose(() -> {
+      SimProcess process = world.newProcess("a");
+      LogStore store = new MemoryLogStore();
+      List<String> calls = new ArrayList<>();
+      InvocationHandler slowOpen =
+          (proxy, method, arguments) -> {
+            if (method.getName().equals("open")) {
+              var unused = process.await(new CompletableFuture<>(), PAUSE);
+            }
+            calls.add(method.getName());
+            return method.invoke(store, arguments);
+          };
+      Class<?>[] types = {LogStore.class};
+      RaftHost host =
+          RaftHost.builder(a.id)
+              .runtime(process)
+              .transport(new MemoryNetwork(process).transport(a.id))
+              .logStore(
+                  (LogStore) Proxy.newProxyInstance(getClass().getClassLoader(), types, slowOpen))
+              .snapshotStore(new MemorySnapshotStore())
+              .start();
+      var deletion = CompletableFuture.runAsync(() -> host.deleteGroup(GROUP), process::spawn);
+      world.sleep(World.SECOND);
+      process.spawn(host::close);
+      world.sleep(2 * PAUSE.toNanos());
+      assertThat(calls).endsWith("open", "close");
+      assertThat(deletion).isCompletedExceptionally();
+    });
   }
 
   private RaftNode<Long> openAll() {

@@ -201,10 +201,9 @@ final class OwnershipTest {
     production.leader().archiver().close();
     runtime.advance(CONFIG.proofAgeMax().plusSeconds(21));
     assertThat(production.members)
-        .allSatisfy(
-            member ->
-                assertThat(member.archiver().status().error().orElseThrow())
-                    .contains("no leader has proven"));
+        .allSatisfy(member ->
+            assertThat(member.archiver().status().error().orElseThrow())
+                .contains("no leader has proven"));
   }
 
   @Test

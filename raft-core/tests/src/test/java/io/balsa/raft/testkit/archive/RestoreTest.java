@@ -128,18 +128,17 @@ final class RestoreTest {
         assertThat(node.readBarrier().join()).isGreaterThanOrEqualTo(index);
         assertThat(machine.value).isEqualTo(group.states.get(command));
       }
-      assertThatThrownBy(
-              () ->
-                  archive
-                      .readLatest()
-                      .restoreNode(
-                          machine,
-                          LogPoint.LATEST,
-                          "t2",
-                          new MemoryLogStore(),
-                          new MemorySnapshotStore(),
-                          GroupId.DEFAULT,
-                          last -> members))
+      assertThatThrownBy(() ->
+              archive
+                  .readLatest()
+                  .restoreNode(
+                      machine,
+                      LogPoint.LATEST,
+                      "t2",
+                      new MemoryLogStore(),
+                      new MemorySnapshotStore(),
+                      GroupId.DEFAULT,
+                      last -> members))
           .hasMessageContaining("isn't empty");
     }
   }

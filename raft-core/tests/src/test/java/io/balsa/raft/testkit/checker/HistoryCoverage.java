@@ -71,11 +71,10 @@ final class HistoryCoverage {
 
   /** Asserts that there were enough valid and invalid histories, and enough of each special situation. */
   void assertPresent(int ofEachVerdict, int special) {
-    counts.forEach(
-        (kind, count) ->
-            assertThat(count)
-                .as("%s: %s, of %s", model, kind, counts)
-                .isGreaterThanOrEqualTo(kind.endsWith("valid") ? ofEachVerdict : special));
+    counts.forEach((kind, count) ->
+        assertThat(count)
+            .as("%s: %s, of %s", model, kind, counts)
+            .isGreaterThanOrEqualTo(kind.endsWith("valid") ? ofEachVerdict : special));
   }
 
   private void add(String kind) {

@@ -120,13 +120,12 @@ final class HistoryGenerator {
     }
     Map<String, @Nullable Object> told = new HashMap<>();
     SequentialModel.map(answer)
-        .forEach(
-            (name, value) -> {
-              boolean asked = SequentialModel.map(call.asked()).containsKey(name);
-              if (asked || random.nextDouble() < shape.fieldShare()) {
-                told.put(name.toString(), value);
-              }
-            });
+        .forEach((name, value) -> {
+          boolean asked = SequentialModel.map(call.asked()).containsKey(name);
+          if (asked || random.nextDouble() < shape.fieldShare()) {
+            told.put(name.toString(), value);
+          }
+        });
     return told;
   }
 

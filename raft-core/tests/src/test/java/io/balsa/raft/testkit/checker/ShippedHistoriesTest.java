@@ -45,9 +45,8 @@ final class ShippedHistoriesTest {
   @TestFactory
   Stream<DynamicTest> malformedHistoryIsRejectedWithLineNumber() throws IOException {
     return files(HISTORIES.resolve("malformed")).stream()
-        .map(
-            file ->
-                DynamicTest.dynamicTest(file.getFileName().toString(), () -> assertRejected(file)));
+        .map(file ->
+            DynamicTest.dynamicTest(file.getFileName().toString(), () -> assertRejected(file)));
   }
 
   private static void assertRejected(Path file) throws IOException {

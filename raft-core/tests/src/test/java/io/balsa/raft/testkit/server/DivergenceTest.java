@@ -558,17 +558,16 @@ final class DivergenceTest extends DivergingAccounts {
     digestSeconds.put("large", 3600L);
     settings =
         (host, builder) ->
-            large.forEach(
-                name ->
-                    builder.group(
-                        name,
-                        directory ->
-                            new Account("large") {
-                              @Override
-                              public OptionalLong digestWrites() {
-                                return OptionalLong.of(host.hashCode());
-                              }
-                            }));
+            large.forEach(name ->
+                builder.group(
+                    name,
+                    directory ->
+                        new Account("large") {
+                          @Override
+                          public OptionalLong digestWrites() {
+                            return OptionalLong.of(host.hashCode());
+                          }
+                        }));
     effect = Effect.STATE;
     install();
     large.forEach(name -> servers.add(name, 1));

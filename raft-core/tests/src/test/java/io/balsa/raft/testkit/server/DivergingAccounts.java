@@ -149,15 +149,14 @@ abstract class DivergingAccounts {
       long captured = total;
       return effect != Effect.STATE
           ? Optional.empty()
-          : Optional.of(
-              () -> {
-                digests++;
-                if (failingDigests.contains(host)) {
-                  throw new NoClassDefFoundError("expected by the test");
-                }
-                world.sleep(digestSeconds.getOrDefault(host, 0L) * World.SECOND);
-                return captured;
-              });
+          : Optional.of(() -> {
+            digests++;
+            if (failingDigests.contains(host)) {
+              throw new NoClassDefFoundError("expected by the test");
+            }
+            world.sleep(digestSeconds.getOrDefault(host, 0L) * World.SECOND);
+            return captured;
+          });
     }
 
     @Override
@@ -189,12 +188,11 @@ abstract class DivergingAccounts {
           builder
               .config(RaftConfig.builder().heartbeatInterval(Duration.ofMillis(200)).build())
               .group(GROUP, directory -> accounts.compute(host, (key, former) -> new Account(host)))
-              .onOpen(
-                  (group, node) -> {
-                    if (group.equals(GROUP)) {
-                      nodes.put(host, node);
-                    }
-                  });
+              .onOpen((group, node) -> {
+                if (group.equals(GROUP)) {
+                  nodes.put(host, node);
+                }
+              });
           settings.accept(host, builder);
         };
     Servers.FIRST.forEach(servers::start);

@@ -76,14 +76,13 @@ final class EventsTest {
     var unused =
         dialer
             .request(host, request, timeout)
-            .whenComplete(
-                (response, failure) -> {
-                  if (failure != null || unreachable.contains(host)) {
-                    result.completeExceptionally(new IOException("lost", failure));
-                  } else if (!host.equals(frozen)) {
-                    result.complete(response);
-                  }
-                });
+            .whenComplete((response, failure) -> {
+              if (failure != null || unreachable.contains(host)) {
+                result.completeExceptionally(new IOException("lost", failure));
+              } else if (!host.equals(frozen)) {
+                result.complete(response);
+              }
+            });
     return result;
   }
 
@@ -309,10 +308,9 @@ final class EventsTest {
 
     assertThatThrownBy(() -> runtime.join(events.subscribe(event -> {}, failing).started()))
         .hasMessageContaining("expected by the test");
-    assertThatThrownBy(
-            () ->
-                runtime.join(
-                    group.events().follow(Bytes.utf8("?"), state -> {}, event -> {}).started()))
+    assertThatThrownBy(() ->
+            runtime.join(
+                group.events().follow(Bytes.utf8("?"), state -> {}, event -> {}).started()))
         .hasMessageContaining("malformed");
     group.client().close();
     assertThat(events.subscribe(event -> {}, () -> {}).started()).isCompletedExceptionally();

@@ -58,11 +58,10 @@ final class GroupImportTest {
     CompletableFuture<Void> written = new CompletableFuture<>();
     Counter large =
         Counter.startingAt(42)
-            .runningInSnapshots(
-                () -> {
-                  writing.complete(null);
-                  world.join(written);
-                });
+            .runningInSnapshots(() -> {
+              writing.complete(null);
+              world.join(written);
+            });
     var imported = servers.on("n2", server -> server.importGroup("old", directory -> large));
     world.join(writing);
     CompletableFuture<Boolean> rival = load("n2", "old", 7);

@@ -49,9 +49,8 @@ final class HangingReleaseTest {
     FIRST.forEach(servers::start);
     servers.admin().bootstrap();
     servers.awaitReady();
-    declare(
-        (host, group) ->
-            new Counter().withVersion(2).runningInRehearsals(() -> hangInFirstRehearsal(group)));
+    declare((host, group) ->
+        new Counter().withVersion(2).runningInRehearsals(() -> hangInFirstRehearsal(group)));
     FIRST.forEach(servers::restart);
     servers.awaitReady();
 
@@ -72,15 +71,13 @@ final class HangingReleaseTest {
     FIRST.forEach(servers::start);
     servers.admin().bootstrap();
     servers.awaitReady();
-    declare(
-        (host, group) ->
-            new Counter()
-                .withVersion(2)
-                .runningInRehearsals(
-                    () -> {
-                      rehearsed.add(host);
-                      world.join(released);
-                    }));
+    declare((host, group) ->
+        new Counter()
+            .withVersion(2)
+            .runningInRehearsals(() -> {
+              rehearsed.add(host);
+              world.join(released);
+            }));
     FIRST.forEach(servers::restart);
     servers.awaitReady();
 
@@ -92,14 +89,13 @@ final class HangingReleaseTest {
 
   @Test
   void hangingProbeDelaysOnlyItsGroupWhichGetsTheLowestVersion() {
-    declare(
-        (host, group) -> {
-          boolean isOld = host.equals("n3") && group.equals("a");
-          if (isOld) {
-            world.join(released);
-          }
-          return new Counter().withVersion(isOld ? 1 : 2);
-        });
+    declare((host, group) -> {
+      boolean isOld = host.equals("n3") && group.equals("a");
+      if (isOld) {
+        world.join(released);
+      }
+      return new Counter().withVersion(isOld ? 1 : 2);
+    });
     FIRST.forEach(servers::start);
     servers.admin().bootstrap();
 

@@ -174,10 +174,9 @@ final class MisuseTest {
     server
         .group("g")
         .client()
-        .beforeClose(
-            () -> {
-              throw new IllegalStateException("thrown by the test");
-            });
+        .beforeClose(() -> {
+          throw new IllegalStateException("thrown by the test");
+        });
     server.close();
     assertThat(server.stopped()).isCompleted();
   }

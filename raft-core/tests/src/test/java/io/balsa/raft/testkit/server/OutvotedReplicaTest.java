@@ -192,11 +192,10 @@ final class OutvotedReplicaTest extends RepairFixture {
 
   @Test
   void replicaThatIsOutvotedWhileItsCloseHangsIsMarked() throws IOException {
-    assertMarkedIfOutvotedAfter(
-        node -> {
-          node.beforeClose(this::hang);
-          servers.admin().deleteGroup("a");
-        });
+    assertMarkedIfOutvotedAfter(node -> {
+      node.beforeClose(this::hang);
+      servers.admin().deleteGroup("a");
+    });
   }
 
   @Test
@@ -242,10 +241,9 @@ final class OutvotedReplicaTest extends RepairFixture {
 
   @Test
   void replicaIsMarkedAlthoughAContinuationOfItsFailureBlocks() throws IOException {
-    assertMarkedIfOutvotedAfter(
-        node -> {
-          var unused = node.stopped().whenComplete((done, failure) -> hang());
-        });
+    assertMarkedIfOutvotedAfter(node -> {
+      var unused = node.stopped().whenComplete((done, failure) -> hang());
+    });
   }
 
   @Test
@@ -280,11 +278,10 @@ final class OutvotedReplicaTest extends RepairFixture {
   void stopFromACallbackOfTheAgentMarksOutvotedReplicas() throws IOException {
     RaftServer server = servers.server("n3");
 
-    assertMarkedIfOutvotedAfter(
-        node -> {
-          node.beforeClose(this::hang);
-          server.onOpen("a", replica -> server.close());
-        });
+    assertMarkedIfOutvotedAfter(node -> {
+      node.beforeClose(this::hang);
+      server.onOpen("a", replica -> server.close());
+    });
   }
 
   @Test
@@ -293,15 +290,13 @@ final class OutvotedReplicaTest extends RepairFixture {
     servers.restart("n3");
     servers.awaitReady();
 
-    assertMarkedIfOutvotedAfter(
-        node -> {
-          node.beforeClose(
-              () -> {
-                world.join(node.stopped().exceptionally(outvoted -> null));
-                Thread.currentThread().interrupt();
-              });
-          world.newProcess("operator").spawn(servers.server("n3")::close);
-        });
+    assertMarkedIfOutvotedAfter(node -> {
+      node.beforeClose(() -> {
+        world.join(node.stopped().exceptionally(outvoted -> null));
+        Thread.currentThread().interrupt();
+      });
+      world.newProcess("operator").spawn(servers.server("n3")::close);
+    });
   }
 
   private void hang() {

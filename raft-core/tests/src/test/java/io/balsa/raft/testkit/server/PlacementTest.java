@@ -125,14 +125,13 @@ final class PlacementTest {
     servers.awaitReady();
     servers.settings =
         (host, builder) ->
-            builder.groups(
-                (name, directory) -> {
-                  attempts.incrementAndGet();
-                  if (!opens) {
-                    throw new IllegalStateException("expected by the test");
-                  }
-                  return Servers.Counter.failingAtNegatives();
-                });
+            builder.groups((name, directory) -> {
+              attempts.incrementAndGet();
+              if (!opens) {
+                throw new IllegalStateException("expected by the test");
+              }
+              return Servers.Counter.failingAtNegatives();
+            });
 
     servers.grow("n4");
     world.sleep(30 * World.SECOND);

@@ -68,11 +68,10 @@ final class RaftClientTest {
         ? CompletableFuture.failedFuture(new ConnectException("no route"))
         : dialer
             .request(host, request, timeout)
-            .thenCompose(
-                response ->
-                    losesResponses
-                        ? CompletableFuture.failedFuture(new IOException("lost"))
-                        : CompletableFuture.completedFuture(response));
+            .thenCompose(response ->
+                losesResponses
+                    ? CompletableFuture.failedFuture(new IOException("lost"))
+                    : CompletableFuture.completedFuture(response));
   }
 
   private static void declare(RaftServer.Builder builder) {

@@ -329,11 +329,10 @@ final class RaftServerTest {
     servers.install();
     addHosts("n4", "n5");
     Stream.of("n1", "n5")
-        .map(
-            host ->
-                CompletableFuture.runAsync(
-                    () -> servers.connect(host).admin().createGroup("new"),
-                    world.newProcess("admin")::spawn))
+        .map(host ->
+            CompletableFuture.runAsync(
+                () -> servers.connect(host).admin().createGroup("new"),
+                world.newProcess("admin")::spawn))
         .toList()
         .forEach(world::join);
     servers.awaitReady();
@@ -669,18 +668,17 @@ final class RaftServerTest {
     servers.install();
     servers.wipe("n1");
     CompletableFuture<String> promoter = new CompletableFuture<>();
-    world.afterEachEvent(
-        () -> {
-          for (String host : List.of("n2", "n3")) {
-            NodeStatus status = Objects.requireNonNull(nodes.get("a" + host)).status();
-            if (status.isLeader()
-                && status.membership().isJoint()
-                && status.membership().voters().size() == 3
-                && promoter.complete(host)) {
-              servers.network.cut(List.of(new Link("n1", host)), World.FOREVER);
-            }
-          }
-        });
+    world.afterEachEvent(() -> {
+      for (String host : List.of("n2", "n3")) {
+        NodeStatus status = Objects.requireNonNull(nodes.get("a" + host)).status();
+        if (status.isLeader()
+            && status.membership().isJoint()
+            && status.membership().voters().size() == 3
+            && promoter.complete(host)) {
+          servers.network.cut(List.of(new Link("n1", host)), World.FOREVER);
+        }
+      }
+    });
     String leader = world.join(promoter);
     world.sleep(200 * World.MILLI);
     servers.crash(leader);

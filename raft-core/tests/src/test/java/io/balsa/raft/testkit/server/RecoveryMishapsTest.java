@@ -187,12 +187,11 @@ final class RecoveryMishapsTest {
         .onOpen(
             "a",
             node ->
-                node.addListener(
-                    status -> {
-                      if (status.participation() == Participation.MEMBER) {
-                        admitted.complete(null);
-                      }
-                    }));
+                node.addListener(status -> {
+                  if (status.participation() == Participation.MEMBER) {
+                    admitted.complete(null);
+                  }
+                }));
     servers.admin().setReplicas(2);
     world.join(admitted);
     servers.crash("n1");
@@ -220,10 +219,9 @@ final class RecoveryMishapsTest {
     servers.start("n1");
     servers.settings =
         (host, builder) ->
-            builder.groups(
-                (name, directory) -> {
-                  throw new IllegalStateException("a library is missing");
-                });
+            builder.groups((name, directory) -> {
+              throw new IllegalStateException("a library is missing");
+            });
     servers.start("n4");
 
     assertThatThrownBy(() -> servers.admin().recover(List.of("n2", "n3")))

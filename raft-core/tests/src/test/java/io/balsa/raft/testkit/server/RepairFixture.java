@@ -62,56 +62,53 @@ abstract class RepairFixture {
   AtomicBoolean refuseCopiesOf(String group) {
     String copy = Objects.requireNonNull(replicasOfN3.get(group)).status().group() + ".tmp";
     AtomicBoolean hasRoom = new AtomicBoolean();
-    wrapMounts(
-        disk ->
-            new InterceptedDisk(disk) {
-              @Override
-              protected boolean intercept(Call call) throws IOException {
-                if (call == Call.EXTEND
-                    && !hasRoom.get()
-                    && disk.exists(Servers.DATA.resolve("superseded").resolve(copy))) {
-                  throw new IOException("No space left on device");
-                }
-                return false;
-              }
-            });
+    wrapMounts(disk ->
+        new InterceptedDisk(disk) {
+          @Override
+          protected boolean intercept(Call call) throws IOException {
+            if (call == Call.EXTEND
+                && !hasRoom.get()
+                && disk.exists(Servers.DATA.resolve("superseded").resolve(copy))) {
+              throw new IOException("No space left on device");
+            }
+            return false;
+          }
+        });
     return hasRoom;
   }
 
   /** Makes disks fail on an interrupted thread, as a {@link FileChannel} does. */
   void refuseInterruptedThreads() {
-    wrapMounts(
-        disk ->
-            new InterceptedDisk(disk) {
-              @Override
-              protected boolean intercept(Call call) throws IOException {
-                if (Thread.currentThread().isInterrupted()) {
-                  throw new ClosedByInterruptException();
-                }
-                return false;
-              }
-            });
+    wrapMounts(disk ->
+        new InterceptedDisk(disk) {
+          @Override
+          protected boolean intercept(Call call) throws IOException {
+            if (Thread.currentThread().isInterrupted()) {
+              throw new ClosedByInterruptException();
+            }
+            return false;
+          }
+        });
   }
 
   /** Makes disks too full for a rename to a path with this part, until the returned flag is set. */
   AtomicBoolean refuseNewNames(String... parts) {
     AtomicBoolean hasRoom = new AtomicBoolean();
-    wrapMounts(
-        disk ->
-            new InterceptedDisk(disk) {
-              @Override
-              protected boolean intercept(Call call) {
-                return false;
-              }
+    wrapMounts(disk ->
+        new InterceptedDisk(disk) {
+          @Override
+          protected boolean intercept(Call call) {
+            return false;
+          }
 
-              @Override
-              public void rename(Path from, Path to) throws IOException {
-                if (Stream.of(parts).anyMatch(to.toString()::contains) && !hasRoom.get()) {
-                  throw new IOException("No space left on device");
-                }
-                super.rename(from, to);
-              }
-            });
+          @Override
+          public void rename(Path from, Path to) throws IOException {
+            if (Stream.of(parts).anyMatch(to.toString()::contains) && !hasRoom.get()) {
+              throw new IOException("No space left on device");
+            }
+            super.rename(from, to);
+          }
+        });
     return hasRoom;
   }
 

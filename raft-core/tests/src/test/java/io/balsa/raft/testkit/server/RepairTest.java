@@ -407,9 +407,8 @@ final class RepairTest extends RepairFixture {
 
   private String groupLedBy(String host) {
     return servers.admin().status().groups().stream()
-        .filter(
-            group ->
-                Servers.GROUPS.contains(group.name()) && group.leader().equals(Optional.of(host)))
+        .filter(group ->
+            Servers.GROUPS.contains(group.name()) && group.leader().equals(Optional.of(host)))
         .findFirst()
         .orElseThrow()
         .name();

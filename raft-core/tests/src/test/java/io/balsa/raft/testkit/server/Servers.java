@@ -330,11 +330,10 @@ final class Servers {
     Path root = DATA.resolve("superseded");
     List<Long> sums =
         files.list(root).stream()
-            .map(
-                name ->
-                    world.join(
-                        CompletableFuture.supplyAsync(
-                            () -> sumOf(host, process, files, root.resolve(name)), process::spawn)))
+            .map(name ->
+                world.join(
+                    CompletableFuture.supplyAsync(
+                        () -> sumOf(host, process, files, root.resolve(name)), process::spawn)))
             .toList();
     process.crash();
     return sums;

@@ -96,11 +96,10 @@ final class SessionsTest {
         ? CompletableFuture.failedFuture(new ConnectException("no route"))
         : dialer
             .request(host, request, timeout)
-            .thenCompose(
-                response ->
-                    losesResponses
-                        ? CompletableFuture.failedFuture(new IOException("lost"))
-                        : CompletableFuture.completedFuture(response));
+            .thenCompose(response ->
+                losesResponses
+                    ? CompletableFuture.failedFuture(new IOException("lost"))
+                    : CompletableFuture.completedFuture(response));
   }
 
   private void start(String... hosts) {
@@ -127,10 +126,9 @@ final class SessionsTest {
         cluster
             .servers
             .keySet()
-            .forEach(
-                host -> {
-                  var unusedTransfer = cluster.node(host, "g").transferLeadership();
-                });
+            .forEach(host -> {
+              var unusedTransfer = cluster.node(host, "g").transferLeadership();
+            });
       }
       runtime.advance(ofMillis(i >= 35 && i < 50 ? 1_000 : 2));
     }
@@ -224,13 +222,12 @@ final class SessionsTest {
   void taskAfterTheEndIsRepeatedUntilItSucceeds() {
     startWithSession();
     AtomicInteger runs = new AtomicInteger();
-    group.onSessionEnded(
-        () -> {
-          if (runs.incrementAndGet() < 3) {
-            var unused = group.propose(TAKE, TIMEOUT, result -> result.slice(99));
-            throw new IllegalStateException("by the test");
-          }
-        });
+    group.onSessionEnded(() -> {
+      if (runs.incrementAndGet() < 3) {
+        var unused = group.propose(TAKE, TIMEOUT, result -> result.slice(99));
+        throw new IllegalStateException("by the test");
+      }
+    });
     runtime.runDueTasks();
     group.propose(TAKE).cancel(false);
     runtime.advance(ofSeconds(5));
@@ -287,13 +284,12 @@ final class SessionsTest {
     var slow =
         group
             .propose(TAKE)
-            .thenRun(
-                () -> {
-                  runtime.advance(ofSeconds(4));
-                  steps.add("slow");
-                  runtime.advance(ofSeconds(7));
-                  steps.add("stuck");
-                });
+            .thenRun(() -> {
+              runtime.advance(ofSeconds(4));
+              steps.add("slow");
+              runtime.advance(ofSeconds(7));
+              steps.add("stuck");
+            });
     for (String text : List.of("1", "2", "3")) {
       var unused = group.propose(Bytes.utf8(text)).thenRun(() -> steps.add(text));
     }

@@ -61,10 +61,9 @@ final class UnevenHostsTest {
     servers.awaitReady();
     ClusterStatus.Group group =
         servers.admin().status().groups().stream()
-            .filter(
-                each ->
-                    Servers.GROUPS.contains(each.name())
-                        && each.places().containsAll(List.of("n4", "n5")))
+            .filter(each ->
+                Servers.GROUPS.contains(each.name())
+                    && each.places().containsAll(List.of("n4", "n5")))
             .findFirst()
             .orElseThrow();
     String third = group.places().stream().filter(FIRST::contains).findAny().orElseThrow();

@@ -142,11 +142,10 @@ final class SimSessionWorkloadTest {
     public CompletableFuture<?> work(RaftSession<Long> session, SplittableRandom random) {
       return session
           .propose(Hotel.command(session.id(), 0))
-          .thenCompose(
-              room ->
-                  session
-                      .propose(Hotel.command(session.id(), room))
-                      .thenAccept(left -> assertThat(left).as("room").isEqualTo(room)));
+          .thenCompose(room ->
+              session
+                  .propose(Hotel.command(session.id(), room))
+                  .thenAccept(left -> assertThat(left).as("room").isEqualTo(room)));
     }
 
     @Override

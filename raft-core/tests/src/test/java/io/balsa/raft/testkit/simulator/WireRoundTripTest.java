@@ -62,29 +62,27 @@ final class WireRoundTripTest {
   @Test
   void missingChecksumIsDetected() {
     SimOptions<RegisterMap> options =
-        SimOptions.DEFAULT.withWire(
-            () ->
-                new Table() {
-                  @Override
-                  boolean isIntact(byte[] frame, int position) {
-                    return position < super.messages.size();
-                  }
-                });
+        SimOptions.DEFAULT.withWire(() ->
+            new Table() {
+              @Override
+              boolean isIntact(byte[] frame, int position) {
+                return position < super.messages.size();
+              }
+            });
     assertThat(isViolated("DamagedFrameRejected", options)).isTrue();
   }
 
   @Test
   void droppedFieldIsDetected() {
     SimOptions<RegisterMap> options =
-        SimOptions.DEFAULT.withWire(
-            () ->
-                new Table() {
-                  @Override
-                  public byte[] encode(GroupMessage sent) {
-                    return super.encode(
-                        new GroupMessage(sent.group(), withoutCommit(sent), HostIdentity.NONE));
-                  }
-                });
+        SimOptions.DEFAULT.withWire(() ->
+            new Table() {
+              @Override
+              public byte[] encode(GroupMessage sent) {
+                return super.encode(
+                    new GroupMessage(sent.group(), withoutCommit(sent), HostIdentity.NONE));
+              }
+            });
     assertThat(isViolated("WireRoundTrip", options)).isTrue();
   }
 

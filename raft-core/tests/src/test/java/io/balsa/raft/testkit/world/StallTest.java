@@ -42,19 +42,17 @@ final class StallTest {
 
     Member(NodeId id) {
       process = world.newProcess(id.value());
-      process.spawn(
-          () ->
-              started.complete(
-                  RaftHost.builder(id)
-                      .runtime(process)
-                      .config(
-                          RaftConfig.builder().commandBytesMax(100).entryCacheBytesMax(100).build())
-                      .transport(new SimTransport(network, process, id))
-                      .logStore(new MemoryLogStore())
-                      .snapshotStore(new MemorySnapshotStore())
-                      .start()
-                      .bootstrap(IDS)
-                      .openGroup(GroupId.DEFAULT, this, Membership.ofVoters(IDS))));
+      process.spawn(() ->
+          started.complete(
+              RaftHost.builder(id)
+                  .runtime(process)
+                  .config(RaftConfig.builder().commandBytesMax(100).entryCacheBytesMax(100).build())
+                  .transport(new SimTransport(network, process, id))
+                  .logStore(new MemoryLogStore())
+                  .snapshotStore(new MemorySnapshotStore())
+                  .start()
+                  .bootstrap(IDS)
+                  .openGroup(GroupId.DEFAULT, this, Membership.ofVoters(IDS))));
     }
 
     RaftNode<Boolean> node() {
@@ -62,10 +60,9 @@ final class StallTest {
     }
 
     void propose(int steps) {
-      process.spawn(
-          () -> {
-            var unused = node().propose(Bytes.wrap(new byte[steps]));
-          });
+      process.spawn(() -> {
+        var unused = node().propose(Bytes.wrap(new byte[steps]));
+      });
     }
 
     @Override
@@ -137,12 +134,11 @@ final class StallTest {
     leader.propose(100);
     leader.propose(100);
     world.sleep(World.SECOND);
-    leader.process.spawn(
-        () -> {
-          for (int i = 0; i < 100_000; i++) {
-            var unused = leader.node().query(ReadMode.LOCAL, () -> true);
-          }
-        });
+    leader.process.spawn(() -> {
+      for (int i = 0; i < 100_000; i++) {
+        var unused = leader.node().query(ReadMode.LOCAL, () -> true);
+      }
+    });
     world.sleep(RaftConfig.DEFAULT.readTimeoutNanos() + World.SECOND);
 
     List<CompletableFuture<Long>> index = new ArrayList<>();
@@ -163,10 +159,9 @@ final class StallTest {
   @Test
   void leaderHandsOverIfASnapshotHangs() {
     Member leader = start();
-    leader.process.spawn(
-        () -> {
-          var unused = leader.node().takeSnapshot();
-        });
+    leader.process.spawn(() -> {
+      var unused = leader.node().takeSnapshot();
+    });
     world.sleep(21 * World.SECOND);
     leader.propose(1); // Wakes the quiescent group.
     assertReplaced(leader, Stall.Kind.SNAPSHOT, 2);

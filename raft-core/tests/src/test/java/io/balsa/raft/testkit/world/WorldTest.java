@@ -67,15 +67,14 @@ final class WorldTest {
   @Test
   void crashAndCloseUnwindBlockedTasks() {
     for (SimProcess each : List.of(process, world.newProcess("b"))) {
-      each.spawn(
-          () -> {
-            try {
-              each.join(new CompletableFuture<>());
-            } finally {
-              see(each.host()).run();
-              each.spawn(see("revived"));
-            }
-          });
+      each.spawn(() -> {
+        try {
+          each.join(new CompletableFuture<>());
+        } finally {
+          see(each.host()).run();
+          each.spawn(see("revived"));
+        }
+      });
     }
     world.after(SECOND, process::crash);
 
@@ -112,10 +111,9 @@ final class WorldTest {
   @Test
   void exceptionOfTaskEndsTheRun() {
     RuntimeException failure = new IllegalStateException();
-    lane.execute(
-        () -> {
-          throw failure;
-        });
+    lane.execute(() -> {
+      throw failure;
+    });
     lane.execute(see("later"));
 
     assertThatThrownBy(() -> world.sleep(SECOND)).isSameAs(failure);

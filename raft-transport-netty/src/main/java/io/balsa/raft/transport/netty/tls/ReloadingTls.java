@@ -213,13 +213,12 @@ public final class ReloadingTls implements TlsContexts {
             factory.inUse(),
             server.map(factory::server),
             () -> factory.client(client));
-    loaded.identity.ifPresent(
-        own ->
-            log.info(
-                "using TLS {}, valid until {} (implementation: {})",
-                describe(own.certificate()),
-                own.certificate().getNotAfter().toInstant(),
-                factory.provider()));
+    loaded.identity.ifPresent(own ->
+        log.info(
+            "using TLS {}, valid until {} (implementation: {})",
+            describe(own.certificate()),
+            own.certificate().getNotAfter().toInstant(),
+            factory.provider()));
     return loaded;
   }
 

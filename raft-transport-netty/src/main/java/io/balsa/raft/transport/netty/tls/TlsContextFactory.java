@@ -58,11 +58,10 @@ final class TlsContextFactory {
   SslProvider provider() {
     boolean prefersJdk = fileWithEmptyName().isEmpty() && othersMayNeedJdk();
     SslProvider provider =
-        settings.provider.orElseGet(
-            () ->
-                prefersJdk || needsJdk() || !OpenSsl.isAvailable()
-                    ? SslProvider.JDK
-                    : SslProvider.OPENSSL);
+        settings.provider.orElseGet(() ->
+            prefersJdk || needsJdk() || !OpenSsl.isAvailable()
+                ? SslProvider.JDK
+                : SslProvider.OPENSSL);
     if (provider != SslProvider.JDK && !OpenSsl.isAvailable()) {
       throw new InvalidConfigException(
           "the native TLS library can't be loaded; add netty-tcnative-boringssl-static for this"
@@ -93,11 +92,10 @@ final class TlsContextFactory {
         || settings.trustedAuthorities.stream()
             .flatMap(path -> certificates(path).stream())
             .map(ParsedCertificate::fields)
-            .anyMatch(
-                trusted ->
-                    trusted.getBasicConstraints() < 0
-                        ? Algorithms.needsJdk(trusted)
-                        : Algorithms.needsJdk(trusted.getPublicKey()));
+            .anyMatch(trusted ->
+                trusted.getBasicConstraints() < 0
+                    ? Algorithms.needsJdk(trusted)
+                    : Algorithms.needsJdk(trusted.getPublicKey()));
   }
 
   private Optional<Path> fileWithEmptyName() {

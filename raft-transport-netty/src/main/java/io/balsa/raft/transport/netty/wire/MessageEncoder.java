@@ -136,10 +136,8 @@ final class MessageEncoder {
     WirePong.Builder pong =
         WirePong.newBuilder().setId(m.id()).setStartId(m.startId()).setBusy(m.busy());
     m.roundTripNanos()
-        .forEach(
-            (peer, nanos) ->
-                pong.addRoundTrips(
-                    WireRoundTrip.newBuilder().setPeer(peer.value()).setNanos(nanos)));
+        .forEach((peer, nanos) ->
+            pong.addRoundTrips(WireRoundTrip.newBuilder().setPeer(peer.value()).setNanos(nanos)));
     return pong;
   }
 

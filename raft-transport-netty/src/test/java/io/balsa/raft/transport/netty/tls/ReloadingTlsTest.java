@@ -333,10 +333,9 @@ final class ReloadingTlsTest {
     server.writeInbound(hello);
     ByteBuf userCanceled = Unpooled.wrappedBuffer(new byte[] {21, 3, 3, 0, 2, 1, 90});
     assertThatThrownBy(() -> server.writeInbound(userCanceled))
-        .satisfies(
-            failure ->
-                assertThat(TlsFailures.describe(failure))
-                    .startsWith("the other host aborted the handshake"));
+        .satisfies(failure ->
+            assertThat(TlsFailures.describe(failure))
+                .startsWith("the other host aborted the handshake"));
     client.finishAndReleaseAll();
     server.finishAndReleaseAll();
   }

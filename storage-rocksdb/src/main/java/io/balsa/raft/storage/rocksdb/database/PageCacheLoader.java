@@ -71,9 +71,8 @@ public final class PageCacheLoader implements AutoCloseable {
   public void preload(ColumnFamilyHandle first) {
     preload =
         CompletableFuture.supplyAsync(() -> new ConcurrentLinkedQueue<>(trySelect(first)), threads)
-            .thenCompose(
-                files ->
-                    inParallel(Math.min(files.size(), FILE_READERS), reader -> readFiles(files)));
+            .thenCompose(files ->
+                inParallel(Math.min(files.size(), FILE_READERS), reader -> readFiles(files)));
   }
 
   private List<Path> trySelect(ColumnFamilyHandle first) {

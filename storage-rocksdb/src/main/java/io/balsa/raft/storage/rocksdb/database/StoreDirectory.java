@@ -89,10 +89,9 @@ final class StoreDirectory implements AutoCloseable {
 
   private static Closeable lock(Disk disk, Path file) throws IOException {
     return disk.lock(file)
-        .orElseThrow(
-            () ->
-                new StorageException(
-                    file + " is locked: the store is in use by another process or thread"));
+        .orElseThrow(() ->
+            new StorageException(
+                file + " is locked: the store is in use by another process or thread"));
   }
 
   private void recover() throws IOException {

@@ -24,12 +24,11 @@ final class ContentDigest implements LongSupplier {
   /** Takes ownership of the caller's reference to the database. */
   ContentDigest(StateDatabase database) {
     stored = new Rows(database);
-    stored.freeze(
-        () -> {
-          if (isCancelled) {
-            throw new CancellationException();
-          }
-        });
+    stored.freeze(() -> {
+      if (isCancelled) {
+        throw new CancellationException();
+      }
+    });
   }
 
   /**
@@ -37,11 +36,10 @@ final class ContentDigest implements LongSupplier {
    * before the scan.
    */
   void include(Rows pending) {
-    pending.forEachChangedKey(
-        key -> {
-          stored.get(key).ifPresent(row -> sum -= of(key, row));
-          pending.get(key).ifPresent(row -> sum += of(key, row));
-        });
+    pending.forEachChangedKey(key -> {
+      stored.get(key).ifPresent(row -> sum -= of(key, row));
+      pending.get(key).ifPresent(row -> sum += of(key, row));
+    });
   }
 
   private static long of(Bytes key, Bytes row) {

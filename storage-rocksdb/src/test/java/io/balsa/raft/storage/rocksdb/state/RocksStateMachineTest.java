@@ -156,16 +156,14 @@ final class RocksStateMachineTest {
       one.then(db -> List.of(A, B).forEach(key -> db.put(key, A))).run();
       one.then(db -> {}).then(db -> db.delete(B)).run();
       other
-          .then(
-              db -> {
-                db.put(B, B);
-                List.of(B, A).forEach(key -> db.put(key, A));
-              })
-          .then(
-              db -> {
-                db.put(A, B);
-                throw new StateMachine.CommandRefusedException("reverted");
-              })
+          .then(db -> {
+            db.put(B, B);
+            List.of(B, A).forEach(key -> db.put(key, A));
+          })
+          .then(db -> {
+            db.put(A, B);
+            throw new StateMachine.CommandRefusedException("reverted");
+          })
           .then(db -> db.delete(B))
           .run();
       assertThat(digestOf(other)).isEqualTo(digestOf(one));
@@ -331,10 +329,8 @@ final class RocksStateMachineTest {
   @Test
   void useOnAnotherThreadIsAnException() {
     try (Scripted machine = new Scripted(dir)) {
-      machine.then(
-          db ->
-              CompletableFuture.runAsync(() -> db.put(A, A), task -> new Thread(task).start())
-                  .join());
+      machine.then(db ->
+          CompletableFuture.runAsync(() -> db.put(A, A), task -> new Thread(task).start()).join());
       assertThatThrownBy(machine::run).hasMessageContaining("on its thread");
     }
   }
@@ -373,12 +369,11 @@ final class RocksStateMachineTest {
           .isInstanceOf(UncheckedIOException.class);
       assertThat(dir.resolve("db-2")).doesNotExist();
       Map<Bytes, Bytes> seen =
-          follower.read(
-              view -> {
-                follower.then(db -> db.put(B, A)).run();
-                restore(follower, bytes.toByteArray());
-                return all(view, Bytes.EMPTY);
-              });
+          follower.read(view -> {
+            follower.then(db -> db.put(B, A)).run();
+            restore(follower, bytes.toByteArray());
+            return all(view, Bytes.EMPTY);
+          });
       assertThat(seen).isEqualTo(Map.of(B, B));
       assertThat(follower.rows()).isEqualTo(Map.of(A, A));
       assertThat(follower.flush()).isEqualTo(new EntryId(2, 7));
@@ -456,16 +451,15 @@ final class RocksStateMachineTest {
         Rows writer = new Rows(active.retain())) {
       LongStream.range(0, 2_000).forEach(i -> writer.delete(Bytes.ofLong(i)));
       writer.write(new EntryId(1, 1));
-      active.run(
-          database -> {
-            database.flush();
-            long fileBytes = database.fileTotals(database.column(0)).fileBytes();
-            database.reclaimExcess(2 * fileBytes);
-            assertThat(database.fileTotals(database.column(0)).tombstones()).isEqualTo(2_000);
+      active.run(database -> {
+        database.flush();
+        long fileBytes = database.fileTotals(database.column(0)).fileBytes();
+        database.reclaimExcess(2 * fileBytes);
+        assertThat(database.fileTotals(database.column(0)).tombstones()).isEqualTo(2_000);
 
-            database.reclaimExcess(10 * fileBytes);
-            assertThat(database.fileTotals(database.column(0)).tombstones()).isZero();
-          });
+        database.reclaimExcess(10 * fileBytes);
+        assertThat(database.fileTotals(database.column(0)).tombstones()).isZero();
+      });
     }
   }
 

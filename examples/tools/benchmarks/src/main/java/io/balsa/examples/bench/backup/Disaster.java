@@ -61,16 +61,15 @@ final class Disaster {
 
   private static double archivedIndex(ClusterMember leader) {
     String name = "balsa_backup_archived_index ";
-    return Trees.unchecked(
-        () -> {
-          try (InputStream body = leader.http("/metrics", Startup.PATIENCE).getInputStream()) {
-            return new String(body.readAllBytes(), StandardCharsets.UTF_8)
-                .lines()
-                .filter(line -> line.startsWith(name))
-                .mapToDouble(line -> Double.parseDouble(line.substring(name.length())))
-                .sum();
-          }
-        });
+    return Trees.unchecked(() -> {
+      try (InputStream body = leader.http("/metrics", Startup.PATIENCE).getInputStream()) {
+        return new String(body.readAllBytes(), StandardCharsets.UTF_8)
+            .lines()
+            .filter(line -> line.startsWith(name))
+            .mapToDouble(line -> Double.parseDouble(line.substring(name.length())))
+            .sum();
+      }
+    });
   }
 
   /**

@@ -31,10 +31,10 @@ final class Storage implements AutoCloseable {
   /** The users of the SeaweedFS server. Balsa must sign its requests as "bench"; the requests of this class are anonymous. */
   private static final String IDENTITIES =
       """
-    {"identities": [{"name": "anonymous", "actions": ["Admin"]},
-      {"name": "bench", "actions": ["Read", "Write", "List"],
-       "credentials": [{"accessKey": "bench", "secretKey": "bench-secret"}]}]}
-    """;
+      {"identities": [{"name": "anonymous", "actions": ["Admin"]},
+        {"name": "bench", "actions": ["Read", "Write", "List"],
+         "credentials": [{"accessKey": "bench", "secretKey": "bench-secret"}]}]}
+      """;
 
   private static final List<String> PARTS = List.of("-s3", "-master", "-volume", "-filer");
 

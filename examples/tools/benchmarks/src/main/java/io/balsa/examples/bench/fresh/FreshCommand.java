@@ -246,12 +246,11 @@ public final class FreshCommand extends BenchCommand {
             systems,
             system ->
                 round.apply(system).stream()
-                    .map(
-                        row ->
-                            new Row()
-                                .with("workload", load.toString())
-                                .with("system", system)
-                                .with(row))
+                    .map(row ->
+                        new Row()
+                            .with("workload", load.toString())
+                            .with("system", system)
+                            .with(row))
                     .toList());
     cases.forEach(report::compare);
     return cases;

@@ -172,14 +172,13 @@ final class GrowingMember {
   private void start(ClusterMember member, String... flags) {
     member.launch(flags);
     var last = RangeRequest.newBuilder().setKey(keys.at(keys.space() - 1)).setSerializable(true);
-    cluster.await(
-        () -> {
-          if (!member.isRunning()) {
-            throw new HarnessException(member.name() + " has stopped" + member.logTail());
-          }
-          return member.status().isPresent()
-              && member.client().kv().range(last.build()).getCount() == 1;
-        });
+    cluster.await(() -> {
+      if (!member.isRunning()) {
+        throw new HarnessException(member.name() + " has stopped" + member.logTail());
+      }
+      return member.status().isPresent()
+          && member.client().kv().range(last.build()).getCount() == 1;
+    });
   }
 
   private long revision() {

@@ -231,21 +231,20 @@ public final class RaftCommand extends BenchCommand {
         .keySet()
         .forEach(each -> trialOf(each).send(new Step(Step.Kind.SUMMARY, each.option(), load, 0)));
     List<Row> balsa = results.getOrDefault(Contender.BALSA, List.of());
-    results.forEach(
-        (system, measured) -> {
-          measured.stream()
-              .map(round -> round.text("firstError"))
-              .filter(error -> !error.isEmpty())
-              .findFirst()
-              .ifPresent(error -> report.say(system.option() + " failed; first error: " + error));
-          report.add(
-              new Row()
-                  .with("system", system.title(dist()))
-                  .with("case", title)
-                  .with("payloadBytes", load.payloadBytes())
-                  .with(Row.medians(measured))
-                  .with(trialOf(system).receive())
-                  .with(system == Contender.BALSA ? new Row() : Ratios.of(balsa, measured)));
-        });
+    results.forEach((system, measured) -> {
+      measured.stream()
+          .map(round -> round.text("firstError"))
+          .filter(error -> !error.isEmpty())
+          .findFirst()
+          .ifPresent(error -> report.say(system.option() + " failed; first error: " + error));
+      report.add(
+          new Row()
+              .with("system", system.title(dist()))
+              .with("case", title)
+              .with("payloadBytes", load.payloadBytes())
+              .with(Row.medians(measured))
+              .with(trialOf(system).receive())
+              .with(system == Contender.BALSA ? new Row() : Ratios.of(balsa, measured)));
+    });
   }
 }

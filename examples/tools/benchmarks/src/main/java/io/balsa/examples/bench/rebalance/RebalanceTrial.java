@@ -56,10 +56,8 @@ public final class RebalanceTrial {
   Result run(int groups) {
     try {
       IntStream.range(0, 3)
-          .forEach(
-              host ->
-                  servers.add(
-                      builder(host, groups).onOpen((name, node) -> first.add(node)).start()));
+          .forEach(host ->
+              servers.add(builder(host, groups).onOpen((name, node) -> first.add(node)).start()));
       RaftAdmin admin = servers.get(0).admin();
       admin.bootstrap();
 
@@ -72,10 +70,8 @@ public final class RebalanceTrial {
       long start = System.nanoTime();
       admin.addHost("n3", endpoints.get(3));
 
-      await(
-          () ->
-              received.values().stream().filter(RebalanceTrial::hasArrived).count()
-                  >= groups * 3L / 4);
+      await(() ->
+          received.values().stream().filter(RebalanceTrial::hasArrived).count() >= groups * 3L / 4);
       long shareNanos = System.nanoTime() - start;
       admin.awaitReady(PATIENCE);
       return new Result(shareNanos / 1e9, (System.nanoTime() - start) / 1e9);
@@ -99,15 +95,13 @@ public final class RebalanceTrial {
   private void awaitQuiescence() {
     AtomicLong entries = new AtomicLong();
     AtomicLong changedAt = new AtomicLong();
-    await(
-        () -> {
-          long sum = first.stream().mapToLong(replica -> replica.status().lastIndex()).sum();
-          if (entries.getAndSet(sum) != sum) {
-            changedAt.set(System.nanoTime());
-          }
-          return System.nanoTime() - changedAt.get()
-              > RaftConfig.DEFAULT.quiesceAfterNanos() * 3 / 2;
-        });
+    await(() -> {
+      long sum = first.stream().mapToLong(replica -> replica.status().lastIndex()).sum();
+      if (entries.getAndSet(sum) != sum) {
+        changedAt.set(System.nanoTime());
+      }
+      return System.nanoTime() - changedAt.get() > RaftConfig.DEFAULT.quiesceAfterNanos() * 3 / 2;
+    });
   }
 
   private static boolean leadsPlacedGroup(RaftNode<?> replica) {

@@ -21,12 +21,11 @@ class PagesTest {
 
     assertThat(files)
         .hasSize(2 + Figure.values().length); // the page, the overview, and a chart of each figure
-    files.forEach(
-        (file, text) ->
-            assertThat(file)
-                .content(UTF_8)
-                .as("%s; rewrite it with examples/tools/run bench publish --render-only", file)
-                .isEqualTo(text));
+    files.forEach((file, text) ->
+        assertThat(file)
+            .content(UTF_8)
+            .as("%s; rewrite it with examples/tools/run bench publish --render-only", file)
+            .isEqualTo(text));
   }
 
   @Test
@@ -46,9 +45,8 @@ class PagesTest {
     Row etcd = new Row().with("result", 8);
     List<Pair> cases =
         Stream.of("put, ms", "puts/s")
-            .map(
-                name ->
-                    new Pair(new Row().with("case", name).with("result", 4).with("limit", 2), etcd))
+            .map(name ->
+                new Pair(new Row().with("case", name).with("result", 4).with("limit", 2), etcd))
             .toList();
     assertThat(Pages.sitesTable(cases))
         .contains(

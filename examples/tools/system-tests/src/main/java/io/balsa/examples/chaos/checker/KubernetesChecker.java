@@ -71,10 +71,9 @@ public final class KubernetesChecker {
     }
     checker.lists.tailMap(replay.revision(), false).values().stream()
         .flatMap(List::stream)
-        .forEach(
-            list ->
-                checker.findings.violated(
-                    "list: " + list.operation() + " has a revision that never existed"));
+        .forEach(list ->
+            checker.findings.violated(
+                "list: " + list.operation() + " has a revision that never existed"));
     return Verdict.of(checker.findings)
         .plus(WatchChecker.check(checker.sessions, eventHistory, compactions));
   }

@@ -78,31 +78,26 @@ public final class KvChecker {
     checkReads(replay, byRevision.getOrDefault(replay.revision(), List.of()));
     eventHistory
         .revisions()
-        .forEach(
-            (revision, events) -> {
-              List<Operation> atRevision = byRevision.getOrDefault(revision, List.of());
-              checkChange(replay, atRevision, events);
-              replay.advance(events).forEach(findings::violated);
-              checkReads(replay, atRevision);
-            });
+        .forEach((revision, events) -> {
+          List<Operation> atRevision = byRevision.getOrDefault(revision, List.of());
+          checkChange(replay, atRevision, events);
+          replay.advance(events).forEach(findings::violated);
+          checkReads(replay, atRevision);
+        });
     claims
         .unexplained()
-        .forEach(
-            revision ->
-                findings.violated(
-                    "no request explains this revision: "
-                        + eventHistory.revisions().get(revision)));
+        .forEach(revision ->
+            findings.violated(
+                "no request explains this revision: " + eventHistory.revisions().get(revision)));
     byRevision
         .tailMap(eventHistory.lastRevision(), false)
         .values()
-        .forEach(
-            beyond ->
-                beyond.forEach(
-                    operation ->
-                        findings.violated(
-                            operation
-                                + " has a revision after the end of the event history, "
-                                + eventHistory.lastRevision())));
+        .forEach(beyond ->
+            beyond.forEach(operation ->
+                findings.violated(
+                    operation
+                        + " has a revision after the end of the event history, "
+                        + eventHistory.lastRevision())));
   }
 
   private void checkChange(Replay before, List<Operation> atRevision, List<KvEvent> events) {
@@ -223,18 +218,16 @@ public final class KvChecker {
     Map<String, Long> revisions = new HashMap<>();
     eventHistory
         .revisions()
-        .forEach(
-            (revision, events) -> {
-              for (KvEvent event : events) {
-                event
-                    .put()
-                    .map(Version::value)
-                    .filter(value -> !value.isEmpty())
-                    .ifPresent(
-                        value ->
-                            checkOwner(event, owners.get(value), revisions.put(value, revision)));
-              }
-            });
+        .forEach((revision, events) -> {
+          for (KvEvent event : events) {
+            event
+                .put()
+                .map(Version::value)
+                .filter(value -> !value.isEmpty())
+                .ifPresent(
+                    value -> checkOwner(event, owners.get(value), revisions.put(value, revision)));
+          }
+        });
     for (Operation operation : answered) {
       if (hasChanged(operation) && !eventHistory.revisions().containsKey(revision(operation))) {
         findings.violated(operation + " was acknowledged but is lost");

@@ -57,22 +57,21 @@ public final class LeaseChecker {
     Map<String, Long> leases = new HashMap<>();
     eventHistory
         .revisions()
-        .forEach(
-            (revision, events) -> {
-              for (KvEvent event : events) {
-                if (event.put().isPresent()) {
-                  long lease = event.put().map(Version::lease).orElse(0L);
-                  if (lease != 0) {
-                    leases.put(event.key(), lease);
-                  }
-                } else if (leases.containsKey(event.key())) {
-                  long seenNanos = eventHistory.seenNanos().getOrDefault(revision, Long.MAX_VALUE);
-                  Long lease = leases.remove(event.key());
-                  deletedAt.put(lease, seenNanos);
-                  checkDeletion(lease, event, seenNanos);
-                }
+        .forEach((revision, events) -> {
+          for (KvEvent event : events) {
+            if (event.put().isPresent()) {
+              long lease = event.put().map(Version::lease).orElse(0L);
+              if (lease != 0) {
+                leases.put(event.key(), lease);
               }
-            });
+            } else if (leases.containsKey(event.key())) {
+              long seenNanos = eventHistory.seenNanos().getOrDefault(revision, Long.MAX_VALUE);
+              Long lease = leases.remove(event.key());
+              deletedAt.put(lease, seenNanos);
+              checkDeletion(lease, event, seenNanos);
+            }
+          }
+        });
     return deletedAt;
   }
 

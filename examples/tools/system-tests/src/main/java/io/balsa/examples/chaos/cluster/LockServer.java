@@ -134,11 +134,10 @@ public final class LockServer {
                     .build())
             .sessionTtl(TTL)
             .allowAdministration(certificate -> true)
-            .onOpen(
-                (locks, node) -> { // the only group
-                  node.addListener(status -> isLeader.set(status.isLeader()));
-                  node.onFailure(failure -> System.exit(1));
-                })
+            .onOpen((locks, node) -> { // the only group
+              node.addListener(status -> isLeader.set(status.isLeader()));
+              node.onFailure(failure -> System.exit(1));
+            })
             .start();
     var unused = server.stopped().exceptionallyAsync(LockServer::exit);
     Runtime.getRuntime().addShutdownHook(new Thread(server::close));

@@ -309,12 +309,11 @@ public sealed class FaultContext permits LibraryContext {
       throw new HarnessException(
           members().stream()
               .filter(member -> !member.isHealthy())
-              .map(
-                  member ->
-                      member.name()
-                          + (member.isRunning() ? " isn't healthy" : " has exited")
-                          + " after all faults were healed"
-                          + member.logTail())
+              .map(member ->
+                  member.name()
+                      + (member.isRunning() ? " isn't healthy" : " has exited")
+                      + " after all faults were healed"
+                      + member.logTail())
               .collect(Collectors.joining("\n")));
     }
   }

@@ -43,13 +43,12 @@ public final class Faults {
           ALL.stream()
               .filter(fault -> fault.name().equals(name))
               .findFirst()
-              .orElseThrow(
-                  () ->
-                      new HarnessException(
-                          "unknown fault '"
-                              + name
-                              + "'; known faults: "
-                              + String.join(", ", ALL.stream().map(Fault::name).toList()))));
+              .orElseThrow(() ->
+                  new HarnessException(
+                      "unknown fault '"
+                          + name
+                          + "'; known faults: "
+                          + String.join(", ", ALL.stream().map(Fault::name).toList()))));
     }
     return named;
   }

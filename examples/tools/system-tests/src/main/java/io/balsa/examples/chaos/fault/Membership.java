@@ -37,12 +37,10 @@ final class Membership {
         member,
         found -> found.isEmpty(),
         (stub, found) ->
-            found.ifPresent(
-                entry -> {
-                  var unused =
-                      stub.memberRemove(
-                          MemberRemoveRequest.newBuilder().setID(entry.getID()).build());
-                }));
+            found.ifPresent(entry -> {
+              var unused =
+                  stub.memberRemove(MemberRemoveRequest.newBuilder().setID(entry.getID()).build());
+            }));
   }
 
   /** Adds the member to the cluster, but doesn't start it. */
@@ -65,12 +63,11 @@ final class Membership {
         member,
         found -> found.filter(entry -> !entry.getIsLearner()).isPresent(),
         (stub, found) ->
-            found.ifPresent(
-                entry -> {
-                  var unused =
-                      stub.memberPromote(
-                          MemberPromoteRequest.newBuilder().setID(entry.getID()).build());
-                }));
+            found.ifPresent(entry -> {
+              var unused =
+                  stub.memberPromote(
+                      MemberPromoteRequest.newBuilder().setID(entry.getID()).build());
+            }));
   }
 
   /** One attempt to change the membership. {@code found} is the member's entry in the member list, if it has one. */

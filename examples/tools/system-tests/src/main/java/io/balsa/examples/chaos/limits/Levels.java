@@ -47,24 +47,22 @@ final class Levels {
 
   Levels(List<Machine> machines) {
     this.machines = machines;
-    GAUGES.forEach(
-        gauge ->
-            initial.put(gauge, machines.stream().mapToLong(gauge.measure()).max().orElseThrow()));
+    GAUGES.forEach(gauge ->
+        initial.put(gauge, machines.stream().mapToLong(gauge.measure()).max().orElseThrow()));
   }
 
   /** Waits until all members are within the margins. Returns the highest values, with the initial ones in parentheses. */
   String await() {
     long deadline = System.nanoTime() + DEADLINE.toNanos();
     List<String> summary = new ArrayList<>();
-    initial.forEach(
-        (gauge, level) -> {
-          long highest =
-              machines.stream()
-                  .mapToLong(machine -> await(machine, gauge, level, deadline))
-                  .max()
-                  .orElseThrow();
-          summary.add(highest + " (" + level + ") " + gauge.unit());
-        });
+    initial.forEach((gauge, level) -> {
+      long highest =
+          machines.stream()
+              .mapToLong(machine -> await(machine, gauge, level, deadline))
+              .max()
+              .orElseThrow();
+      summary.add(highest + " (" + level + ") " + gauge.unit());
+    });
     return String.join(", ", summary);
   }
 

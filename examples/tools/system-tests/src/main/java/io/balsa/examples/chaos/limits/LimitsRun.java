@@ -225,11 +225,10 @@ public final class LimitsRun {
             .retry("ask for the status", () -> testbed.after(leader), Testbed::status)
             .getHeader()
             .getMemberId();
-    Testbed.attempt(
-        () ->
-            leader
-                .maintenance()
-                .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(successor).build()));
+    Testbed.attempt(() ->
+        leader
+            .maintenance()
+            .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(successor).build()));
   }
 
   private void recover(MemberCalls victim, Shortage fault, Availability availability) {

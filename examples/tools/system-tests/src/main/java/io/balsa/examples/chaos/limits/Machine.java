@@ -156,9 +156,8 @@ public record Machine(ClusterMember member) {
   public long usedBytes(Path disk) {
     return Trees.bytes(disk)
         + list(proc("fd").toFile()).stream()
-            .filter(
-                fd ->
-                    target(fd).filter(file -> file.startsWith(disk) && isDeleted(file)).isPresent())
+            .filter(fd ->
+                target(fd).filter(file -> file.startsWith(disk) && isDeleted(file)).isPresent())
             .mapToLong(File::length)
             .sum();
   }

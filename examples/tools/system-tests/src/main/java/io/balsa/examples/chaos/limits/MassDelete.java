@@ -157,12 +157,11 @@ public final class MassDelete implements Callable<Integer> {
   private static String leadershipLines(Testbed testbed) {
     return testbed.members().stream()
         .map(MemberCalls::member)
-        .map(
-            member ->
-                LogTail.print(
-                    member.name() + " on leadership and stalls",
-                    member.logFile(),
-                    LEADERSHIP.asPredicate()))
+        .map(member ->
+            LogTail.print(
+                member.name() + " on leadership and stalls",
+                member.logFile(),
+                LEADERSHIP.asPredicate()))
         .collect(Collectors.joining());
   }
 

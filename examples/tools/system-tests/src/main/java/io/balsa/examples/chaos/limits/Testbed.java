@@ -103,9 +103,8 @@ final class Testbed implements AutoCloseable {
   private String exits() {
     return cluster.members().stream()
         .filter(member -> !member.isRunning())
-        .map(
-            member ->
-                "\n  " + member.name() + " has exited: " + LogTail.latestMessage(member.logFile()))
+        .map(member ->
+            "\n  " + member.name() + " has exited: " + LogTail.latestMessage(member.logFile()))
         .collect(Collectors.joining());
   }
 

@@ -136,11 +136,10 @@ public final class KubernetesWorkload implements Workload {
             true,
             member -> isStreamed ? stream(member, prefix) : pages(member, prefix),
             response -> Map.of("rev", response.revision()))
-        .ifPresent(
-            listed -> {
-              reached.put(client.number(), listed.revision());
-              positions.put(client.number(), listed.revision() + 1);
-            });
+        .ifPresent(listed -> {
+          reached.put(client.number(), listed.revision());
+          positions.put(client.number(), listed.revision() + 1);
+        });
   }
 
   private static Listed stream(MemberCalls member, String prefix) {

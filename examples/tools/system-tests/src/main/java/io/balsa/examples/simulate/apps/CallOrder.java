@@ -101,13 +101,12 @@ final class CallOrder {
   }
 
   void checkAnswered() {
-    calls.forEach(
-        (label, call) ->
-            Oracle.check(
-                call.position().isDone() || !call.caller().isAlive(),
-                "Termination",
-                "%s has no outcome",
-                label));
+    calls.forEach((label, call) ->
+        Oracle.check(
+            call.position().isDone() || !call.caller().isAlive(),
+            "Termination",
+            "%s has no outcome",
+            label));
   }
 
   /** @param effects the labels in the order of their effects. Other texts stand for other changes */
@@ -118,50 +117,47 @@ final class CallOrder {
   /** @param mayRefuse tells whether the application refuses a command in any state from a position on */
   void check(List<String> effects, BiPredicate<String, Long> mayRefuse) {
     Map<SimClient, Long> latest = new HashMap<>();
-    calls.forEach(
-        (label, call) -> {
-          long position = effects.indexOf(label) + 1L;
-          Oracle.check(
-              position == effects.lastIndexOf(label) + 1L,
-              "ExactlyOnce",
-              "%s has taken effect twice",
-              label);
-          long told =
-              call.position()
-                  .exceptionally(failure -> unwrap(failure).mayBeApplied() ? position : 0)
-                  .getNow(position);
-          Oracle.check(
-              told == position,
-              "ExactlyOnce",
-              "%s has the position %d, but its caller was told %d (0 is none)",
-              label,
-              position,
-              told);
-          long earlier =
-              Math.max(call.acknowledgedBefore(), latest.getOrDefault(call.caller(), 0L));
-          Oracle.check(
-              !isRefused(call) || mayRefuse.test(label, earlier),
-              "Serves",
-              "%s was refused without a reason",
-              label);
-          if (position > 0) {
-            Oracle.check(
-                position > earlier,
-                "CallOrder",
-                "%s has the position %d, but an earlier call has %d",
-                label,
-                position,
-                earlier);
-            latest.put(call.caller(), position);
-          }
-        });
+    calls.forEach((label, call) -> {
+      long position = effects.indexOf(label) + 1L;
+      Oracle.check(
+          position == effects.lastIndexOf(label) + 1L,
+          "ExactlyOnce",
+          "%s has taken effect twice",
+          label);
+      long told =
+          call.position()
+              .exceptionally(failure -> unwrap(failure).mayBeApplied() ? position : 0)
+              .getNow(position);
+      Oracle.check(
+          told == position,
+          "ExactlyOnce",
+          "%s has the position %d, but its caller was told %d (0 is none)",
+          label,
+          position,
+          told);
+      long earlier = Math.max(call.acknowledgedBefore(), latest.getOrDefault(call.caller(), 0L));
+      Oracle.check(
+          !isRefused(call) || mayRefuse.test(label, earlier),
+          "Serves",
+          "%s was refused without a reason",
+          label);
+      if (position > 0) {
+        Oracle.check(
+            position > earlier,
+            "CallOrder",
+            "%s has the position %d, but an earlier call has %d",
+            label,
+            position,
+            earlier);
+        latest.put(call.caller(), position);
+      }
+    });
   }
 
   private static boolean isRefused(Sent call) {
     return call.position()
-        .handle(
-            (position, failure) ->
-                failure != null && unwrap(failure).reason() == SessionException.Reason.REFUSED)
+        .handle((position, failure) ->
+            failure != null && unwrap(failure).reason() == SessionException.Reason.REFUSED)
         .getNow(false);
   }
 

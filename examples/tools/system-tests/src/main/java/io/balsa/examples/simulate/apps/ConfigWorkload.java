@@ -70,24 +70,22 @@ public final class ConfigWorkload {
     } else {
       cluster.runWithFaults();
     }
-    cluster.eventually(
-        client -> {
-          order.checkServed();
-          Set<String> registered = ConfigService.config(client).sync().list("up/").keySet();
-          Oracle.check(
-              registered.equals(Set.copyOf(registrations.values())),
-              "Registrations",
-              "%s are registered, but %s run",
-              registered,
-              registrations);
+    cluster.eventually(client -> {
+      order.checkServed();
+      Set<String> registered = ConfigService.config(client).sync().list("up/").keySet();
+      Oracle.check(
+          registered.equals(Set.copyOf(registrations.values())),
+          "Registrations",
+          "%s are registered, but %s run",
+          registered,
+          registrations);
 
-          subscribers.values().forEach(ChangeHistory.Subscriber::checkCaughtUp);
-        });
-    cluster.call(
-        client -> {
-          long last = history.revision();
-          history.revisionsOf("", ConfigService.config(client).sync().list(""), last);
-        });
+      subscribers.values().forEach(ChangeHistory.Subscriber::checkCaughtUp);
+    });
+    cluster.call(client -> {
+      long last = history.revision();
+      history.revisionsOf("", ConfigService.config(client).sync().list(""), last);
+    });
     order.check(history.values(""));
     List<String> counts = history.values("count");
     Oracle.check(

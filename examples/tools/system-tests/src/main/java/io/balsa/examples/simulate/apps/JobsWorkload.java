@@ -69,10 +69,8 @@ public final class JobsWorkload {
           });
     }
     if (cluster.sometimes("upgrade")) {
-      cluster.upgradeWithFaults(
-          host ->
-              host.group(
-                  "jobs", ReplicatedObject.hosting(JobQueue.class, Jobs::new, Codec.json(), 1)));
+      cluster.upgradeWithFaults(host ->
+          host.group("jobs", ReplicatedObject.hosting(JobQueue.class, Jobs::new, Codec.json(), 1)));
     } else {
       cluster.runWithFaults();
     }

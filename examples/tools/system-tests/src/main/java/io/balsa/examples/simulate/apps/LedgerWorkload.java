@@ -84,22 +84,21 @@ public final class LedgerWorkload {
       cluster.runWithFaults();
     }
     cluster.eventually(client -> orders.forEach(CallOrder::checkServed));
-    cluster.call(
-        client -> {
-          for (int i = 0; i < tenants.size(); i++) {
-            List<String> journal =
-                audit(client.runtime().join(LedgerService.list(client.group(tenants.get(i)), "")));
-            journal.forEach(transfer -> cluster.reached("TRANSFER_BOOKED"));
-            orders
-                .get(i)
-                .check(
-                    journal,
-                    (transfer, from) -> {
-                      cluster.reached("TRANSFER_REFUSED");
-                      return lacksFunds(transfer, journal, from);
-                    });
-          }
-        });
+    cluster.call(client -> {
+      for (int i = 0; i < tenants.size(); i++) {
+        List<String> journal =
+            audit(client.runtime().join(LedgerService.list(client.group(tenants.get(i)), "")));
+        journal.forEach(transfer -> cluster.reached("TRANSFER_BOOKED"));
+        orders
+            .get(i)
+            .check(
+                journal,
+                (transfer, from) -> {
+                  cluster.reached("TRANSFER_REFUSED");
+                  return lacksFunds(transfer, journal, from);
+                });
+      }
+    });
   }
 
   private static void book(SimClient process, RaftGroup tenant, CallOrder order) {

@@ -127,10 +127,8 @@ final class KvCheckerTest {
     story.end(story.begin(cas), HistoryBuilder.done(3));
     story.happened(3, HistoryBuilder.put("a", "v2", 2, 3, 2, Optional.of(FIRST)));
     assertThat(story.kv().violations())
-        .anyMatch(
-            text ->
-                text.contains(
-                    "should have been {header { revision: 2 } responses { response_range"));
+        .anyMatch(text ->
+            text.contains("should have been {header { revision: 2 } responses { response_range"));
   }
 
   @Test

@@ -120,11 +120,10 @@ final class BalsaTrio implements Trio {
     @Override
     public Optional<LongSupplier> captureDigest(int version) {
       Map<Long, Bytes> captured = Map.copyOf(values);
-      return Optional.of(
-          () ->
-              captured.entrySet().stream()
-                  .mapToLong(row -> Digests.combine(row.getKey(), Digests.of(row.getValue())))
-                  .sum());
+      return Optional.of(() ->
+          captured.entrySet().stream()
+              .mapToLong(row -> Digests.combine(row.getKey(), Digests.of(row.getValue())))
+              .sum());
     }
 
     @Override

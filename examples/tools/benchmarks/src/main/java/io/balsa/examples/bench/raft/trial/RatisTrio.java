@@ -42,9 +42,8 @@ final class RatisTrio implements Trio {
   RatisTrio(Path dir, List<Integer> ports) throws Exception {
     List<RaftPeer> peers =
         ports.stream()
-            .map(
-                port ->
-                    RaftPeer.newBuilder().setId("n" + port).setAddress("127.0.0.1:" + port).build())
+            .map(port ->
+                RaftPeer.newBuilder().setId("n" + port).setAddress("127.0.0.1:" + port).build())
             .toList();
     group = RaftGroup.valueOf(RaftGroupId.valueOf(UUID.randomUUID()), peers);
     for (int i = 0; i < peers.size(); i++) {
@@ -106,12 +105,11 @@ final class RatisTrio implements Trio {
       return client
           .async()
           .send(Message.valueOf(UnsafeByteOperations.unsafeWrap(Trio.encode(key, value))))
-          .thenAccept(
-              reply -> {
-                if (!reply.isSuccess()) {
-                  throw new IllegalStateException(reply.getException());
-                }
-              });
+          .thenAccept(reply -> {
+            if (!reply.isSuccess()) {
+              throw new IllegalStateException(reply.getException());
+            }
+          });
     }
   }
 
