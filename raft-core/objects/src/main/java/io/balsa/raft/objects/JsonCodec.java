@@ -25,11 +25,9 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.InvalidConfigException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.lang.reflect.Type;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.Map;
@@ -125,10 +123,9 @@ final class JsonCodec implements FullCodec {
     return mapper.readValue(text(bytes), resolve(type));
   }
 
-  /** Decodes UTF-8 before Jackson parses it, because Jackson's parser of bytes refuses some strings as the keys of a map. */
   private static String text(Bytes bytes) throws IOException {
     ByteBuffer buffer = bytes.readWith(ByteBuffer::wrap);
-    return StandardCharsets.UTF_8.newDecoder().decode(buffer).toString();
+    return JsonText.of(buffer);
   }
 
   @Override
@@ -173,8 +170,7 @@ final class JsonCodec implements FullCodec {
 
   @Override
   public Object read(InputStream in, Type type) throws IOException {
-    return mapper.readValue(
-        new InputStreamReader(in, StandardCharsets.UTF_8.newDecoder()), resolve(type));
+    return mapper.readValue(JsonText.of(in), resolve(type));
   }
 
   @Override

@@ -92,7 +92,7 @@ final class JsonModule extends SimpleModule {
     return new KeyDeserializer() {
       @Override
       public Object deserializeKey(String key, DeserializationContext context) throws IOException {
-        return mapper.readValue(key, type);
+        return mapper.readValue(JsonText.of(key), type);
       }
     };
   }

@@ -77,7 +77,7 @@ final class JsonRoundTrip {
       return mapper
           .readerFor(type)
           .withAttribute(JsonRoundTrip.class, this)
-          .readValue(new String(json, StandardCharsets.UTF_8));
+          .readValue(JsonText.of(new String(json, StandardCharsets.UTF_8)));
     });
   }
 
@@ -146,7 +146,7 @@ final class JsonRoundTrip {
     try (JsonGenerator out = mapper.createGenerator(json)) {
       source.writer().serialize(part, out, source.provider());
     }
-    try (JsonParser in = mapper.createParser(json.toString(StandardCharsets.UTF_8))) {
+    try (JsonParser in = mapper.createParser(JsonText.of(json.toString(StandardCharsets.UTF_8)))) {
       in.nextToken();
       return reader.deserialize(in, context);
     }

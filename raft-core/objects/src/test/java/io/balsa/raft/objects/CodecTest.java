@@ -326,10 +326,21 @@ final class CodecTest {
     }
   }
 
-  /** Jackson 2.21.4 writes a lone surrogate in a name, and its parser of chars reads it, but that of bytes refuses it. */
+  /** Jackson 2.23.1 writes a lone surrogate in a name as an escape, which its own parsers refuse. */
   @Test
   void everyStringCanBeAKey() {
     assertCopied(Codec.json(), new Mapped(Map.of("\ud800", 1, "a\udc00", 2, "ä😀", 3)));
+  }
+
+  /** The keys fill many buffers of the reader, so some escapes are split between two of them. */
+  @Test
+  void escapedSurrogatesAreToldFromTextThatLooksLikeThem() {
+    Map<String, Integer> map = new LinkedHashMap<>();
+    for (int i = 0; i < 2000; i++) {
+      String backslashes = "\\".repeat(i % 4);
+      map.put(i + backslashes + "uD800" + backslashes + "\udc00\u0001\ud83d" + backslashes, i);
+    }
+    assertCopied(Codec.json(), new Mapped(map));
   }
 
   /** Jackson's table of names reports an error if many have the same hash. */
