@@ -7,6 +7,7 @@ import java.nio.channels.ClosedChannelException;
 import java.security.cert.CertificateException;
 import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -65,6 +66,12 @@ public final class TlsFailures {
           Map.entry("empty client certificate chain", NO_CERTIFICATE),
           Map.entry("peer_did_not_return_a_certificate", NO_CERTIFICATE + USE_JDK));
 
+  /**
+   * The name of an alert, with which newer JDKs start a message. They also add it to alerts that this host sends, so it doesn't tell
+   * which host has refused the other.
+   */
+  private static final Pattern ALERT_PREFIX = Pattern.compile("^\\(\\w+\\) ");
+
   private TlsFailures() {}
 
   /** Returns the failure that Netty has wrapped in a {@link DecoderException}, or else the given exception. */
@@ -93,7 +100,7 @@ public final class TlsFailures {
   }
 
   private static String describeTlsError(String message) {
-    String searched = message.toLowerCase(Locale.ROOT);
+    String searched = ALERT_PREFIX.matcher(message).replaceFirst("").toLowerCase(Locale.ROOT);
     return MEANINGS.entrySet().stream()
         .filter(meaning -> searched.contains(meaning.getKey()))
         .findFirst()
