@@ -63,10 +63,12 @@ enum SocketTypes {
    */
   @SuppressWarnings("deprecation")
   EventLoopGroup eventLoops(int threads, ThreadFactory threadFactory) {
-    return switch (this) {
-      case EPOLL -> new EpollEventLoopGroup(threads, threadFactory);
-      case NIO -> new NioEventLoopGroup(threads, threadFactory);
-    };
+    // Uses two returns. For a single expression, javac 25 would refer to the common superclass,
+    // which Netty 4.1 lacks.
+    if (this == EPOLL) {
+      return new EpollEventLoopGroup(threads, threadFactory);
+    }
+    return new NioEventLoopGroup(threads, threadFactory);
   }
 
   static boolean isUnix(Channel connection) {
