@@ -84,8 +84,9 @@ final class JsonTransport implements Transport {
   @Override
   public WatchStream watch(StreamObserver<WatchResponse> responses) {
     HttpSocket socket = new HttpSocket(port, 0);
-    // Without the Expect header, etcd withholds its responses until the request ends.
-    socket.beginPost("/v3/watch", "Transfer-Encoding: chunked\r\nExpect: 100-continue");
+    // Without "Connection: close", etcd withholds its responses until the request ends.
+    socket.beginPost(
+        "/v3/watch", "Transfer-Encoding: chunked\r\nConnection: close");
     new Thread(() -> readResponses(socket, responses), "json-watch").start();
     return new WatchStream() {
       @Override

@@ -32,7 +32,9 @@ enum KnownDifference {
       (operation, etcd, balsa) ->
           isInvalidJson(operation, balsa)
               && etcd.code() == balsa.code()
-              && etcd.text().matches("(?s)(proto:|invalid character|unexpected EOF).*")
+              && etcd.text()
+                  .matches(
+                      "(?s)(proto:|invalid character|invalid escape sequence|unexpected EOF).*")
               && Stream.of(etcd, balsa)
                   .allMatch(error -> error.text().endsWith("(HTTP 400 [code, message])"))),
 
