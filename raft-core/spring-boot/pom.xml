@@ -18,6 +18,8 @@
     <publishing.skip>false</publishing.skip>
     <!-- The starter compiles against the oldest supported versions, and is tested with these and with the latest. -->
     <spring-boot-3.version>3.5.16</spring-boot-3.version>
+    <!-- Spring Boot 3.5 brings logback-core of this version, and logback-classic must match. -->
+    <logback.version>1.5.38</logback.version>
     <shedlock-6.version>6.10.0</shedlock-6.version>
     <spring-integration-6.version>6.5.10</spring-integration-6.version>
     <spring-integration-7.version>7.2.1</spring-integration-7.version>

@@ -136,6 +136,7 @@ final class BalsaMainTest {
         new ArrayList<>(
             List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "--enable-native-access=ALL-UNNAMED",
                 "-Dbalsa.log.level=info",
                 "-cp",
                 System.getProperty("java.class.path"),
