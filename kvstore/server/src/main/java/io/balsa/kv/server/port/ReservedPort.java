@@ -85,9 +85,12 @@ public final class ReservedPort implements AutoCloseable {
   /** Creates event loops that serve these sockets: with epoll if it is available, otherwise with NIO. */
   @SuppressWarnings("deprecation") // Netty 4.1 lacks the replacements.
   public static EventLoopGroup eventLoops(int threads, ThreadFactory factory) {
-    return Epoll.isAvailable()
-        ? new EpollEventLoopGroup(threads, factory)
-        : new NioEventLoopGroup(threads, factory);
+    // Uses two returns. For a single expression, javac 25 would refer to the common superclass,
+    // which Netty 4.1 lacks.
+    if (Epoll.isAvailable()) {
+      return new EpollEventLoopGroup(threads, factory);
+    }
+    return new NioEventLoopGroup(threads, factory);
   }
 
   private static ReservedPort bindForEpoll(InetSocketAddress address, boolean reusePort)
