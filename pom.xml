@@ -143,6 +143,8 @@
     <training.skip>true</training.skip>
     <!-- Each further JVM loads and compiles the same classes again, which pays off only for slow tests that wait. -->
     <test.forks>1</test.forks>
+    <!-- The JDK that runs the tests, and the servers that they start. -->
+    <test.jdk>${java.home}</test.jdk>
     <!-- Prints the output of a test only if it fails. -->
     <balsa.test.quiet>true</balsa.test.quiet>
     <!--
@@ -521,7 +523,11 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.7.0</version>
           <configuration>
+            <jvm>${test.jdk}/bin/java</jvm>
             <argLine>-Xmx512m ${quick.jvm}</argLine>
+            <environmentVariables>
+              <JAVA_HOME>${test.jdk}</JAVA_HOME>
+            </environmentVariables>
             <systemPropertyVariables>
               <!-- Negative, because Surefire may use the same numbers at the same time in another module. -->
               <balsa.test.fork>-${surefire.forkNumber}</balsa.test.fork>
@@ -659,7 +665,11 @@
         <configuration>
           <useModulePath>false</useModulePath>
           <trimStackTrace>false</trimStackTrace>
+          <jvm>${test.jdk}/bin/java</jvm>
           <argLine>-Xmx1g ${quick.jvm}</argLine>
+          <environmentVariables>
+            <JAVA_HOME>${test.jdk}</JAVA_HOME>
+          </environmentVariables>
           <systemPropertyVariables>
             <scenario.rewrite>${scenario.rewrite}</scenario.rewrite>
             <!-- Every build simulates the same seeds, unless -Dsim.first overrides this. -->

@@ -14,6 +14,8 @@ updates:
         update-types: [minor, patch]
     ignore:
       # The library must run with the versions of Spring Boot 3.5.
+      - dependency-name: ch.qos.logback:* # only for the starter's tests; update the root POM by hand
+        update-types: [version-update:semver-major, version-update:semver-minor]
       - dependency-name: io.grpc:*
         versions: [">= 1.86"]
       - dependency-name: io.micrometer:*

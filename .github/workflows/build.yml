@@ -33,7 +33,7 @@ jobs:
         with:
           go-version: "1.27"
           cache: false
-      - run: .ci/run -Djvm="$JAVA_HOME_${{ matrix.jdk }}_X64/bin/java"
+      - run: .ci/run -Dtest.jdk="$JAVA_HOME_${{ matrix.jdk }}_X64"
       - if: failure()
         uses: actions/upload-artifact@v6
         with:

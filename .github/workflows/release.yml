@@ -25,6 +25,23 @@ jobs:
           distribution: temurin
           java-version: 25
       - run: examples/tools/run release --twice
+      - uses: actions/upload-artifact@v6
+        with:
+          name: release
+          path: target/release
+          if-no-files-found: error
+  site:
+    needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v6
+        with:
+          name: release
+          path: target/release
       - uses: actions/setup-node@v6
         with:
           node-version: 26
@@ -35,9 +52,7 @@ jobs:
       - run: docs/site/build --javadoc target/release/balsa-*-javadoc.zip
       - uses: actions/upload-artifact@v6
         with:
-          name: release
-          path: |
-            target/release
-            target/site
+          name: site
+          path: target/site
           include-hidden-files: true
           if-no-files-found: error

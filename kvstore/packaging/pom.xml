@@ -127,6 +127,10 @@
             </goals>
             <configuration>
               <skip>${training.skip}</skip>
+              <!-- The archive works only with the Java that has created it. -->
+              <environmentVariables>
+                <JAVA_HOME>${test.jdk}</JAVA_HOME>
+              </environmentVariables>
               <executable>sh</executable>
               <arguments>
                 <argument>${dist}/bin/balsa-prepare</argument>

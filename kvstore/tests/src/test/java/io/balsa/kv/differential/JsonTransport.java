@@ -85,8 +85,7 @@ final class JsonTransport implements Transport {
   public WatchStream watch(StreamObserver<WatchResponse> responses) {
     HttpSocket socket = new HttpSocket(port, 0);
     // Without "Connection: close", etcd withholds its responses until the request ends.
-    socket.beginPost(
-        "/v3/watch", "Transfer-Encoding: chunked\r\nConnection: close");
+    socket.beginPost("/v3/watch", "Transfer-Encoding: chunked\r\nConnection: close");
     new Thread(() -> readResponses(socket, responses), "json-watch").start();
     return new WatchStream() {
       @Override
