@@ -31,6 +31,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -43,6 +44,9 @@ final class AdminService {
    * then, and the lost hosts may have returned.
    */
   private static final long REPORT_AGE_NANOS_MAX = TimeUnit.SECONDS.toNanos(15);
+
+  /** How often a report tries a linearizable read at a replica, within one election timeout. */
+  private static final int READ_ATTEMPTS = 10;
 
   private final ServerContext server;
   private final Replicas replicas;
@@ -150,10 +154,12 @@ final class AdminService {
   private CompletableFuture<Bytes> report(boolean isComplete) {
     CompletableFuture<Boolean> tooLate = new CompletableFuture<>();
     timers.schedule(server.electionTimeouts(1), () -> tooLate.complete(false));
+    Executor later =
+        task -> timers.schedule(server.electionTimeouts(1).dividedBy(READ_ATTEMPTS), task);
     var reports =
         replicas.all().stream()
             .filter(replica -> isComplete || replica.id().value() == Metadata.GROUP)
-            .map(replica -> replica.report(tooLate))
+            .map(replica -> replica.report(tooLate, later))
             .toList();
     return CompletableFuture.allOf(reports.toArray(CompletableFuture<?>[]::new))
         .thenApply(done -> {

@@ -15,6 +15,7 @@ import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -127,21 +128,34 @@ record Replica(
   }
 
   /**
+   * Returns whether a linearizable read succeeds or, for a witness, whether it knows a leader. Repeats a failed attempt, because
+   * even a planned change of the leader fails the reads of that moment.
+   */
+  private CompletableFuture<Boolean> awaitReady(
+      CompletableFuture<Boolean> tooLate, Executor later) {
+    CompletableFuture<Boolean> attempt =
+        node.map(data -> data.readBarrier().handle((index, failure) -> failure == null))
+            .orElseGet(() -> CompletableFuture.completedFuture(status().leader().isPresent()));
+    return attempt.thenCompose(isReady ->
+        isReady || tooLate.isDone() || isBlank() || !isRunning()
+            ? attempt
+            : attempt.thenComposeAsync(unused -> awaitReady(tooLate, later), later));
+  }
+
+  /**
    * Returns the replica's status for an administrator, including whether a linearizable read succeeds.
    *
    * @param tooLate completes with false when the caller no longer waits for a linearizable read
+   * @param later runs a task after a short pause
    */
-  CompletableFuture<ReplicaReport> report(CompletableFuture<Boolean> tooLate) {
+  CompletableFuture<ReplicaReport> report(CompletableFuture<Boolean> tooLate, Executor later) {
     ReplicaReport.Builder report = ReplicaReport.newBuilder().setGroup(id.value());
     if (!isRunning()) {
       return CompletableFuture.completedFuture(
           report.setFailure(failure().orElse("it is being opened again")).build());
     }
-    CompletableFuture<Boolean> read =
-        node.map(data -> data.readBarrier().handle((index, failure) -> failure == null))
-            .orElseGet(() -> CompletableFuture.completedFuture(status().leader().isPresent()));
     return tooLate.applyToEither(
-        read,
+        awaitReady(tooLate, later),
         isReady -> {
           NodeStatus status = status();
           return report

@@ -202,6 +202,20 @@ final class PlacementTest {
   }
 
   @Test
+  void replicasStayReadyWhileTheLeadershipMoves() {
+    servers.install();
+    for (int round = 0; round < 9; round++) {
+      String target = "n" + (1 + round % 3);
+      servers.admin().transferLeadership("a", target);
+      ClusterStatus.Group group;
+      do {
+        group = servers.status("a");
+        assertThat(group.ready()).hasSameElementsAs(Servers.FIRST);
+      } while (!group.leader().equals(Optional.of(target)));
+    }
+  }
+
+  @Test
   void drainedHostLeadsNothingUntilItIsUndrained() {
     servers.install();
     servers.admin().transferLeadership("a", "n1");

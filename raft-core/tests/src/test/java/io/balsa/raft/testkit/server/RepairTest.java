@@ -343,6 +343,8 @@ final class RepairTest extends RepairFixture {
 
   @Test
   void rolledBackReplicasAreRepairedWithoutARestart() throws IOException {
+    // The preferred leaders take over. Only another host's leader can notice the rollback.
+    world.sleep(10 * World.SECOND);
     var image = servers.disk("n3").copy();
     servers.sums();
     servers.admin().setReplicas(3);
