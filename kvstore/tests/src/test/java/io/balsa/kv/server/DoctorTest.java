@@ -10,7 +10,9 @@ import io.balsa.kv.testkit.cluster.Cluster;
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -101,6 +103,18 @@ final class DoctorTest {
     assertThat(result.exitCode()).isEqualTo(3);
     assertThat(result.err())
         .contains("127.0.0.1:1: Connection refused", "Next: No process listens", "not Balsa");
+  }
+
+  @Test
+  @Order(2)
+  void silentEndpointMayBeAMemberThatIsStillStarting() throws IOException {
+    // A member binds its ports first, and accepts connections only when it has opened its data.
+    try (ServerSocket reserved = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      Ctl result =
+          Ctl.run(
+              "doctor", "--command-timeout=1s", "--endpoints=127.0.0.1:" + reserved.getLocalPort());
+      assertThat(result.err()).contains("no answer in time", "still starting", "read its log");
+    }
   }
 
   @Test

@@ -31,7 +31,9 @@ record EndpointFailure(String url, String reason, String remedy) implements Endp
               "Check that the machine runs, and that no firewall blocks its client port."),
           new Remedy(
               "^DEADLINE_EXCEEDED",
-              "The member is frozen or overloaded, or packets are lost. Ask another member, or raise --command-timeout."
+              "The member is still starting, frozen or overloaded, or packets are lost. Ask another member, raise --command-timeout, or "
+                  + READ_LOG
+                  + "."
                   + NO_ROOM),
           new Remedy(
               "certificate_expired",
