@@ -131,7 +131,7 @@ record Replica(
    * Returns whether a linearizable read succeeds or, for a witness, whether it knows a leader. Repeats a failed attempt, because
    * even a planned change of the leader fails the reads of that moment.
    */
-  private CompletableFuture<Boolean> awaitReady(
+  private CompletableFuture<Boolean> probeReady(
       CompletableFuture<Boolean> tooLate, Executor later) {
     CompletableFuture<Boolean> attempt =
         node.map(data -> data.readBarrier().handle((index, failure) -> failure == null))
@@ -139,7 +139,7 @@ record Replica(
     return attempt.thenCompose(isReady ->
         isReady || tooLate.isDone() || isBlank() || !isRunning()
             ? attempt
-            : attempt.thenComposeAsync(unused -> awaitReady(tooLate, later), later));
+            : attempt.thenComposeAsync(unused -> probeReady(tooLate, later), later));
   }
 
   /**
@@ -155,7 +155,7 @@ record Replica(
           report.setFailure(failure().orElse("it is being opened again")).build());
     }
     return tooLate.applyToEither(
-        awaitReady(tooLate, later),
+        probeReady(tooLate, later),
         isReady -> {
           NodeStatus status = status();
           return report
