@@ -134,7 +134,6 @@
     <errorprone.version>2.54.0</errorprone.version>
     <googlejavaformat.version>2.0.0</googlejavaformat.version>
     <nullaway.version>0.14.4</nullaway.version>
-    <errorprone.argument>-Xplugin:ErrorProne -XepDisableAllWarnings -XepExcludedPaths:.*/target/generated.*/.* -Xep:MissingCasesInEnumSwitch:ERROR -Xep:FutureReturnValueIgnored:ERROR -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:CheckReturnValue:ERROR -Xep:StreamResourceLeak:ERROR -Xep:EmptyCatch:ERROR -Xep:CatchAndPrintStackTrace:ERROR -Xep:DefaultCharset:ERROR -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:TreatGeneratedAsUnannotated=true</errorprone.argument>
     <spotless.goal>check</spotless.goal>
     <scenario.rewrite>false</scenario.rewrite>
     <!-- The quick build runs the tests without a tag. The profiles "full" and "long" run the others. -->
@@ -733,7 +732,7 @@
               <compilerArgs combine.children="append">
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <arg>${errorprone.argument}</arg>
+                <arg>-Xplugin:ErrorProne -XepDisableAllWarnings -XepExcludedPaths:.*/target/generated.*/.* -Xep:MissingCasesInEnumSwitch:ERROR -Xep:FutureReturnValueIgnored:ERROR -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:CheckReturnValue:ERROR -Xep:StreamResourceLeak:ERROR -Xep:EmptyCatch:ERROR -Xep:CatchAndPrintStackTrace:ERROR -Xep:DefaultCharset:ERROR -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:TreatGeneratedAsUnannotated=true</arg>
               </compilerArgs>
               <annotationProcessorPaths>
                 <path>
