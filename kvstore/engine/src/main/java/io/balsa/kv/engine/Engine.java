@@ -53,6 +53,7 @@ import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -83,12 +84,14 @@ public final class Engine {
   private final List<Feature> features;
 
   private final BackupFeature backup;
+  private final Supplier<CompletableFuture<Void>> beforeReady;
   private final CompletableFuture<Void> ready = new CompletableFuture<>();
 
   /** @param resources receives everything that must be closed before the node, even if this constructor throws */
   public Engine(EngineConfig config, EngineParts parts, ResourceStack resources) {
     this.config = config;
     this.known = parts.known();
+    this.beforeReady = parts.beforeReady();
     this.peers = new PeerCalls(parts.network());
     RaftRuntime runtime = parts.runtime();
     KvStateMachine state = parts.state();
@@ -205,16 +208,19 @@ public final class Engine {
         membership
             .publish(self, priority, hasMoved)
             .thenCompose(published -> maintenance.confirmState())
+            .thenCompose(confirmed -> beforeReady.get())
             .whenComplete((done, failure) -> onPublished(self, priority, hasMoved, failure));
   }
 
   private void onPublished(
       Member self, int priority, boolean hasMoved, @Nullable Throwable failure) {
+    if (ready.isDone()) {
+      return; // The member is being closed, so its features must not start.
+    }
     if (failure == null) {
       features.forEach(Feature::onReady);
       ready.complete(null);
-    } else if (ready.isDone()
-        || membership.removed().isDone()
+    } else if (membership.removed().isDone()
         || failures().anyMatch(CompletableFuture::isCompletedExceptionally)) {
       ready.completeExceptionally(failure);
     } else {

@@ -19,6 +19,7 @@ import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
@@ -32,6 +33,7 @@ import java.util.function.Supplier;
  * @param comparisonPause the time between two comparisons of the members' states
  * @param roundTrips receives the round-trip times to the other members
  * @param surroundings returns the observations of the certificates, the settings and the process; never blocks
+ * @param beforeReady called once, when the member has caught up; the member serves clients only after the result has completed
  * @param portFeatures further features that belong to a transport, such as gRPC's health service
  */
 public record EngineParts(
@@ -52,6 +54,7 @@ public record EngineParts(
     Duration comparisonPause,
     BiConsumer<MemberId, Duration> roundTrips,
     Supplier<Observations> surroundings,
+    Supplier<CompletableFuture<Void>> beforeReady,
     List<Feature> portFeatures) {
   /** Returns the id in the headers of responses. It differs from {@link #clusterId} only in a restored cluster. */
   long headerClusterId() {

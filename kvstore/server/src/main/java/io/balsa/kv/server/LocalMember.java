@@ -269,6 +269,7 @@ public final class LocalMember {
             config.consistency().pause(),
             frontend.measurePeers(self.member(), peers.transport()),
             observeSurroundings(peers),
+            () -> known.follow(node),
             frontend.features());
     Engine created = new Engine(config, parts, resources);
     unknownPeers.serve(created.membership().peerPort());
@@ -277,9 +278,6 @@ public final class LocalMember {
     // Record the Raft cluster id no earlier than here, because an empty log that has replaced a
     // lost one may have joined another cluster.
     node.addListener(status -> known.recordCluster(node.identity().cluster()));
-    // Update the members file only once the member is ready. While it is being refilled, it replays
-    // outdated member lists.
-    var unused = created.ready().thenRun(() -> node.addListener(known::update));
     addresses.follow(created, peers.transport(), known, resources);
     return created;
   }

@@ -82,8 +82,8 @@ final class TentativeIdentity {
       MemberIdentity right = found.join();
       log.warn("{}; taking these ids", describe(right));
       if (self.origin().isFounder()) {
-        // Clear the directory, because the log contains the old node id. After a crash, the next
-        // start repeats this without reading the log.
+        // Clear the directory, because the log contains the old node id. No cluster is recorded, so
+        // any data is only moved aside. After a crash, the next start repeats this.
         directory.clear();
         List<String> listed = right.origin().peerUrls().getOrDefault(right.member(), List.of());
         if (MemberLocation.isDeclared(config, listed)) {

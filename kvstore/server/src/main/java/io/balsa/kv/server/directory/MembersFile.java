@@ -1,7 +1,7 @@
 package io.balsa.kv.server.directory;
 
 import io.balsa.kv.members.MemberList;
-import io.balsa.raft.NodeStatus;
+import io.balsa.raft.RaftNode;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.lifecycle.DirectoryRepair;
 import io.balsa.raft.model.Bytes;
@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,18 +47,33 @@ public final class MembersFile implements AutoCloseable {
     return new MemberList(known);
   }
 
-  /** Returns whether the member has been ready with this directory. False also if the file was lost. */
+  /** Returns whether the member has been ready with this directory. False also if the file was lost or couldn't be written. */
   public boolean hasBeenReady() {
     return list().member(self.member()).filter(MemberList::isStarted).isPresent();
   }
 
-  /** Stores the newest membership in the log, if it is committed and contains this member. Blocks; logs a failure. */
-  public synchronized void update(NodeStatus status) {
-    Membership committed = status.committedMembership();
-    if (isClosed
-        || committed.equals(known)
-        || !committed.equals(status.membership())
-        || !containsSelf(committed)) {
+  /**
+   * Keeps the file up to date from now on. Call it only when the node has caught up, because a member that is being refilled
+   * replays outdated memberships.
+   *
+   * @return completes when the present membership is stored. It also completes if that has failed, so that a member with a full
+   *     disk can serve reads. If the node stops first, it ends as the node does
+   */
+  public CompletableFuture<Void> follow(RaftNode<?> node) {
+    CompletableFuture<Void> updated = new CompletableFuture<>();
+    node.addListener(status -> {
+      try {
+        update(status.committedMembership());
+      } finally {
+        updated.complete(null);
+      }
+    });
+    return updated.runAfterEither(node.stopped(), () -> {});
+  }
+
+  /** Stores the membership if it contains this member. Blocks; logs a failure. */
+  private synchronized void update(Membership committed) {
+    if (isClosed || committed.equals(known) || !containsSelf(committed)) {
       return;
     }
     Bytes content = committed.encode();

@@ -39,6 +39,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The life cycle of whole members in virtual time. */
 @Tag("slow")
@@ -200,6 +202,29 @@ final class SimMemberTest {
         .isFalse();
   }
 
+  /**
+   * The next start learns from this file that the member has served. And {@code TestEtcdUnixPeers} of etcd 3.7.4 deletes the
+   * directory right after the ready line, which fails if a file appears meanwhile.
+   */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 20, 50, 100, 200, 500})
+  void memberStoresItsMemberListBeforeItIsReady(int flushMillisMax) {
+    // With slow disks, another member's change may be in the log, and not be committed yet.
+    members.forEach(member -> member.disk().slowDown(0, flushMillisMax * World.MILLI));
+    List<Boolean> stored = new ArrayList<>();
+    machines.addListener(
+        new MemberListener() {
+          @Override
+          public void onReady(MemberProcess process) {
+            stored.add(membersFile(process.member()).hasBeenReady());
+          }
+        });
+
+    startAll();
+
+    assertThat(stored).containsExactly(true, true, true);
+  }
+
   /** The log begins with earlier member lists, which also contain this member. With one of them, it might not find its leader again. */
   @Test
   void refillNeverStoresAnEarlierMemberList() {
@@ -219,10 +244,7 @@ final class SimMemberTest {
     assertThat(world.await(members.get(2)::isReady, MINUTE)).isTrue();
     stopAndDamage();
     BooleanSupplier knowsAll =
-        () ->
-            new MembersFile(
-                    first.disk().files(), SimMember.FILES_DIR, first.identity().orElseThrow())
-                .list().members().stream().allMatch(MemberList::isStarted);
+        () -> membersFile(first).list().members().stream().allMatch(MemberList::isStarted);
     first.disk().slowDown(20 * World.MILLI, 20 * World.MILLI);
 
     first.restart();
@@ -347,6 +369,11 @@ final class SimMemberTest {
 
   private void propose(KvCommand.Builder command) {
     world.join(first.engine().orElseThrow().context().router().propose(command));
+  }
+
+  private static MembersFile membersFile(SimMember member) {
+    return new MembersFile(
+        member.disk().files(), SimMember.FILES_DIR, member.identity().orElseThrow());
   }
 
   private static KvStateMachine state(SimMember member) {
