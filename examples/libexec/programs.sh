@@ -7,7 +7,7 @@
 # (~/.cache by default), from Go's modules, conda-forge or Debian's packages. Nothing else changes, and root isn't needed.
 set -eu
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/balsa/programs
-names='arm64-jdk jdk-17 etcd kubernetes helm gradle prometheus go spin chromium xfsprogs strace faketime mdbook lychee'
+names='arm64-jdk jdk-17 etcd kubernetes helm gradle prometheus go spin chromium xfsprogs nftables strace faketime mdbook lychee'
 
 # For each name: what it stands for, how to recognize it, and how to install it. Debian's packages have the system's version.
 describe() {
@@ -57,6 +57,10 @@ describe() {
       version=debian what='xfsprogs'
       works() { prints version xfs_io -V; }
       install() { from_debian xfsprogs && launchers usr/sbin/xfs_io; } ;;
+    nftables)
+      version=debian what='nftables'
+      works() { prints nftables nft --version; }
+      install() { from_debian nftables && launchers usr/sbin/nft; } ;;
     strace)
       version=debian what='strace'
       works() { prints version strace -V; }

@@ -172,6 +172,12 @@ final class ReleaseCheckTest {
   }
 
   @Test
+  void missingPackageIsNamedBeforeTheBuild() throws Exception {
+    assertThat(run("a | first | | | | (PATH=/nowhere && build_package)")).isOne();
+    assertThat(dir.resolve("output")).content().contains("apt-get install mmdebstrap");
+  }
+
+  @Test
   void onlyChecksOfTheLaneBesideOverlapWithOneThatWaits() throws Exception {
     String table =
         """
