@@ -1,7 +1,6 @@
 package io.balsa.raft.server.host;
 
 import io.balsa.raft.NodeStatus;
-import io.balsa.raft.RaftNode;
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.message.Message;
 import io.balsa.raft.model.DataCorruptionException;
@@ -55,23 +54,21 @@ final class Abstentions {
   }
 
   /**
-   * Updates whether this host is split off: its metadata replica has yielded to a conflicting history, and has long had no
-   * leader. A replica that has yielded votes as if its log were longer; a single host's claim doesn't cause that. Called on the
-   * lane of the {@link HostAgent}.
+   * Updates whether this host is split off. That begins when its metadata replica {@linkplain Replica#hasYielded has yielded} and
+   * has long had no leader. It ends when the replica accepts a leader's entries, not at a mere heartbeat. Called on the lane of the
+   * {@link HostAgent}.
    */
   void updateSplit(@Nullable Replica metadata, long now, long electionNanos) {
     boolean wasSplitOff = isSplitOff;
     isSplitOff =
         metadata != null
-            && metadata.isRunning()
-            && !metadata.isBlank()
-            && metadata.node().flatMap(RaftNode::problem).isPresent()
-            && metadata.status().leader().isEmpty()
-            && metadata.status().lastForVoting().index() > metadata.status().lastIndex()
-            && now - metadata.leaderSeenAt().get() > SPLIT_TIMEOUTS * electionNanos;
+            && metadata.hasYielded()
+            && (wasSplitOff
+                || (metadata.status().leader().isEmpty()
+                    && now - metadata.leaderSeenAt().get() > SPLIT_TIMEOUTS * electionNanos));
     if (isSplitOff && !wasSplitOff) {
       log.error(
-          "{}: other hosts have another history of the metadata; its replicas take no part in their groups until the metadata has a leader. See the cluster's status",
+          "{}: other hosts have another history of the metadata; its replicas take no part in their groups until its replica of the metadata accepts entries from a leader. See the cluster's status",
           self);
     }
   }

@@ -191,7 +191,7 @@ final class HostAgent {
 
   /**
    * Closes the replicas that are their group's only voter, because dropping messages doesn't stop them from serving. They keep
-   * their data, and open again once the metadata group has a leader.
+   * their data, and open again once this host is no longer split off.
    */
   private void closeOnlyVoters() {
     for (Replica replica : List.copyOf(replicas.all())) {

@@ -86,6 +86,26 @@ record Replica(
     return status().participation() == Participation.BLANK;
   }
 
+  /**
+   * Returns whether the replica follows a leader, or leads. False if it {@linkplain #hasYielded has yielded}: its status may then name
+   * a leader of the other history for a round trip, because a heartbeat doesn't always show the conflict.
+   */
+  boolean hasLeader() {
+    return status().leader().isPresent() && !hasYielded();
+  }
+
+  /**
+   * Returns whether the replica has yielded to a conflicting history: it reports a conflict, and votes as if its log were longer.
+   * This ends when it accepts a leader's entries. After a restart, it is false until the replica meets the conflict again.
+   */
+  boolean hasYielded() {
+    NodeStatus status = status();
+    return isRunning()
+        && !isBlank()
+        && node.flatMap(RaftNode::problem).isPresent()
+        && status.lastForVoting().index() > status.lastIndex();
+  }
+
   /** Returns whether a read barrier has succeeded since the start. Until then, a replayed log shows states that are long past. */
   boolean hasCaughtUp() {
     CompletableFuture<?> last = barrier.get();

@@ -79,7 +79,7 @@ final class ReplicaHealth {
    */
   private Optional<String> whyCutOff() {
     Replica metadata = replicas.get(Metadata.GROUP);
-    return metadata != null && metadata.hasCaughtUp() && metadata.status().leader().isPresent()
+    return metadata != null && metadata.hasCaughtUp() && metadata.hasLeader()
         ? Optional.empty()
         : Optional.of("it hears no leader of " + Metadata.NAME + ", or hasn't caught up");
   }

@@ -511,7 +511,7 @@ final class Replicas {
     Replica replica = open.get(group.getId());
     return replica != null
         && replica.isRunning()
-        && replica.status().leader().isPresent()
+        && replica.hasLeader()
         && !replica.isBlank()
         && replica.hasCaughtUp()
         && isOwnVoter(replica.status().committedMembership());
