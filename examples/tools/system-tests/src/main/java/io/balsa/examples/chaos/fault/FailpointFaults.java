@@ -42,7 +42,7 @@ public final class FailpointFaults {
     return start(arming(random));
   }
 
-  private static Start start(String arming) {
+  static Start start(String arming) {
     return new Start(List.of("-D" + Failpoints.PROPERTY + "=" + arming), Map.of());
   }
 

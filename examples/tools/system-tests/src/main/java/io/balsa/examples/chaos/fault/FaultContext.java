@@ -99,8 +99,13 @@ public sealed class FaultContext permits LibraryContext {
     return accounts;
   }
 
+  /**
+   * Returns retries that restart the members with a failpoint or corrupted files. These can exit at any time, even long after
+   * they have recovered.
+   */
   Retries retries() {
-    return new Retries(this);
+    return new Retries(
+        this, member -> supervisor.isModified(member) || corrupted.containsKey(member));
   }
 
   /** Returns whether the member acknowledges a write of the value to the log. The write changes no key. */
@@ -376,13 +381,20 @@ public sealed class FaultContext permits LibraryContext {
         RESTORE_DEADLINE,
         () -> {
           for (ClusterMember member : members()) {
-            if (!member.isRunning() && !cluster.isClosed() && restarted.add(member)) {
-              log.accept(member.name() + " has exited: restarting it");
-              supervisor.launch(member, Supervisor.Start.PLAIN);
+            if (!member.isRunning() && restarted.add(member)) {
+              restartIfExited(member);
             }
           }
           return members().stream().allMatch(ClusterMember::isHealthy) || cluster.isClosed();
         });
+  }
+
+  /** Starts the member without failpoints, unless it is running or the run has ended. */
+  void restartIfExited(ClusterMember member) {
+    if (!member.isRunning() && !cluster.isClosed()) {
+      log.accept(member.name() + " has exited: restarting it");
+      supervisor.launch(member, Supervisor.Start.PLAIN);
+    }
   }
 
   /** Disables failpoints for all future starts, and restarts the members that run with additional options. */

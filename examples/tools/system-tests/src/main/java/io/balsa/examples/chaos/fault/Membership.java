@@ -1,7 +1,6 @@
 package io.balsa.examples.chaos.fault;
 
 import io.balsa.examples.chaos.client.MemberCalls;
-import io.balsa.examples.chaos.cluster.Supervisor;
 import io.balsa.kv.proto.ClusterGrpc.ClusterBlockingStub;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.MemberAddRequest;
@@ -80,19 +79,14 @@ final class Membership {
       String what, ClusterMember member, Predicate<Optional<Member>> done, Attempt attempt) {
     String url = member.peerUrl();
     long start = System.nanoTime();
-    world
-        .retries()
+    // The change needs a majority, so also restart the members that another fault has killed.
+    new Retries(world, other -> !other.equals(member))
         .onAny(
             what,
             through -> {
               if (System.nanoTime() - start > PATIENCE.toNanos()) {
                 world.links().heal();
               }
-              // A failpoint can crash a member at any time, but a membership change needs a
-              // majority.
-              world.members().stream()
-                  .filter(other -> !other.equals(member))
-                  .forEach(other -> world.supervisor().launch(other, Supervisor.Start.PLAIN));
               Optional<Member> found = find(through, url);
               if (done.test(found)) {
                 return true;

@@ -14,8 +14,12 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** Repeats calls until they succeed, and fails the run if that takes too long. Called by the nemesis thread. */
-record Retries(FaultContext world) {
+/**
+ * Repeats calls until they succeed, and fails the run if that takes too long. Called by the nemesis thread.
+ *
+ * @param needsRestart selects the members to restart before each attempt if they have exited
+ */
+record Retries(FaultContext world, Predicate<ClusterMember> needsRestart) {
   private static final Duration DEADLINE = Duration.ofSeconds(120);
   private static final Duration PAUSE = Duration.ofMillis(100);
 
@@ -41,6 +45,7 @@ record Retries(FaultContext world) {
     long start = System.nanoTime();
     while (System.nanoTime() - start < DEADLINE.toNanos() && !world.cluster().isClosed()) {
       for (ClusterMember member : members) {
+        world.members().stream().filter(needsRestart).forEach(world::restartIfExited);
         try {
           world.calls(member).reconnect();
           if (attempt.test(world.calls(member))) {

@@ -1,0 +1,79 @@
+package io.balsa.examples.chaos.fault;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.balsa.examples.chaos.checker.Findings;
+import io.balsa.examples.chaos.client.MemberCalls;
+import io.balsa.examples.chaos.cluster.Supervisor;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.cluster.ServerProgram;
+import io.balsa.kv.testkit.process.Await;
+import io.balsa.kv.testkit.process.Startup;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A member can exit between its recovery from a fault and the following check for progress. That must not fail a chaos run. */
+@Tag("long")
+@EnabledOnOs(
+    value = OS.LINUX,
+    disabledReason = "links need all addresses of 127/8, which only Linux provides")
+final class FaultContextIT {
+  private final List<String> log = new ArrayList<>();
+
+  private Supervisor supervisor;
+  private ClusterMember member;
+  private MemberCalls calls;
+  private FaultContext world;
+
+  @BeforeEach
+  void createClusterOfOne(@TempDir Path dir) {
+    Accounts accounts = new Accounts(new Findings("intruders"));
+    supervisor = new Supervisor(ServerProgram.balsa(), dir, 1, false);
+    member = supervisor.cluster().member(0);
+    calls = new MemberCalls(member, Optional.empty(), Duration.ofSeconds(2), accounts.root());
+    world = new FaultContext(supervisor, Map.of(member, calls), () -> 0, accounts, log::add);
+  }
+
+  @AfterEach
+  void closeCluster() {
+    calls.close();
+    supervisor.close();
+  }
+
+  @Test
+  void restartsAMemberThatCrashedAtAFailpoint() {
+    supervisor.launch(member, FailpointFaults.start("LOG_BEFORE_WRITE=crash@30"));
+    assertThat(world.awaitRecovery(member, Startup.PATIENCE)).isTrue();
+    Await.until(
+        "the failpoint has fired",
+        Startup.PATIENCE,
+        () -> !world.writes(member, new byte[0]) && !member.isRunning());
+
+    world.awaitProgress();
+
+    assertThat(log).containsExactly("n1 has exited: restarting it");
+  }
+
+  @Test
+  void restartsAMemberWithCorruptedFiles() {
+    supervisor.launch(member);
+    assertThat(world.awaitRecovery(member, Startup.PATIENCE)).isTrue();
+    world.markCorrupted(member);
+    member.kill(); // As if it had found the damage only now.
+
+    world.awaitProgress();
+
+    assertThat(log).containsExactly("n1 has exited: restarting it");
+  }
+}
