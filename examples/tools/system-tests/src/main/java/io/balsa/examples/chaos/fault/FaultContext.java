@@ -32,6 +32,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
@@ -40,6 +41,7 @@ public sealed class FaultContext permits LibraryContext {
   private static final Duration RESTORE_DEADLINE = Duration.ofSeconds(180);
   private static final Duration FAILPOINT_DEADLINE = Duration.ofSeconds(20);
   private static final Duration PORT_DEADLINE = Duration.ofSeconds(60);
+  private static final Duration JOIN_DEADLINE = Duration.ofSeconds(60);
   private static final Duration CORRUPTED_DEADLINE = Duration.ofSeconds(20);
 
   private final Supervisor supervisor;
@@ -99,13 +101,14 @@ public sealed class FaultContext permits LibraryContext {
     return accounts;
   }
 
-  /**
-   * Returns retries that restart the members with a failpoint or corrupted files. These can exit at any time, even long after
-   * they have recovered.
-   */
+  /** Returns retries that restart the members that {@link #mayExitLate}. */
   Retries retries() {
-    return new Retries(
-        this, member -> supervisor.isModified(member) || corrupted.containsKey(member));
+    return new Retries(this, this::mayExitLate);
+  }
+
+  /** Returns whether a failpoint or a corrupted file can make the member exit, even long after it has recovered. */
+  boolean mayExitLate(ClusterMember member) {
+    return supervisor.isModified(member) || corrupted.containsKey(member);
   }
 
   /** Returns whether the member acknowledges a write of the value to the log. The write changes no key. */
@@ -136,8 +139,22 @@ public sealed class FaultContext permits LibraryContext {
     }
   }
 
+  /**
+   * Waits until a new member has reached a stage of its start, has exited, or the deadline has passed. Meanwhile, restarts the
+   * members that {@link #mayExitLate}, because the new one gives up if it finds no majority.
+   */
+  void awaitJoin(ClusterMember joining, Predicate<ClusterMember> hasReachedStage) {
+    var unused =
+        Await.holds(
+            JOIN_DEADLINE,
+            () -> {
+              members().stream().filter(this::mayExitLate).forEach(this::restartIfExited);
+              return !joining.isRunning() || hasReachedStage.test(joining);
+            });
+  }
+
   /** Uses HTTP, because a member holds back gRPC connections until it is ready (decision 82). */
-  private static boolean answersHttp(ClusterMember member) {
+  static boolean answersHttp(ClusterMember member) {
     HttpURLConnection connection = member.http("/version", Duration.ofSeconds(1));
     try {
       return connection.getResponseCode() > 0;

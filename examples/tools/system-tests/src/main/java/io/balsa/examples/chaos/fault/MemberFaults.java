@@ -56,7 +56,7 @@ final class MemberFaults {
       world.membership().promote(member);
     }
     if (random.nextInt(3) > 0) {
-      var unused = world.awaitRecovery(member, Duration.ofSeconds(60));
+      world.awaitJoin(member, ClusterMember::isHealthy);
     }
     return new Injection("added " + member.name() + (learner ? ", first as a learner" : ""));
   }
@@ -113,7 +113,8 @@ final class MemberFaults {
       world.names().forEach(name -> world.links().set(name, joining.name(), slow));
       world.membership().add(joining, false);
       world.supervisor().join(joining);
-      world.awaitPort(joining); // At its first start, it compares its flags with the member list.
+      // At its first start, it compares its flags with the member list.
+      world.awaitJoin(joining, FaultContext::answersHttp);
       world.membership().remove(leaving);
       world.forget(leaving);
       world.log("slow-move: added " + joining.name() + ", removed " + leaving.name());

@@ -79,8 +79,7 @@ final class Membership {
       String what, ClusterMember member, Predicate<Optional<Member>> done, Attempt attempt) {
     String url = member.peerUrl();
     long start = System.nanoTime();
-    // The change needs a majority, so also restart the members that another fault has killed.
-    new Retries(world, other -> !other.equals(member))
+    new Retries(world, each -> needsRestart(each, member))
         .onAny(
             what,
             through -> {
@@ -94,6 +93,14 @@ final class Membership {
               attempt.by(through.cluster(), found);
               return done.test(find(through, url));
             });
+  }
+
+  /**
+   * Returns whether a stopped member must be restarted, so that a majority can agree to the change. The member that is changed
+   * stays down, because some faults remove a dead one. A cluster of two has no majority without it, though.
+   */
+  private boolean needsRestart(ClusterMember stopped, ClusterMember changed) {
+    return !stopped.equals(changed) || (world.members().size() == 2 && world.mayExitLate(stopped));
   }
 
   /** Waits until each member lists exactly the current members, all as voters. */

@@ -12,6 +12,7 @@ import io.balsa.kv.testkit.process.Startup;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,17 +24,17 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A member can exit between its recovery from a fault and the following check for progress. That must not fail a chaos run. */
+/** A failpoint or a corrupted file can make a member exit long after it has recovered from a fault. That must not fail a chaos run. */
 @Tag("long")
 @EnabledOnOs(
     value = OS.LINUX,
     disabledReason = "links need all addresses of 127/8, which only Linux provides")
 final class FaultContextIT {
   private final List<String> log = new ArrayList<>();
+  private final Map<ClusterMember, MemberCalls> calls = new HashMap<>();
 
   private Supervisor supervisor;
   private ClusterMember member;
-  private MemberCalls calls;
   private FaultContext world;
 
   @BeforeEach
@@ -41,13 +42,16 @@ final class FaultContextIT {
     Accounts accounts = new Accounts(new Findings("intruders"));
     supervisor = new Supervisor(ServerProgram.balsa(), dir, 1, false);
     member = supervisor.cluster().member(0);
-    calls = new MemberCalls(member, Optional.empty(), Duration.ofSeconds(2), accounts.root());
-    world = new FaultContext(supervisor, Map.of(member, calls), () -> 0, accounts, log::add);
+    for (ClusterMember each : supervisor.cluster().allMembers()) {
+      calls.put(
+          each, new MemberCalls(each, Optional.empty(), Duration.ofSeconds(2), accounts.root()));
+    }
+    world = new FaultContext(supervisor, calls, () -> 0, accounts, log::add);
   }
 
   @AfterEach
   void closeCluster() {
-    calls.close();
+    calls.values().forEach(MemberCalls::close);
     supervisor.close();
   }
 
@@ -75,5 +79,40 @@ final class FaultContextIT {
     world.awaitProgress();
 
     assertThat(log).containsExactly("n1 has exited: restarting it");
+  }
+
+  @Test
+  void restartsTheMemberThatAJoiningOneNeeds() {
+    ClusterMember joining = addSecondMemberToArmedOne();
+    member.kill(); // As if its failpoint had fired.
+    supervisor.join(joining);
+
+    world.awaitJoin(joining, ClusterMember::isHealthy);
+
+    assertThat(joining.isHealthy()).isTrue();
+  }
+
+  @Test
+  void restartsAMemberThatMustAgreeToItsOwnRemoval() {
+    ClusterMember joining = addSecondMemberToArmedOne();
+    supervisor.join(joining);
+    assertThat(world.awaitRecovery(joining, Startup.PATIENCE)).isTrue();
+    Await.until(
+        "the new member votes",
+        Startup.PATIENCE,
+        () -> world.status(joining).filter(status -> !status.getIsLearner()).isPresent());
+    member.kill(); // As if its failpoint had fired.
+
+    world.membership().remove(member);
+
+    assertThat(log).containsExactly("n1 has exited: restarting it");
+  }
+
+  /** Starts the first member with a failpoint that never fires. Returns the added member, which isn't running yet. */
+  private ClusterMember addSecondMemberToArmedOne() {
+    supervisor.launch(member, FailpointFaults.start("LOG_BEFORE_WRITE=crash@1000000"));
+    ClusterMember joining = supervisor.spares().get(0);
+    world.membership().add(joining, false);
+    return joining;
   }
 }
