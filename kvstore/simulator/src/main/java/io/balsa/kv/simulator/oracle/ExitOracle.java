@@ -42,7 +42,9 @@ public final class ExitOracle implements Workload, MemberListener {
               case STOPPED, CRASHED -> true;
               case REMOVED -> hasLeft(id.get().toNodeId());
               case REFUSED, FAILED ->
-                  ledger.isImpaired(id.get().toNodeId()) || (hasDiskFailed && !reportsDamage);
+                  ledger.isImpaired(id.get().toNodeId())
+                      || (hasDiskFailed && !reportsDamage)
+                      || isLeftOutOfUpgrade(id.get().toNodeId(), exit);
             };
     if (!hasCause) {
       run.violation(
@@ -55,6 +57,14 @@ public final class ExitOracle implements Workload, MemberListener {
           .initCause(cause);
     }
     run.reach("exit-" + exit.reason());
+  }
+
+  /**
+   * Returns whether a removed member has stopped because its build is too old. A finalization doesn't wait for removed members, and
+   * may reach them together with the news of their removal.
+   */
+  private boolean isLeftOutOfUpgrade(NodeId node, Exit exit) {
+    return hasLeft(node) && exit.message().endsWith("Upgrade this node");
   }
 
   private boolean hasLeft(NodeId node) {
