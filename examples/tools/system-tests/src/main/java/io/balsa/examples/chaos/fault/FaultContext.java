@@ -40,8 +40,7 @@ import java.util.stream.Collectors;
 public sealed class FaultContext permits LibraryContext {
   private static final Duration RESTORE_DEADLINE = Duration.ofSeconds(180);
   private static final Duration FAILPOINT_DEADLINE = Duration.ofSeconds(20);
-  private static final Duration PORT_DEADLINE = Duration.ofSeconds(60);
-  private static final Duration JOIN_DEADLINE = Duration.ofSeconds(60);
+  private static final Duration START_DEADLINE = Duration.ofSeconds(60);
   private static final Duration CORRUPTED_DEADLINE = Duration.ofSeconds(20);
 
   private final Supervisor supervisor;
@@ -106,7 +105,10 @@ public sealed class FaultContext permits LibraryContext {
     return new Retries(this, this::mayExitLate);
   }
 
-  /** Returns whether a failpoint or a corrupted file can make the member exit, even long after it has recovered. */
+  /**
+   * Returns whether the member may exit even long after it has recovered. That holds if it has corrupted files, or was started
+   * with additional options: a failpoint or a clock offset.
+   */
   boolean mayExitLate(ClusterMember member) {
     return supervisor.isModified(member) || corrupted.containsKey(member);
   }
@@ -130,27 +132,31 @@ public sealed class FaultContext permits LibraryContext {
             .send(member.kv());
   }
 
-  /** Waits until the member answers on its client port, even without a leader. Returns earlier if the member exits. */
+  /** Waits until the member answers on its client port, even without a leader. */
   void awaitPort(ClusterMember member) {
-    if (!Await.holds(PORT_DEADLINE, () -> !member.isRunning() || answersHttp(member))) {
-      log(
-          "%s hasn't answered on its port for %d s; continuing without it"
-              .formatted(member.name(), PORT_DEADLINE.toSeconds()));
-    }
+    awaitStage(member, FaultContext::answersHttp);
   }
 
   /**
-   * Waits until a new member has reached a stage of its start, has exited, or the deadline has passed. Meanwhile, restarts the
-   * members that {@link #mayExitLate}, because the new one gives up if it finds no majority.
+   * Waits until a new member has reached a stage of its start. Meanwhile, restarts the members that {@link #mayExitLate},
+   * because the new one gives up if it finds no majority.
    */
   void awaitJoin(ClusterMember joining, Predicate<ClusterMember> hasReachedStage) {
-    var unused =
-        Await.holds(
-            JOIN_DEADLINE,
-            () -> {
-              members().stream().filter(this::mayExitLate).forEach(this::restartIfExited);
-              return !joining.isRunning() || hasReachedStage.test(joining);
-            });
+    awaitStage(
+        joining,
+        member -> {
+          members().stream().filter(this::mayExitLate).forEach(this::restartIfExited);
+          return hasReachedStage.test(member);
+        });
+  }
+
+  /** Waits until the member has reached a stage of its start, or has exited. A missed deadline is only logged. */
+  private void awaitStage(ClusterMember member, Predicate<ClusterMember> hasReachedStage) {
+    if (!Await.holds(START_DEADLINE, () -> hasReachedStage.test(member) || !member.isRunning())) {
+      log(
+          "%s is still starting after %d s; continuing without it"
+              .formatted(member.name(), START_DEADLINE.toSeconds()));
+    }
   }
 
   /** Uses HTTP, because a member holds back gRPC connections until it is ready (decision 82). */
