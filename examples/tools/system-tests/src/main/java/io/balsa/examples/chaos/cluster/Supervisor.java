@@ -37,7 +37,7 @@ public final class Supervisor implements AutoCloseable {
 
   private static final Duration RENEWAL_PERIOD = Duration.ofSeconds(4);
 
-  /** The exit codes after an orderly stop, SIGKILL and SIGTERM. */
+  /** The exit codes after an orderly stop, SIGKILL (or a failpoint that crashes) and SIGTERM. */
   private static final Set<Integer> STOPPED = Set.of(0, 137, 143);
 
   private static final Map<String, String> SMALL_HEAP = Map.of("BALSA_HEAP", "32m");
@@ -52,15 +52,28 @@ public final class Supervisor implements AutoCloseable {
   // The following fields are guarded by the monitor of this object.
   private final Set<ClusterMember> joined = new HashSet<>();
   private final Set<ClusterMember> modified = new HashSet<>();
+
+  /** The members that may exit at any time until they are replaced. */
   private final Set<ClusterMember> mayExit = new HashSet<>();
+
+  /** The members whose latest process may exit, because a fault has affected it. */
+  private final Set<ClusterMember> mayFail = new HashSet<>();
+
+  /** The members with a fault that lasts across restarts, and hasn't ended yet. */
+  private final Set<ClusterMember> faulty = new HashSet<>();
+
   private final List<String> unexpectedExits = new ArrayList<>();
   private int upgrades;
   private @Nullable ServerProgram nextBuild;
   private Supplier<Start> startOptions = () -> Start.PLAIN;
 
-  /** Additional JVM options (such as failpoints) and environment variables (such as a clock offset) for one start. */
-  public record Start(List<String> jvmOptions, Map<String, String> environment) {
-    public static final Start PLAIN = new Start(List.of(), Map.of());
+  /**
+   * Additional JVM options (such as failpoints) and environment variables (such as a clock offset) for one start.
+   *
+   * @param mayFail whether they are a reason to exit with an error
+   */
+  public record Start(List<String> jvmOptions, Map<String, String> environment, boolean mayFail) {
+    public static final Start PLAIN = new Start(List.of(), Map.of(), false);
   }
 
   /** Creates a cluster whose members aren't running yet. */
@@ -162,9 +175,33 @@ public final class Supervisor implements AutoCloseable {
     } else {
       modified.add(member);
     }
+    if (start.mayFail() || faulty.contains(member)) {
+      mayFail.add(member);
+    } else {
+      mayFail.remove(member);
+    }
   }
 
-  /** Records that a fault or a removal may make the member exit by itself, at any time until it is replaced. */
+  /**
+   * Records that a fault may make the member's current process exit, and each process that starts before the fault ends.
+   * Returns the action that records the end.
+   */
+  public synchronized Runnable permitExitDuringFault(ClusterMember member) {
+    faulty.add(member);
+    mayFail.add(member);
+    return () -> endFault(member);
+  }
+
+  private synchronized void endFault(ClusterMember member) {
+    faulty.remove(member);
+  }
+
+  /** Returns whether a fault has affected the member's latest process, so that it may exit with an error. */
+  public synchronized boolean mayFail(ClusterMember member) {
+    return mayFail.contains(member);
+  }
+
+  /** Records that damaged files or a removal may make the member exit by itself, at any time until it is replaced. */
   public synchronized void permitExit(ClusterMember member) {
     mayExit.add(member);
   }
@@ -175,7 +212,7 @@ public final class Supervisor implements AutoCloseable {
   }
 
   private void checkExit(ClusterMember member, int code) {
-    boolean hasReason = isModified(member) || mayExit.contains(member);
+    boolean hasReason = mayFail(member) || mayExit.contains(member);
     Optional<String> outOfMemory =
         LogTail.of(member.logFile()).stream()
             .filter(line -> line.contains("OutOfMemoryError"))

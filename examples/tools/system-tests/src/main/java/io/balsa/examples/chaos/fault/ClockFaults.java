@@ -36,7 +36,8 @@ final class ClockFaults {
         new Start(
             List.of(),
             Map.of(
-                "LD_PRELOAD", library.toString(), "FAKETIME", offset, "FAKETIME_DONT_RESET", "1"));
+                "LD_PRELOAD", library.toString(), "FAKETIME", offset, "FAKETIME_DONT_RESET", "1"),
+            /* mayFail= */ false);
     world.supervisor().launch(victim, faked);
     return new Injection(
         description, FaultContext.between(random, 4_000, 10_000), () -> victim.kill());

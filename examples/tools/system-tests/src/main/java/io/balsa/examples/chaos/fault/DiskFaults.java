@@ -36,8 +36,8 @@ final class DiskFaults {
   static List<Fault> all() {
     return List.of(
         FULL_DISK,
-        traced("eio", "fsync fails permanently with EIO", "error=EIO:when=3+"),
-        traced("slow-disk", "each fsync is delayed by 0.3 s", "delay_enter=300000"),
+        traced("eio", "fsync fails permanently with EIO", DiskFaults::failSyncs),
+        traced("slow-disk", "each fsync is delayed by 0.3 s", DiskFaults::delaySyncs),
         fault("corrupt", "bits are flipped in a stopped member's files", DiskFaults::corrupt)
             .costingMember(),
         fault("disk-loss", "a member loses all its files and is replaced", DiskFaults::lose)
@@ -47,13 +47,16 @@ final class DiskFaults {
   /** Fills a member's disk. Affects only members whose data directory is on a separate file system. */
   private static Injection fillDisk(FaultContext world, SplittableRandom random) {
     ClusterMember victim = FaultContext.any(random, Mounts.of(world.cluster()));
-    world.supervisor().permitExit(victim);
+    Runnable endPermit = world.supervisor().permitExitDuringFault(victim);
     Path ballast = victim.dataDir().resolve("ballast");
     long bytes = fill(ballast);
     return new Injection(
         world.text(victim) + " with " + (bytes >> 20) + " MiB",
         FaultContext.between(random, 1_000, 6_000),
-        () -> remove(ballast));
+        () -> {
+          remove(ballast);
+          endPermit.run();
+        });
   }
 
   private static long fill(Path ballast) {
@@ -77,16 +80,26 @@ final class DiskFaults {
     }
   }
 
-  /** Uses strace to change the result or duration of fsync. */
-  private static Fault traced(String name, String meaning, String injection) {
-    return fault(name, meaning, (world, random) -> trace(world, random, injection))
+  private static Fault traced(String name, String meaning, Fault.Injector injector) {
+    return fault(name, meaning, injector)
         .needing("strace (Debian: strace)", world -> Programs.onPath("strace").isPresent());
   }
 
-  private static Injection trace(FaultContext world, SplittableRandom random, String injection) {
+  private static Injection failSyncs(FaultContext world, SplittableRandom random) {
     ClusterMember victim = world.victim(random);
+    // The permit ends at once, because strace affects only the current process.
+    world.supervisor().permitExitDuringFault(victim).run();
+    return trace(world, random, victim, "error=EIO:when=3+");
+  }
+
+  private static Injection delaySyncs(FaultContext world, SplittableRandom random) {
+    return trace(world, random, world.victim(random), "delay_enter=300000");
+  }
+
+  /** Uses strace to change the result or duration of fsync. */
+  private static Injection trace(
+      FaultContext world, SplittableRandom random, ClusterMember victim, String injection) {
     String name = world.text(victim);
-    world.supervisor().permitExit(victim);
     String pid = Long.toString(victim.process().pid());
     String command =
         "strace -f -q -o /dev/null -p %s -e trace=%s -e inject=%s:%s"

@@ -43,7 +43,8 @@ public final class FailpointFaults {
   }
 
   static Start start(String arming) {
-    return new Start(List.of("-D" + Failpoints.PROPERTY + "=" + arming), Map.of());
+    boolean mayFail = arming.contains("=fail");
+    return new Start(List.of("-D" + Failpoints.PROPERTY + "=" + arming), Map.of(), mayFail);
   }
 
   private static String arming(SplittableRandom random) {

@@ -106,11 +106,13 @@ public sealed class FaultContext permits LibraryContext {
   }
 
   /**
-   * Returns whether the member may exit even long after it has recovered. That holds if it has corrupted files, or was started
-   * with additional options: a failpoint or a clock offset.
+   * Returns whether the member must be restarted if it exits after it has recovered. That holds after a disk error, with
+   * corrupted files, and with additional options such as a failpoint. The restart reports an exit that has no reason.
    */
   boolean mayExitLate(ClusterMember member) {
-    return supervisor.isModified(member) || corrupted.containsKey(member);
+    return supervisor.isModified(member)
+        || supervisor.mayFail(member)
+        || corrupted.containsKey(member);
   }
 
   /** Returns whether the member acknowledges a write of the value to the log. The write changes no key. */

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -20,7 +21,10 @@ import java.util.stream.Collectors;
  * a failed call may have taken effect. Called by the nemesis thread.
  */
 final class Membership {
-  /** The time after which slow links are healed, because a change may have to wait until a member has caught up. */
+  /**
+   * The time after which a change gets help. Slow links are healed, because it may have to wait until a member has caught up. The
+   * changed member is restarted if it has exited, because the others may have no majority without it.
+   */
   private static final Duration PATIENCE = Duration.ofSeconds(15);
 
   private final FaultContext world;
@@ -79,11 +83,16 @@ final class Membership {
       String what, ClusterMember member, Predicate<Optional<Member>> done, Attempt attempt) {
     String url = member.peerUrl();
     long start = System.nanoTime();
-    new Retries(world, each -> needsRestart(each, member))
+    BooleanSupplier isOverdue = () -> System.nanoTime() - start > PATIENCE.toNanos();
+    // At first, the changed member stays down, because some faults remove a dead one.
+    Predicate<ClusterMember> needsRestart =
+        stopped ->
+            !stopped.equals(member) || (isOverdue.getAsBoolean() && world.mayExitLate(member));
+    new Retries(world, needsRestart)
         .onAny(
             what,
             through -> {
-              if (System.nanoTime() - start > PATIENCE.toNanos()) {
+              if (isOverdue.getAsBoolean()) {
                 world.links().heal();
               }
               Optional<Member> found = find(through, url);
@@ -93,14 +102,6 @@ final class Membership {
               attempt.by(through.cluster(), found);
               return done.test(find(through, url));
             });
-  }
-
-  /**
-   * Returns whether a stopped member must be restarted, so that a majority can agree to the change. The member that is changed
-   * stays down, because some faults remove a dead one. A cluster of two has no majority without it, though.
-   */
-  private boolean needsRestart(ClusterMember stopped, ClusterMember changed) {
-    return !stopped.equals(changed) || (world.members().size() == 2 && world.mayExitLate(stopped));
   }
 
   /** Waits until each member lists exactly the current members, all as voters. */

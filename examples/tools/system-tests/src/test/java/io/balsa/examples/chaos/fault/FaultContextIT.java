@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.balsa.examples.chaos.checker.Findings;
 import io.balsa.examples.chaos.client.MemberCalls;
 import io.balsa.examples.chaos.cluster.Supervisor;
+import io.balsa.examples.chaos.cluster.Supervisor.Start;
 import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.kv.testkit.cluster.ServerProgram;
 import io.balsa.kv.testkit.process.Await;
@@ -24,7 +25,10 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A failpoint or a corrupted file can make a member exit long after it has recovered from a fault. That must not fail a chaos run. */
+/**
+ * A failpoint or a bad disk can make a member exit long after it has recovered from a fault. That must not fail a chaos run, but
+ * any other exit must.
+ */
 @Tag("long")
 @EnabledOnOs(
     value = OS.LINUX,
@@ -94,6 +98,81 @@ final class FaultContextIT {
 
   @Test
   void restartsAMemberThatMustAgreeToItsOwnRemoval() {
+    addSecondVoterToArmedOne();
+    member.kill(); // As if its failpoint had fired.
+
+    world.membership().remove(member);
+
+    assertThat(log).containsExactly("n1 has exited: restarting it");
+  }
+
+  @Test
+  void restartsAMemberThatMustAgreeToItsOwnRemovalWhileAThirdOneJoins() {
+    addSecondVoterToArmedOne();
+    ClusterMember third = supervisor.spares().get(0);
+    world.membership().add(third, false);
+    member.kill(); // As if its failpoint had fired.
+    supervisor.join(third);
+
+    world.membership().remove(member);
+
+    assertThat(log).contains("n1 has exited: restarting it");
+  }
+
+  @Test
+  void restartsAMemberThatExitsAfterItsDiskHasRecovered() {
+    supervisor.launch(member);
+    assertThat(world.awaitRecovery(member, Startup.PATIENCE)).isTrue();
+    supervisor.permitExitDuringFault(member).run();
+    member.kill(); // As if it had noticed the error only now.
+
+    world.awaitProgress();
+
+    assertThat(log).containsExactly("n1 has exited: restarting it");
+  }
+
+  @Test
+  void reportsAnExitWithAFailpointThatOnlyDelays() {
+    exitWithError(FailpointFaults.start("LOG_BEFORE_WRITE=delay:100@1"));
+
+    assertThat(supervisor.unexpectedExits()).singleElement().asString().startsWith("n1 exited");
+  }
+
+  @Test
+  void excusesAnExitWithAFailpointThatFails() {
+    exitWithError(FailpointFaults.start("LOG_BEFORE_WRITE=fail@1"));
+
+    assertThat(supervisor.unexpectedExits()).isEmpty();
+  }
+
+  @Test
+  void excusesAnExitDuringADiskFault() {
+    var unused = supervisor.permitExitDuringFault(member);
+
+    exitWithError(Start.PLAIN);
+
+    assertThat(supervisor.unexpectedExits()).isEmpty();
+  }
+
+  @Test
+  void reportsAnExitOfAProcessThatStartedAfterADiskFault() {
+    supervisor.permitExitDuringFault(member).run();
+
+    exitWithError(Start.PLAIN);
+
+    assertThat(supervisor.unexpectedExits()).singleElement().asString().startsWith("n1 exited");
+  }
+
+  /** Starts the member with these options and an unknown one, which makes its JVM exit. Then restarts it, which checks the exit. */
+  private void exitWithError(Start start) {
+    List<String> options = new ArrayList<>(start.jvmOptions());
+    options.add("-XX:+NoSuchOption");
+    supervisor.launch(member, new Start(options, start.environment(), start.mayFail()));
+    Await.until("the member has exited", Startup.PATIENCE, () -> !member.isRunning());
+    world.restartIfExited(member);
+  }
+
+  private void addSecondVoterToArmedOne() {
     ClusterMember joining = addSecondMemberToArmedOne();
     supervisor.join(joining);
     assertThat(world.awaitRecovery(joining, Startup.PATIENCE)).isTrue();
@@ -101,11 +180,6 @@ final class FaultContextIT {
         "the new member votes",
         Startup.PATIENCE,
         () -> world.status(joining).filter(status -> !status.getIsLearner()).isPresent());
-    member.kill(); // As if its failpoint had fired.
-
-    world.membership().remove(member);
-
-    assertThat(log).containsExactly("n1 has exited: restarting it");
   }
 
   /** Starts the first member with a failpoint that never fires. Returns the added member, which isn't running yet. */
