@@ -64,7 +64,7 @@ final class FaultPhases {
     }
     endClients.run();
     recorder.phase("end");
-    world.supervisor().unexpectedExits().forEach(liveness::violated);
+    world.supervisor().exits().unexpectedExits().forEach(liveness::violated);
     return Verdict.of(liveness);
   }
 

@@ -7,22 +7,19 @@ import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.kv.testkit.cluster.MutualTls;
 import io.balsa.kv.testkit.cluster.Routing;
 import io.balsa.kv.testkit.cluster.ServerProgram;
-import io.balsa.kv.testkit.process.LogTail;
 import io.balsa.kv.testkit.process.Repeater;
 import io.balsa.kv.testkit.process.Startup;
 import io.balsa.kv.testkit.process.Trees;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Starts the members of a chaos run, renews their certificates, and records exits that no fault explains. Thread-safe. */
+/** Starts the members of a chaos run, and renews their certificates. Thread-safe. */
 public final class Supervisor implements AutoCloseable {
   /** Flags that make rare events frequent: snapshots every few seconds, small batches, watch progress notifications. */
   public static final List<String> EAGER_FLAGS =
@@ -37,12 +34,10 @@ public final class Supervisor implements AutoCloseable {
 
   private static final Duration RENEWAL_PERIOD = Duration.ofSeconds(4);
 
-  /** The exit codes after an orderly stop, SIGKILL (or a failpoint that crashes) and SIGTERM. */
-  private static final Set<Integer> STOPPED = Set.of(0, 137, 143);
-
   private static final Map<String, String> SMALL_HEAP = Map.of("BALSA_HEAP", "32m");
 
   private final Cluster cluster;
+  private final ExitChecker exits;
   private final Repeater renewals;
   private final ServerProgram server;
 
@@ -52,17 +47,6 @@ public final class Supervisor implements AutoCloseable {
   // The following fields are guarded by the monitor of this object.
   private final Set<ClusterMember> joined = new HashSet<>();
   private final Set<ClusterMember> modified = new HashSet<>();
-
-  /** The members that may exit at any time until they are replaced. */
-  private final Set<ClusterMember> mayExit = new HashSet<>();
-
-  /** The members whose latest process may exit, because a fault has affected it. */
-  private final Set<ClusterMember> mayFail = new HashSet<>();
-
-  /** The members with a fault that lasts across restarts, and hasn't ended yet. */
-  private final Set<ClusterMember> faulty = new HashSet<>();
-
-  private final List<String> unexpectedExits = new ArrayList<>();
   private int upgrades;
   private @Nullable ServerProgram nextBuild;
   private Supplier<Start> startOptions = () -> Start.PLAIN;
@@ -70,7 +54,7 @@ public final class Supervisor implements AutoCloseable {
   /**
    * Additional JVM options (such as failpoints) and environment variables (such as a clock offset) for one start.
    *
-   * @param mayFail whether they are a reason to exit with an error
+   * @param mayFail whether they include a failpoint that makes the member exit with an error
    */
   public record Start(List<String> jvmOptions, Map<String, String> environment, boolean mayFail) {
     public static final Start PLAIN = new Start(List.of(), Map.of(), false);
@@ -97,6 +81,7 @@ public final class Supervisor implements AutoCloseable {
     }
     this.server = server;
     cluster = builder.build();
+    exits = new ExitChecker(cluster.allMembers());
     cluster.members().stream().skip(size).forEach(cluster::exclude);
     initialCluster = "--initial-cluster=" + cluster.initialCluster();
     renewals = new Repeater("certificates", () -> RENEWAL_PERIOD, this::renewCertificates);
@@ -108,6 +93,10 @@ public final class Supervisor implements AutoCloseable {
 
   public Cluster cluster() {
     return cluster;
+  }
+
+  public ExitChecker exits() {
+    return exits;
   }
 
   public int initialSize() {
@@ -150,8 +139,8 @@ public final class Supervisor implements AutoCloseable {
   public synchronized void join(ClusterMember member) {
     cluster.include(member);
     joined.add(member);
+    exits.endAll(member);
     launch(member, Start.PLAIN);
-    mayExit.remove(member);
   }
 
   /** Starts the member unless it is running. Returns before it is ready. */
@@ -164,62 +153,13 @@ public final class Supervisor implements AutoCloseable {
     if (member.isRunning()) {
       return;
     }
-    member
-        .exitCode()
-        .filter(code -> !STOPPED.contains(code))
-        .ifPresent(code -> checkExit(member, code));
+    exits.beforeLaunch(member, start.mayFail());
     String flag = joined.contains(member) ? ClusterMember.JOIN : initialCluster;
     member.launch(start.jvmOptions(), start.environment(), flag);
     if (start.equals(Start.PLAIN)) {
       modified.remove(member);
     } else {
       modified.add(member);
-    }
-    if (start.mayFail() || faulty.contains(member)) {
-      mayFail.add(member);
-    } else {
-      mayFail.remove(member);
-    }
-  }
-
-  /**
-   * Records that a fault may make the member's current process exit, and each process that starts before the fault ends.
-   * Returns the action that records the end.
-   */
-  public synchronized Runnable permitExitDuringFault(ClusterMember member) {
-    faulty.add(member);
-    mayFail.add(member);
-    return () -> endFault(member);
-  }
-
-  private synchronized void endFault(ClusterMember member) {
-    faulty.remove(member);
-  }
-
-  /** Returns whether a fault has affected the member's latest process, so that it may exit with an error. */
-  public synchronized boolean mayFail(ClusterMember member) {
-    return mayFail.contains(member);
-  }
-
-  /** Records that damaged files or a removal may make the member exit by itself, at any time until it is replaced. */
-  public synchronized void permitExit(ClusterMember member) {
-    mayExit.add(member);
-  }
-
-  /** Returns a message for each restart of a member that had exited without a reason. */
-  public synchronized List<String> unexpectedExits() {
-    return List.copyOf(unexpectedExits);
-  }
-
-  private void checkExit(ClusterMember member, int code) {
-    boolean hasReason = mayFail(member) || mayExit.contains(member);
-    Optional<String> outOfMemory =
-        LogTail.of(member.logFile()).stream()
-            .filter(line -> line.contains("OutOfMemoryError"))
-            .findFirst();
-    if (!hasReason || outOfMemory.isPresent()) {
-      String reason = outOfMemory.orElse(LogTail.latestMessage(member.logFile()));
-      unexpectedExits.add(member.name() + " exited with code " + code + ": " + reason);
     }
   }
 

@@ -2,6 +2,7 @@ package io.balsa.examples.chaos.fault;
 
 import static io.balsa.examples.chaos.fault.Fault.fault;
 
+import io.balsa.examples.chaos.cluster.ExitChecker.Cause;
 import io.balsa.examples.chaos.fault.Fault.Injection;
 import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.kv.testkit.process.Await;
@@ -47,7 +48,7 @@ final class DiskFaults {
   /** Fills a member's disk. Affects only members whose data directory is on a separate file system. */
   private static Injection fillDisk(FaultContext world, SplittableRandom random) {
     ClusterMember victim = FaultContext.any(random, Mounts.of(world.cluster()));
-    Runnable endPermit = world.supervisor().permitExitDuringFault(victim);
+    world.supervisor().exits().begin(victim, Cause.FULL_DISK);
     Path ballast = victim.dataDir().resolve("ballast");
     long bytes = fill(ballast);
     return new Injection(
@@ -55,7 +56,7 @@ final class DiskFaults {
         FaultContext.between(random, 1_000, 6_000),
         () -> {
           remove(ballast);
-          endPermit.run();
+          world.supervisor().exits().end(victim, Cause.FULL_DISK);
         });
   }
 
@@ -87,8 +88,7 @@ final class DiskFaults {
 
   private static Injection failSyncs(FaultContext world, SplittableRandom random) {
     ClusterMember victim = world.victim(random);
-    // The permit ends at once, because strace affects only the current process.
-    world.supervisor().permitExitDuringFault(victim).run();
+    world.supervisor().exits().affect(victim, Cause.DISK_ERROR);
     return trace(world, random, victim, "error=EIO:when=3+");
   }
 

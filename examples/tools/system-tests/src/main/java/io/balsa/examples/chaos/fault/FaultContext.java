@@ -2,6 +2,7 @@ package io.balsa.examples.chaos.fault;
 
 import com.google.protobuf.ByteString;
 import io.balsa.examples.chaos.client.MemberCalls;
+import io.balsa.examples.chaos.cluster.ExitChecker.Cause;
 import io.balsa.examples.chaos.cluster.Supervisor;
 import io.balsa.examples.chaos.model.KvRequest;
 import io.balsa.examples.chaos.model.Ops;
@@ -110,9 +111,7 @@ public sealed class FaultContext permits LibraryContext {
    * corrupted files, and with additional options such as a failpoint. The restart reports an exit that has no reason.
    */
   boolean mayExitLate(ClusterMember member) {
-    return supervisor.isModified(member)
-        || supervisor.mayFail(member)
-        || corrupted.containsKey(member);
+    return supervisor.isModified(member) || supervisor.exits().mayFail(member);
   }
 
   /** Returns whether the member acknowledges a write of the value to the log. The write changes no key. */
@@ -248,7 +247,7 @@ public sealed class FaultContext permits LibraryContext {
 
   /** Records that the member's files are about to be corrupted. */
   void markCorrupted(ClusterMember member) {
-    supervisor.permitExit(member);
+    supervisor.exits().begin(member, Cause.DAMAGED_FILES);
     corrupted.putIfAbsent(member, repairs(member));
   }
 
@@ -257,11 +256,21 @@ public sealed class FaultContext permits LibraryContext {
    * recover if a second member loses its data.
    */
   ClusterMember replaceable(SplittableRandom random) {
-    corrupted.entrySet().removeIf(member -> isRepairedSince(member.getKey(), member.getValue()));
+    unmarkRepaired();
     return members().stream()
         .filter(corrupted::containsKey)
         .findFirst()
         .orElseGet(() -> victim(random));
+  }
+
+  /** Records the end of the corruption for each member that has repaired itself. */
+  private void unmarkRepaired() {
+    for (var entry : Map.copyOf(corrupted).entrySet()) {
+      if (isRepairedSince(entry.getKey(), entry.getValue())) {
+        corrupted.remove(entry.getKey());
+        supervisor.exits().end(entry.getKey(), Cause.DAMAGED_FILES);
+      }
+    }
   }
 
   private static boolean isRepairedSince(ClusterMember member, String before) {
@@ -295,14 +304,21 @@ public sealed class FaultContext permits LibraryContext {
   }
 
   /**
-   * Kills the member, deletes its files and restarts it. The member must then refuse to participate until it is
+   * Kills the member, deletes its files and restarts it. A member of a store must then refuse to participate until it is
    * replaced.
    */
   void lose(ClusterMember member) {
     member.kill();
     wipe(member);
-    supervisor.permitExit(member);
+    if (!refillsEmptyMembers()) {
+      supervisor.exits().begin(member, Cause.DAMAGED_FILES);
+    }
     supervisor.launch(member);
+  }
+
+  /** Returns whether the cluster refills a member without data by itself. A store doesn't. */
+  boolean refillsEmptyMembers() {
+    return false;
   }
 
   /** Permanently removes the member and adds an empty one with the same name and addresses. */
@@ -346,6 +362,7 @@ public sealed class FaultContext permits LibraryContext {
                       + member.logTail())
               .collect(Collectors.joining("\n")));
     }
+    unmarkRepaired();
   }
 
   /**
@@ -422,11 +439,11 @@ public sealed class FaultContext permits LibraryContext {
     }
   }
 
-  /** Disables failpoints for all future starts, and restarts the members that run with additional options. */
+  /** Disables failpoints for all future starts, and restarts the members that {@link #mayExitLate}. */
   public void disarm() {
     supervisor.setStartOptions(() -> Supervisor.Start.PLAIN);
     for (ClusterMember member : members()) {
-      if (supervisor.isModified(member)) {
+      if (mayExitLate(member)) {
         restartWithoutFailpoint(member);
       }
     }

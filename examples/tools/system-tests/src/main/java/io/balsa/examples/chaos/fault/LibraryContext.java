@@ -43,7 +43,12 @@ public final class LibraryContext extends FaultContext {
     }
   }
 
-  /** Does nothing, because the cluster refills a member without data by itself. */
+  @Override
+  boolean refillsEmptyMembers() {
+    return true;
+  }
+
+  /** Does nothing, because the cluster {@link #refillsEmptyMembers}. */
   @Override
   void replace(ClusterMember member) {}
 

@@ -1,6 +1,7 @@
 package io.balsa.examples.chaos.fault;
 
 import io.balsa.examples.chaos.client.MemberCalls;
+import io.balsa.examples.chaos.cluster.ExitChecker.Cause;
 import io.balsa.kv.proto.ClusterGrpc.ClusterBlockingStub;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.MemberAddRequest;
@@ -34,7 +35,7 @@ final class Membership {
   }
 
   void remove(ClusterMember member) {
-    world.supervisor().permitExit(member);
+    world.supervisor().exits().begin(member, Cause.REMOVAL);
     change(
         "remove " + member.name(),
         member,

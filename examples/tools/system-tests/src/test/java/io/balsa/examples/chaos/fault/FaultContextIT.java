@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.examples.chaos.checker.Findings;
 import io.balsa.examples.chaos.client.MemberCalls;
+import io.balsa.examples.chaos.cluster.ExitChecker.Cause;
 import io.balsa.examples.chaos.cluster.Supervisor;
-import io.balsa.examples.chaos.cluster.Supervisor.Start;
 import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.kv.testkit.cluster.ServerProgram;
 import io.balsa.kv.testkit.process.Await;
@@ -25,10 +25,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * A failpoint or a bad disk can make a member exit long after it has recovered from a fault. That must not fail a chaos run, but
- * any other exit must.
- */
+/** A failpoint or a bad disk can make a member exit long after it has recovered from a fault. That must not fail a chaos run. */
 @Tag("long")
 @EnabledOnOs(
     value = OS.LINUX,
@@ -123,53 +120,12 @@ final class FaultContextIT {
   void restartsAMemberThatExitsAfterItsDiskHasRecovered() {
     supervisor.launch(member);
     assertThat(world.awaitRecovery(member, Startup.PATIENCE)).isTrue();
-    supervisor.permitExitDuringFault(member).run();
+    supervisor.exits().affect(member, Cause.DISK_ERROR);
     member.kill(); // As if it had noticed the error only now.
 
     world.awaitProgress();
 
     assertThat(log).containsExactly("n1 has exited: restarting it");
-  }
-
-  @Test
-  void reportsAnExitWithAFailpointThatOnlyDelays() {
-    exitWithError(FailpointFaults.start("LOG_BEFORE_WRITE=delay:100@1"));
-
-    assertThat(supervisor.unexpectedExits()).singleElement().asString().startsWith("n1 exited");
-  }
-
-  @Test
-  void excusesAnExitWithAFailpointThatFails() {
-    exitWithError(FailpointFaults.start("LOG_BEFORE_WRITE=fail@1"));
-
-    assertThat(supervisor.unexpectedExits()).isEmpty();
-  }
-
-  @Test
-  void excusesAnExitDuringADiskFault() {
-    var unused = supervisor.permitExitDuringFault(member);
-
-    exitWithError(Start.PLAIN);
-
-    assertThat(supervisor.unexpectedExits()).isEmpty();
-  }
-
-  @Test
-  void reportsAnExitOfAProcessThatStartedAfterADiskFault() {
-    supervisor.permitExitDuringFault(member).run();
-
-    exitWithError(Start.PLAIN);
-
-    assertThat(supervisor.unexpectedExits()).singleElement().asString().startsWith("n1 exited");
-  }
-
-  /** Starts the member with these options and an unknown one, which makes its JVM exit. Then restarts it, which checks the exit. */
-  private void exitWithError(Start start) {
-    List<String> options = new ArrayList<>(start.jvmOptions());
-    options.add("-XX:+NoSuchOption");
-    supervisor.launch(member, new Start(options, start.environment(), start.mayFail()));
-    Await.until("the member has exited", Startup.PATIENCE, () -> !member.isRunning());
-    world.restartIfExited(member);
   }
 
   private void addSecondVoterToArmedOne() {
