@@ -64,11 +64,14 @@ final class FaultPhases {
     }
     endClients.run();
     recorder.phase("end");
-    world.supervisor().exits().unexpectedExits().forEach(liveness::violated);
     return Verdict.of(liveness);
   }
 
-  ChaosReport report(Resources resources, List<Verdict> verdicts) {
+  /** Returns the report. Adds the verdict on the members' exits, which must include those during the other checks. */
+  ChaosReport report(Resources resources, List<Verdict> others) {
+    List<Verdict> verdicts = new ArrayList<>(others);
+    verdicts.add(world.supervisor().exits().verdict());
+    failIfClosed(world.cluster());
     Map<String, Recorder.Tally> tallies = recorder.tallies();
     tallies.remove("start");
     tallies.remove("end");

@@ -56,7 +56,8 @@ final class ChaosProcessIT {
             SEED_PAUSING_MAJORITY_FIRST,
             "--tls");
     assertThat(code).as(out.toString()).isZero();
-    assertThat(out.toString()).contains("kv ", "watch ", "final-state ", "liveness ", "PASSED");
+    assertThat(out.toString())
+        .contains("kv ", "watch ", "final-state ", "liveness ", "exits ", "PASSED");
     assertThat(dir.resolve("run/history.edn")).isNotEmptyFile();
     assertThat(dir.resolve("run/history.jsonl")).isNotEmptyFile();
   }

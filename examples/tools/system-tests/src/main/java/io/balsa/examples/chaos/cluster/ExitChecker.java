@@ -1,39 +1,55 @@
 package io.balsa.examples.chaos.cluster;
 
+import io.balsa.examples.chaos.checker.Findings;
+import io.balsa.examples.chaos.checker.Verdict;
 import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.kv.testkit.process.LogTail;
-import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /**
  * Finds the exits of members that no fault explains. A cause excuses only the processes that ran while it was present, and only
- * with its own exit code. So nothing excuses a crash of the JVM or a lack of memory. Thread-safe.
+ * with its own exit codes. So nothing excuses a crash of the JVM or a lack of memory. Thread-safe.
  */
 public final class ExitChecker {
-  /** The exit codes after an orderly stop, SIGKILL (or a failpoint that crashes) and SIGTERM. They need no cause. */
-  private static final Set<Integer> STOPPED = Set.of(0, 137, 143);
-
+  private static final int STOPPED = 0;
   private static final int FAILED = 1;
   private static final int REMOVED = 4;
+  private static final int KILLED = 137;
 
-  /** A reason for a member to exit by itself. */
+  /** The exit code after SIGTERM, unless a shutdown hook replaces it. */
+  private static final int TERMINATED = 143;
+
+  /** Matches the messages about a full heap and about a failed native allocation of the JVM. */
+  private static final Pattern OUT_OF_MEMORY =
+      Pattern.compile("OutOfMemoryError|insufficient memory");
+
+  /** Matches the messages of a node and of a store that begin to stop after an error. */
+  private static final Pattern FATAL_ERROR =
+      Pattern.compile("after a fatal error|after an unrecoverable error|stops for a repair");
+
+  private static final Pattern CRASH_AT_FAILPOINT = Pattern.compile("failpoint \\w+: crash");
+
+  /** A reason for a member to exit. */
   public enum Cause {
-    FAILPOINT(FAILED),
-    DISK_ERROR(FAILED),
-    FULL_DISK(FAILED),
-    DAMAGED_FILES(FAILED),
-    REMOVAL(REMOVED);
+    SIGKILL(Set.of(KILLED)),
+    SIGTERM(Set.of(STOPPED, TERMINATED)),
+    FAILPOINT(Set.of(FAILED)),
+    DISK_ERROR(Set.of(FAILED)),
+    FULL_DISK(Set.of(FAILED)),
+    DAMAGED_FILES(Set.of(FAILED)),
+    REMOVAL(Set.of(REMOVED));
 
-    private final int exitCode;
+    @SuppressWarnings("ImmutableEnumChecker") // Set.of is immutable.
+    private final Set<Integer> exitCodes;
 
-    Cause(int exitCode) {
-      this.exitCode = exitCode;
+    Cause(Set<Integer> exitCodes) {
+      this.exitCodes = exitCodes;
     }
   }
 
@@ -43,15 +59,12 @@ public final class ExitChecker {
   /** The causes that have affected each member's latest process. */
   private final Map<ClusterMember, Set<Cause>> suffered = new HashMap<>();
 
-  /** The members whose latest process has exited and has been checked. */
-  private final Set<ClusterMember> checked = new HashSet<>();
+  /** The log of each member's latest process, until its exit has been checked. */
+  private final Map<ClusterMember, ProcessLog> unchecked = new HashMap<>();
 
-  private final List<ClusterMember> members;
-  private final List<String> unexpected = new ArrayList<>();
+  private final Findings findings = new Findings("exits");
 
-  ExitChecker(List<ClusterMember> members) {
-    this.members = members;
-  }
+  ExitChecker() {}
 
   /** Records a cause that affects only the member's current process. */
   public synchronized void affect(ClusterMember member, Cause cause) {
@@ -75,15 +88,17 @@ public final class ExitChecker {
     lasting.remove(member);
   }
 
-  /** Checks the exit of the member's previous process, and starts the record of the next one. */
-  synchronized void beforeLaunch(ClusterMember member, boolean hasFailingFailpoint) {
+  /** Checks the exit of the member's previous process, runs the launcher, and starts the record of the new process. */
+  synchronized void launch(ClusterMember member, boolean hasFailingFailpoint, Runnable launcher) {
     check(member);
-    checked.remove(member);
-    Set<Cause> causes = new HashSet<>(causes(lasting, member));
+    ProcessLog log = ProcessLog.atEndOf(member.logFile());
+    launcher.run();
+    unchecked.put(member, log);
+    suffered.remove(member);
+    causes(suffered, member).addAll(causes(lasting, member));
     if (hasFailingFailpoint) {
-      causes.add(Cause.FAILPOINT);
+      causes(suffered, member).add(Cause.FAILPOINT);
     }
-    suffered.put(member, causes);
   }
 
   /** Returns whether the member's latest process has a cause to exit with an error. A removal is no error. */
@@ -91,30 +106,37 @@ public final class ExitChecker {
     return isExcused(member, FAILED);
   }
 
-  /** Returns a message for each exit so far that had no cause. */
-  public synchronized List<String> unexpectedExits() {
-    members.forEach(this::check);
-    return List.copyOf(unexpected);
+  /** Returns the result for all exits so far. Each exit without a cause is a violation. */
+  public synchronized Verdict verdict() {
+    List.copyOf(unchecked.keySet()).forEach(this::check);
+    return Verdict.of(findings);
   }
 
   /** Checks the exit of the member's latest process, unless it is still running or has been checked. */
   private void check(ClusterMember member) {
     Optional<Integer> code = member.exitCode();
-    if (code.isEmpty() || STOPPED.contains(code.get()) || !checked.add(member)) {
+    ProcessLog log = code.isPresent() ? unchecked.remove(member) : null;
+    if (log == null) {
       return;
     }
-    Optional<String> outOfMemory =
-        LogTail.of(member.logFile()).stream()
-            .filter(line -> line.contains("OutOfMemoryError"))
-            .findFirst();
-    if (!isExcused(member, code.get()) || outOfMemory.isPresent()) {
-      String reason = outOfMemory.orElse(LogTail.latestMessage(member.logFile()));
-      unexpected.add(member.name() + " exited with code " + code.get() + ": " + reason);
-    }
+    findings.checked();
+    objection(member, code.get(), log)
+        .ifPresent(reason ->
+            findings.violated(member.name() + " exited with code " + code.get() + ": " + reason));
+  }
+
+  /** Returns the line of the log that shows why the exit is a violation, or empty if it isn't one. */
+  private Optional<String> objection(ClusterMember member, int code, ProcessLog log) {
+    boolean hasCause =
+        isExcused(member, code) || (code == KILLED && log.find(CRASH_AT_FAILPOINT).isPresent());
+    // A signal can end a member that is already failing, so the exit code alone proves nothing.
+    return log.find(OUT_OF_MEMORY)
+        .or(() -> mayFail(member) ? Optional.empty() : log.find(FATAL_ERROR))
+        .or(() -> hasCause ? Optional.empty() : Optional.of(LogTail.latestMessage(log.file())));
   }
 
   private boolean isExcused(ClusterMember member, int exitCode) {
-    return causes(suffered, member).stream().anyMatch(cause -> cause.exitCode == exitCode);
+    return causes(suffered, member).stream().anyMatch(cause -> cause.exitCodes.contains(exitCode));
   }
 
   private static Set<Cause> causes(Map<ClusterMember, Set<Cause>> byMember, ClusterMember member) {

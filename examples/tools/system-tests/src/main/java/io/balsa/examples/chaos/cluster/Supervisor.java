@@ -1,5 +1,6 @@
 package io.balsa.examples.chaos.cluster;
 
+import io.balsa.examples.chaos.cluster.ExitChecker.Cause;
 import io.balsa.kv.simulator.upgrade.NextBuild;
 import io.balsa.kv.testkit.cluster.CertificateAuthority;
 import io.balsa.kv.testkit.cluster.Cluster;
@@ -19,7 +20,7 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Starts the members of a chaos run, and renews their certificates. Thread-safe. */
+/** Starts and stops the members of a chaos run, and renews their certificates. Thread-safe. */
 public final class Supervisor implements AutoCloseable {
   /** Flags that make rare events frequent: snapshots every few seconds, small batches, watch progress notifications. */
   public static final List<String> EAGER_FLAGS =
@@ -37,7 +38,7 @@ public final class Supervisor implements AutoCloseable {
   private static final Map<String, String> SMALL_HEAP = Map.of("BALSA_HEAP", "32m");
 
   private final Cluster cluster;
-  private final ExitChecker exits;
+  private final ExitChecker exits = new ExitChecker();
   private final Repeater renewals;
   private final ServerProgram server;
 
@@ -81,7 +82,6 @@ public final class Supervisor implements AutoCloseable {
     }
     this.server = server;
     cluster = builder.build();
-    exits = new ExitChecker(cluster.allMembers());
     cluster.members().stream().skip(size).forEach(cluster::exclude);
     initialCluster = "--initial-cluster=" + cluster.initialCluster();
     renewals = new Repeater("certificates", () -> RENEWAL_PERIOD, this::renewCertificates);
@@ -153,14 +153,33 @@ public final class Supervisor implements AutoCloseable {
     if (member.isRunning()) {
       return;
     }
-    exits.beforeLaunch(member, start.mayFail());
     String flag = joined.contains(member) ? ClusterMember.JOIN : initialCluster;
-    member.launch(start.jvmOptions(), start.environment(), flag);
+    exits.launch(
+        member,
+        start.mayFail(),
+        () -> member.launch(start.jvmOptions(), start.environment(), flag));
     if (start.equals(Start.PLAIN)) {
       modified.remove(member);
     } else {
       modified.add(member);
     }
+  }
+
+  /** Kills the member (SIGKILL), and waits until it has exited. */
+  public void kill(ClusterMember member) {
+    kill(List.of(member));
+  }
+
+  /** Kills the members at the same time, and waits until they have exited. */
+  public void kill(List<ClusterMember> members) {
+    members.forEach(member -> exits.affect(member, Cause.SIGKILL));
+    cluster.kill(members);
+  }
+
+  /** Stops the member gracefully (SIGTERM), and waits until it has exited. */
+  public void stop(ClusterMember member) {
+    exits.affect(member, Cause.SIGTERM);
+    member.stop();
   }
 
   /** Returns whether the member was last started with additional options. */

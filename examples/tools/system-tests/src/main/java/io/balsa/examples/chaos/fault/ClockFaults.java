@@ -31,7 +31,7 @@ final class ClockFaults {
     String offset = FaultContext.any(random, OFFSETS);
     String description = world.text(victim) + " by " + offset;
     Path library = ExternalTools.libfaketime().orElseThrow();
-    victim.kill();
+    world.supervisor().kill(victim);
     Start faked =
         new Start(
             List.of(),
@@ -40,6 +40,8 @@ final class ClockFaults {
             /* mayFail= */ false);
     world.supervisor().launch(victim, faked);
     return new Injection(
-        description, FaultContext.between(random, 4_000, 10_000), () -> victim.kill());
+        description,
+        FaultContext.between(random, 4_000, 10_000),
+        () -> world.supervisor().kill(victim));
   }
 }

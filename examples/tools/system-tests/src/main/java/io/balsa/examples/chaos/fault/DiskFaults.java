@@ -123,7 +123,7 @@ final class DiskFaults {
   private static Injection corrupt(FaultContext world, SplittableRandom random) {
     ClusterMember victim = world.replaceable(random);
     String name = world.text(victim);
-    victim.kill();
+    world.supervisor().kill(victim);
     List<Path> files = files(victim.dataDir());
     Path file = FaultContext.any(random, files);
     int flips = random.nextInt(1, 9);

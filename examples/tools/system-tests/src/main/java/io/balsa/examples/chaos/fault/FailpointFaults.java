@@ -62,7 +62,7 @@ public final class FailpointFaults {
     ClusterMember victim = world.victim(random);
     String arming = arming(random);
     String description = world.text(victim) + " " + arming;
-    victim.kill();
+    world.supervisor().kill(victim);
     world.supervisor().launch(victim, start(arming));
     return new Injection(
         description,
@@ -71,7 +71,8 @@ public final class FailpointFaults {
           boolean exited = !victim.isRunning();
           world.log(
               victim.name() + " " + arming + (exited ? ": has exited" : ": is still running"));
-          victim.kill(); // The failpoint must not fire later, outside the fault's phase.
+          // The failpoint must not fire later, outside the fault's phase.
+          world.supervisor().kill(victim);
         });
   }
 }

@@ -298,7 +298,7 @@ public sealed class FaultContext permits LibraryContext {
 
   /** Kills a removed member and deletes its data. */
   void forget(ClusterMember member) {
-    member.kill();
+    supervisor.kill(member);
     cluster.exclude(member);
     wipe(member);
   }
@@ -308,7 +308,7 @@ public sealed class FaultContext permits LibraryContext {
    * replaced.
    */
   void lose(ClusterMember member) {
-    member.kill();
+    supervisor.kill(member);
     wipe(member);
     if (!refillsEmptyMembers()) {
       supervisor.exits().begin(member, Cause.DAMAGED_FILES);
@@ -450,7 +450,7 @@ public sealed class FaultContext permits LibraryContext {
   }
 
   private void restartWithoutFailpoint(ClusterMember member) {
-    member.kill();
+    supervisor.kill(member);
     supervisor.launch(member, Supervisor.Start.PLAIN);
   }
 

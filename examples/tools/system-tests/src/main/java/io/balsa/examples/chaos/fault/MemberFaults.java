@@ -74,7 +74,7 @@ final class MemberFaults {
     String name = world.text(victim);
     boolean dead = random.nextBoolean();
     if (dead) {
-      victim.kill();
+      world.supervisor().kill(victim);
     }
     world.replace(victim);
     return new Injection("replaced " + name + (dead ? ", which was dead" : ""));

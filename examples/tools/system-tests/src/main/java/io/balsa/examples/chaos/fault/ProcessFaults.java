@@ -39,7 +39,7 @@ final class ProcessFaults {
   private static Injection kill(FaultContext world, SplittableRandom random) {
     ClusterMember victim = world.victim(random);
     String description = world.text(victim);
-    victim.kill();
+    world.supervisor().kill(victim);
     return new Injection(
         description,
         FaultContext.between(random, 0, 8_000),
@@ -48,7 +48,7 @@ final class ProcessFaults {
 
   private static Injection killAll(FaultContext world, SplittableRandom random) {
     List<ClusterMember> all = world.members();
-    world.cluster().kill(all);
+    world.supervisor().kill(all);
     return new Injection(
         "all",
         FaultContext.between(random, 0, 2_000),
@@ -91,7 +91,7 @@ final class ProcessFaults {
   private static Injection backlog(FaultContext world, SplittableRandom random) {
     ClusterMember victim = world.victim(random);
     String description = world.text(victim);
-    victim.kill();
+    world.supervisor().kill(victim);
     List<ClusterMember> others = world.members().stream().filter(m -> !m.equals(victim)).toList();
     byte[] value = new byte[BACKLOG_WRITE_BYTES];
     random.nextBytes(value);
@@ -110,11 +110,11 @@ final class ProcessFaults {
     String description = world.text(victim);
     int times = random.nextInt(2, 5);
     for (int i = 0; i < times; i++) {
-      victim.kill();
+      world.supervisor().kill(victim);
       world.supervisor().launch(victim);
       world.pause(FaultContext.between(random, 200, 2_500));
     }
-    victim.kill();
+    world.supervisor().kill(victim);
     return new Injection(
         description + ", " + times + " times",
         Duration.ZERO,
@@ -161,7 +161,7 @@ final class ProcessFaults {
   private static Injection stop(FaultContext world, SplittableRandom random) {
     ClusterMember victim = world.victim(random);
     String description = world.text(victim);
-    victim.stop();
+    world.supervisor().stop(victim);
     return new Injection(
         description + ", exit code " + victim.exitCode().orElseThrow(),
         FaultContext.between(random, 0, 5_000),
@@ -171,7 +171,7 @@ final class ProcessFaults {
   private static Injection rolling(FaultContext world, SplittableRandom random) {
     List<ClusterMember> order = FaultContext.shuffled(random, world.members());
     for (ClusterMember member : order) {
-      member.stop();
+      world.supervisor().stop(member);
       world.supervisor().launch(member);
       // Ignore the result, because a failpoint or a cut link can prevent the recovery.
       var unused = world.awaitRecovery(member, RECOVERY_DEADLINE);

@@ -30,7 +30,7 @@ final class UpgradeFaults {
     List<ClusterMember> chosen =
         finalizes ? members : members.subList(0, 1 + random.nextInt(members.size()));
     for (ClusterMember member : chosen) {
-      member.kill();
+      world.supervisor().kill(member);
       world.restore();
     }
     if (finalizes) {

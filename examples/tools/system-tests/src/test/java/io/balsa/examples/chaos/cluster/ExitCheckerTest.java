@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The member is a shell script that exits with a chosen code. */
+/** The member is a shell script that each test chooses. */
 @EnabledOnOs(
     value = OS.LINUX,
     disabledReason = "links need all addresses of 127/8, which only Linux provides")
@@ -31,7 +31,7 @@ final class ExitCheckerTest {
 
   @BeforeEach
   void createClusterOfOne(@TempDir Path dir) {
-    var script = new ServerProgram(List.of("sh", "-c", "exit $CODE"), Map.of());
+    var script = new ServerProgram(List.of("sh", "-c", "eval \"$SCRIPT\""), Map.of());
     supervisor = new Supervisor(script, dir, 1, false);
     exits = supervisor.exits();
     member = supervisor.cluster().member(0);
@@ -45,13 +45,13 @@ final class ExitCheckerTest {
   @Test
   void reportsEachExitOnceAlsoWithoutARestart() {
     runUntilExit(1);
-    assertThat(exits.unexpectedExits())
+    assertThat(exits.verdict().violations())
         .singleElement()
         .asString()
         .startsWith("n1 exited with code 1");
 
     runUntilExit(2);
-    assertThat(exits.unexpectedExits()).hasSize(2);
+    assertThat(exits.verdict().violations()).hasSize(2);
   }
 
   @ParameterizedTest
@@ -59,6 +59,11 @@ final class ExitCheckerTest {
     "FULL_DISK, 1, 0",
     "FULL_DISK, 3, 1", // out of memory
     "FULL_DISK, 134, 1", // a crash of the JVM
+    "FULL_DISK, 137, 1", // the kernel's OOM killer
+    "FULL_DISK, 0, 1",
+    "SIGKILL, 137, 0",
+    "SIGTERM, 0, 0",
+    "SIGTERM, 143, 0",
     "REMOVAL, 4, 0",
     "REMOVAL, 1, 1"
   })
@@ -67,7 +72,7 @@ final class ExitCheckerTest {
 
     runUntilExit(code);
 
-    assertThat(exits.unexpectedExits()).hasSize(reports);
+    assertThat(exits.verdict().violations()).hasSize(reports);
   }
 
   @Test
@@ -76,7 +81,7 @@ final class ExitCheckerTest {
 
     exits.begin(member, Cause.FULL_DISK);
 
-    assertThat(exits.unexpectedExits()).hasSize(1);
+    assertThat(exits.verdict().violations()).hasSize(1);
   }
 
   @Test
@@ -84,28 +89,59 @@ final class ExitCheckerTest {
     exits.begin(member, Cause.FULL_DISK);
     runUntilExit(1);
     exits.end(member, Cause.FULL_DISK);
-    assertThat(exits.unexpectedExits()).isEmpty();
+    assertThat(exits.verdict().violations()).isEmpty();
 
     runUntilExit(1);
-    assertThat(exits.unexpectedExits()).hasSize(1);
+    assertThat(exits.verdict().violations()).hasSize(1);
   }
 
   @Test
   void failpointExcusesOnlyItsOwnProcess() {
-    runUntilExit(1, /* mayFail= */ true);
-    assertThat(exits.unexpectedExits()).isEmpty();
+    runUntilExit("exit 1", /* mayFail= */ true);
+    assertThat(exits.verdict().violations()).isEmpty();
 
     runUntilExit(1);
-    assertThat(exits.unexpectedExits()).hasSize(1);
+    assertThat(exits.verdict().violations()).hasSize(1);
+  }
+
+  @Test
+  void killHidesNoFatalError() {
+    launch("echo stopping the node after a fatal error; kill -STOP $$", /* mayFail= */ false);
+    Await.until("the error is logged", Startup.PATIENCE, () -> member.logTail().contains("fatal"));
+
+    supervisor.kill(member);
+
+    assertThat(exits.verdict().violations())
+        .containsExactly("n1 exited with code 137: stopping the node after a fatal error");
+  }
+
+  @Test
+  void nothingExcusesALackOfMemoryEvenBeforeALongStackTrace() {
+    runUntilExit("echo java.lang.OutOfMemoryError; seq 100; exit 1", /* mayFail= */ true);
+
+    assertThat(exits.verdict().violations())
+        .containsExactly("n1 exited with code 1: java.lang.OutOfMemoryError");
+  }
+
+  @Test
+  void crashAtAFailpointExcusesOnlyItsOwnProcess() {
+    runUntilExit("echo failpoint LOG_BEFORE_WRITE: crash; exit 137", /* mayFail= */ false);
+    assertThat(exits.verdict().violations()).isEmpty();
+
+    runUntilExit(137);
+    assertThat(exits.verdict().violations()).hasSize(1);
   }
 
   private void runUntilExit(int code) {
-    runUntilExit(code, /* mayFail= */ false);
+    runUntilExit("exit " + code, /* mayFail= */ false);
   }
 
-  private void runUntilExit(int code, boolean mayFail) {
-    supervisor.launch(
-        member, new Start(List.of(), Map.of("CODE", Integer.toString(code)), mayFail));
+  private void runUntilExit(String script, boolean mayFail) {
+    launch(script, mayFail);
     Await.until("the member has exited", Startup.PATIENCE, () -> member.exitCode().isPresent());
+  }
+
+  private void launch(String script, boolean mayFail) {
+    supervisor.launch(member, new Start(List.of(), Map.of("SCRIPT", script), mayFail));
   }
 }

@@ -68,6 +68,24 @@ final class FaultContextIT {
     world.awaitProgress();
 
     assertThat(log).containsExactly("n1 has exited: restarting it");
+    assertThat(supervisor.exits().verdict().violations()).isEmpty();
+  }
+
+  /** Shows that the checker of exits recognizes the server's real message. */
+  @Test
+  void reportsAFatalErrorThatHasNoKnownCause() {
+    List<String> failpoint = FailpointFaults.start("LOG_BEFORE_WRITE=fail@30").jvmOptions();
+    supervisor.launch(member, new Supervisor.Start(failpoint, Map.of(), /* mayFail= */ false));
+    assertThat(world.awaitRecovery(member, Startup.PATIENCE)).isTrue();
+    Await.until(
+        "the failpoint has fired",
+        Startup.PATIENCE,
+        () -> !world.writes(member, new byte[0]) && !member.isRunning());
+
+    assertThat(supervisor.exits().verdict().violations())
+        .singleElement()
+        .asString()
+        .contains("after a fatal error");
   }
 
   @Test
@@ -75,7 +93,7 @@ final class FaultContextIT {
     supervisor.launch(member);
     assertThat(world.awaitRecovery(member, Startup.PATIENCE)).isTrue();
     world.markCorrupted(member);
-    member.kill(); // As if it had found the damage only now.
+    supervisor.kill(member); // As if it had found the damage only now.
 
     world.awaitProgress();
 
@@ -85,7 +103,7 @@ final class FaultContextIT {
   @Test
   void restartsTheMemberThatAJoiningOneNeeds() {
     ClusterMember joining = addSecondMemberToArmedOne();
-    member.kill(); // As if its failpoint had fired.
+    supervisor.kill(member); // As if its failpoint had fired.
     supervisor.join(joining);
 
     world.awaitJoin(joining, ClusterMember::isHealthy);
@@ -96,7 +114,7 @@ final class FaultContextIT {
   @Test
   void restartsAMemberThatMustAgreeToItsOwnRemoval() {
     addSecondVoterToArmedOne();
-    member.kill(); // As if its failpoint had fired.
+    supervisor.kill(member); // As if its failpoint had fired.
 
     world.membership().remove(member);
 
@@ -108,7 +126,7 @@ final class FaultContextIT {
     addSecondVoterToArmedOne();
     ClusterMember third = supervisor.spares().get(0);
     world.membership().add(third, false);
-    member.kill(); // As if its failpoint had fired.
+    supervisor.kill(member); // As if its failpoint had fired.
     supervisor.join(third);
 
     world.membership().remove(member);
@@ -121,7 +139,7 @@ final class FaultContextIT {
     supervisor.launch(member);
     assertThat(world.awaitRecovery(member, Startup.PATIENCE)).isTrue();
     supervisor.exits().affect(member, Cause.DISK_ERROR);
-    member.kill(); // As if it had noticed the error only now.
+    supervisor.kill(member); // As if it had noticed the error only now.
 
     world.awaitProgress();
 
