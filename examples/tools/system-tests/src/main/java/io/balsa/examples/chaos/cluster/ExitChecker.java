@@ -59,12 +59,15 @@ public final class ExitChecker {
   /** The causes that have affected each member's latest process. */
   private final Map<ClusterMember, Set<Cause>> suffered = new HashMap<>();
 
-  /** The log of each member's latest process, until its exit has been checked. */
+  /** The log of each member's latest process, until the process has been checked. */
   private final Map<ClusterMember, ProcessLog> unchecked = new HashMap<>();
 
   private final Findings findings = new Findings("exits");
 
-  ExitChecker() {}
+  /** Expects the members' first processes, which the cluster starts without {@link #launch}. */
+  ExitChecker(List<ClusterMember> members) {
+    members.forEach(member -> unchecked.put(member, ProcessLog.atEndOf(member.logFile())));
+  }
 
   /** Records a cause that affects only the member's current process. */
   public synchronized void affect(ClusterMember member, Cause cause) {
@@ -106,9 +109,20 @@ public final class ExitChecker {
     return isExcused(member, FAILED);
   }
 
-  /** Returns the result for all exits so far. Each exit without a cause is a violation. */
+  /**
+   * Returns the result, in which each exit and each fatal error without a cause is a violation. Call it last, because it also
+   * checks the running processes, and no process is checked twice.
+   */
   public synchronized Verdict verdict() {
-    List.copyOf(unchecked.keySet()).forEach(this::check);
+    Map.copyOf(unchecked)
+        .forEach((member, log) -> {
+          if (member.isRunning()) {
+            unchecked.remove(member);
+            record(member.name() + " is still running", errorIn(log, member));
+          } else {
+            check(member);
+          }
+        });
     return Verdict.of(findings);
   }
 
@@ -119,20 +133,26 @@ public final class ExitChecker {
     if (log == null) {
       return;
     }
-    findings.checked();
-    objection(member, code.get(), log)
-        .ifPresent(reason ->
-            findings.violated(member.name() + " exited with code " + code.get() + ": " + reason));
+    // A signal can end a member that is already failing, so the exit code alone proves nothing.
+    Optional<String> violation = errorIn(log, member);
+    boolean hasCause =
+        isExcused(member, code.get())
+            || (code.get() == KILLED && log.find(CRASH_AT_FAILPOINT).isPresent());
+    if (violation.isEmpty() && !hasCause) {
+      violation = Optional.of(LogTail.latestMessage(log.file()));
+    }
+    record(member.name() + " exited with code " + code.get(), violation);
   }
 
-  /** Returns the line of the log that shows why the exit is a violation, or empty if it isn't one. */
-  private Optional<String> objection(ClusterMember member, int code, ProcessLog log) {
-    boolean hasCause =
-        isExcused(member, code) || (code == KILLED && log.find(CRASH_AT_FAILPOINT).isPresent());
-    // A signal can end a member that is already failing, so the exit code alone proves nothing.
+  /** Returns a line of the log that shows a lack of memory, or a fatal error without a cause. */
+  private Optional<String> errorIn(ProcessLog log, ClusterMember member) {
     return log.find(OUT_OF_MEMORY)
-        .or(() -> mayFail(member) ? Optional.empty() : log.find(FATAL_ERROR))
-        .or(() -> hasCause ? Optional.empty() : Optional.of(LogTail.latestMessage(log.file())));
+        .or(() -> mayFail(member) ? Optional.empty() : log.find(FATAL_ERROR));
+  }
+
+  private void record(String process, Optional<String> violation) {
+    findings.checked();
+    violation.ifPresent(line -> findings.violated(process + ": " + line));
   }
 
   private boolean isExcused(ClusterMember member, int exitCode) {

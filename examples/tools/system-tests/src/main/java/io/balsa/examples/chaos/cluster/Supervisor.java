@@ -38,7 +38,7 @@ public final class Supervisor implements AutoCloseable {
   private static final Map<String, String> SMALL_HEAP = Map.of("BALSA_HEAP", "32m");
 
   private final Cluster cluster;
-  private final ExitChecker exits = new ExitChecker();
+  private final ExitChecker exits;
   private final Repeater renewals;
   private final ServerProgram server;
 
@@ -82,6 +82,7 @@ public final class Supervisor implements AutoCloseable {
     }
     this.server = server;
     cluster = builder.build();
+    exits = new ExitChecker(cluster.allMembers());
     cluster.members().stream().skip(size).forEach(cluster::exclude);
     initialCluster = "--initial-cluster=" + cluster.initialCluster();
     renewals = new Repeater("certificates", () -> RENEWAL_PERIOD, this::renewCertificates);

@@ -105,9 +105,24 @@ final class ExitCheckerTest {
   }
 
   @Test
+  void checksTheFirstProcessWhichTheClusterStarts() {
+    member.launch(List.of(), Map.of("SCRIPT", "exit 1"));
+    member.awaitExit();
+
+    assertThat(exits.verdict().violations()).hasSize(1);
+  }
+
+  @Test
+  void reportsAFatalErrorOfAProcessThatIsStillRunning() {
+    hangAfterFatalError();
+
+    assertThat(exits.verdict().violations())
+        .containsExactly("n1 is still running: stopping the node after a fatal error");
+  }
+
+  @Test
   void killHidesNoFatalError() {
-    launch("echo stopping the node after a fatal error; kill -STOP $$", /* mayFail= */ false);
-    Await.until("the error is logged", Startup.PATIENCE, () -> member.logTail().contains("fatal"));
+    hangAfterFatalError();
 
     supervisor.kill(member);
 
@@ -130,6 +145,11 @@ final class ExitCheckerTest {
 
     runUntilExit(137);
     assertThat(exits.verdict().violations()).hasSize(1);
+  }
+
+  private void hangAfterFatalError() {
+    launch("echo stopping the node after a fatal error; kill -STOP $$", /* mayFail= */ false);
+    Await.until("the error is logged", Startup.PATIENCE, () -> member.logTail().contains("fatal"));
   }
 
   private void runUntilExit(int code) {
