@@ -45,8 +45,7 @@
   </modules>
 
   <properties>
-    <!-- Applications on Java 17 embed Balsa. See docs/decisions/0103-java-and-library-versions.md. -->
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-20T00:00:00Z</project.build.outputTimestamp>
 
@@ -99,13 +98,13 @@
     <bcrypt.version>0.10.2</bcrypt.version>
     <clojure.version>1.12.8</clojure.version>
     <data.json.version>2.5.2</data.json.version>
-    <!-- 1.86 needs a newer Netty than Spring Boot 3.5 has. -->
-    <grpc.version>1.85.1</grpc.version>
+    <grpc.version>1.86.0</grpc.version>
     <!-- protobuf-java-util's and gRPC's: their newest common one. -->
     <gson.version>2.15.0</gson.version>
     <guava.version>33.8.0-jre</guava.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jackson.version>2.23.1</jackson.version>
+    <!-- 0.8.8 depends on a vertx-grpc that isn't published. -->
     <jetcd.version>0.8.7</jetcd.version>
     <jspecify.version>1.0.1</jspecify.version>
     <spring-boot.version>4.2.1</spring-boot.version>
@@ -117,14 +116,14 @@
     <micrometer.version>1.15.12</micrometer.version>
     <!-- The native epoll libraries must be of the same version as the rest, and aren't published for every version. -->
     <netty.version>4.2.22.Final</netty.version>
-    <nimbus.version>10.11.2</nimbus.version>
-    <!-- The sender for gRPC channels must be of the same version, and isn't published for 1.69.1. -->
+    <nimbus.version>11.0</nimbus.version>
+    <!-- The sender for gRPC channels must be of the same version, and isn't published for 1.69. -->
     <opentelemetry.version>1.68.0</opentelemetry.version>
     <picocli.version>4.7.7</picocli.version>
     <prometheus.version>1.10.0</prometheus.version>
     <protobuf.version>4.37.1</protobuf.version>
-    <!-- Generated code refuses an older runtime, and frameworks set the runtime's version. Quarkus 3.33 has this one. -->
-    <protoc.version>4.33.2</protoc.version>
+    <!-- Generated code refuses an older runtime, and frameworks set the runtime's version. Quarkus 4.0 has this one, Spring Boot 4.2 the next. -->
+    <protoc.version>4.35.1</protoc.version>
     <rocksdb.version>11.14.0</rocksdb.version>
     <zstd.version>1.6.0-3</zstd.version>
     <slf4j.version>2.0.20</slf4j.version>
@@ -142,8 +141,6 @@
     <training.skip>true</training.skip>
     <!-- Each further JVM loads and compiles the same classes again, which pays off only for slow tests that wait. -->
     <test.forks>1</test.forks>
-    <!-- The JDK that runs the tests, and the servers that they start. -->
-    <test.jdk>${java.home}</test.jdk>
     <!-- Prints the output of a test only if it fails. -->
     <balsa.test.quiet>true</balsa.test.quiet>
     <!--
@@ -458,31 +455,12 @@
         </includes>
       </resource>
     </resources>
-    <extensions>
-      <extension>
-        <groupId>kr.motd.maven</groupId>
-        <artifactId>os-maven-plugin</artifactId>
-        <version>1.7.1</version>
-      </extension>
-    </extensions>
     <pluginManagement>
       <plugins>
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
           <version>3.8.1</version>
-        </plugin>
-        <plugin>
-          <groupId>org.xolstice.maven.plugins</groupId>
-          <artifactId>protobuf-maven-plugin</artifactId>
-          <version>0.6.1</version>
-          <configuration>
-            <protocArtifact>com.google.protobuf:protoc:${protoc.version}:exe:${os.detected.classifier}</protocArtifact>
-            <pluginId>grpc-java</pluginId>
-            <pluginArtifact>io.grpc:protoc-gen-grpc-java:${grpc.version}:exe:${os.detected.classifier}</pluginArtifact>
-            <pluginParameter>@generated=omit</pluginParameter>
-            <checkStaleness>true</checkStaleness>
-          </configuration>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -522,10 +500,9 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.7.0</version>
           <configuration>
-            <jvm>${test.jdk}/bin/java</jvm>
             <argLine>-Xmx512m ${quick.jvm}</argLine>
             <environmentVariables>
-              <JAVA_HOME>${test.jdk}</JAVA_HOME>
+              <JAVA_HOME>${java.home}</JAVA_HOME>
             </environmentVariables>
             <systemPropertyVariables>
               <!-- Negative, because Surefire may use the same numbers at the same time in another module. -->
@@ -624,7 +601,7 @@
                 </requireMavenVersion>
                 <requireJavaVersion>
                   <version>[25,)</version>
-                  <message>Building Balsa needs JDK 25 or newer: set JAVA_HOME to one. The result also runs on Java 17.</message>
+                  <message>Building Balsa needs JDK 25 or newer: set JAVA_HOME to one.</message>
                 </requireJavaVersion>
                 <banDuplicatePomDependencyVersions/>
                 <requireUpperBoundDeps/>
@@ -664,10 +641,9 @@
         <configuration>
           <useModulePath>false</useModulePath>
           <trimStackTrace>false</trimStackTrace>
-          <jvm>${test.jdk}/bin/java</jvm>
           <argLine>-Xmx1g ${quick.jvm}</argLine>
           <environmentVariables>
-            <JAVA_HOME>${test.jdk}</JAVA_HOME>
+            <JAVA_HOME>${java.home}</JAVA_HOME>
           </environmentVariables>
           <systemPropertyVariables>
             <scenario.rewrite>${scenario.rewrite}</scenario.rewrite>
@@ -787,33 +763,31 @@
       </dependencies>
     </profile>
 
-    <!--
-      Provides the oldest supported protobuf runtime, against which a module must compile its messages. Otherwise, they link only with
-      the newest one (findings/protobuf-java-compiled-against-newer.sh).
-    -->
+    <!-- Active in each module that has messages. They are generated by, and compiled against, the same release of protobuf. -->
     <profile>
-      <id>oldest-protobuf</id>
+      <id>protobuf</id>
       <activation>
         <file>
           <exists>src/main/proto</exists>
         </file>
       </activation>
+      <properties>
+        <protobuf.version>${protoc.version}</protobuf.version>
+      </properties>
       <build>
         <plugins>
           <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-dependency-plugin</artifactId>
+            <groupId>io.github.ascopes</groupId>
+            <artifactId>protobuf-maven-plugin</artifactId>
+            <version>5.1.14</version>
+            <configuration>
+              <protoc>${protoc.version}</protoc>
+            </configuration>
             <executions>
               <execution>
-                <id>oldest-protobuf</id>
-                <phase>generate-sources</phase>
                 <goals>
-                  <goal>copy</goal>
+                  <goal>generate</goal>
                 </goals>
-                <configuration>
-                  <artifact>com.google.protobuf:protobuf-java:${protoc.version}</artifact>
-                  <outputDirectory>${project.build.directory}/oldest-protobuf</outputDirectory>
-                </configuration>
               </execution>
             </executions>
           </plugin>

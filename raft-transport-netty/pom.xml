@@ -15,11 +15,6 @@
 
   <properties>
     <publishing.skip>false</publishing.skip>
-    <maven.test.skip>false</maven.test.skip>
-    <!-- Frameworks determine the version of Netty for the whole application. The oldest one is Quarkus 3.33's. -->
-    <oldest.netty.version>4.1.133.Final</oldest.netty.version>
-    <!-- Code of this protoc runs on protobuf 3.25, which gRPC brings, and from 4.28 on (decision 23). -->
-    <protoc.version>3.25.1</protoc.version>
   </properties>
 
   <dependencies>
@@ -84,108 +79,6 @@
 
   <build>
     <plugins>
-      <plugin>
-        <groupId>org.xolstice.maven.plugins</groupId>
-        <artifactId>protobuf-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <goals>
-              <goal>compile</goal>
-              <goal>test-compile</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
-      <!--
-        Classes that are compiled against protobuf 4 don't link with 3.25. The dependency remains the newest version, because an older
-        one could displace the version that an application's own messages need.
-      -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>default-compile</id>
-            <configuration>
-              <compilerArgs combine.children="append">
-                <arg>--patch-module=com.google.protobuf=${project.build.directory}/oldest-protobuf/protobuf-java-${protoc.version}.jar</arg>
-              </compilerArgs>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
-        <executions>
-          <!-- ApplicationTest runs an application with these versions. -->
-          <execution>
-            <id>oldest-libraries</id>
-            <phase>process-test-resources</phase>
-            <goals>
-              <goal>copy</goal>
-            </goals>
-            <configuration>
-              <skip>${maven.test.skip}</skip>
-              <outputDirectory>${project.build.directory}/oldest-netty</outputDirectory>
-              <artifactItems>
-                <artifactItem>
-                  <groupId>io.netty</groupId>
-                  <artifactId>netty-buffer</artifactId>
-                  <version>${oldest.netty.version}</version>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>io.netty</groupId>
-                  <artifactId>netty-codec</artifactId>
-                  <version>${oldest.netty.version}</version>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>io.netty</groupId>
-                  <artifactId>netty-common</artifactId>
-                  <version>${oldest.netty.version}</version>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>io.netty</groupId>
-                  <artifactId>netty-handler</artifactId>
-                  <version>${oldest.netty.version}</version>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>io.netty</groupId>
-                  <artifactId>netty-resolver</artifactId>
-                  <version>${oldest.netty.version}</version>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>io.netty</groupId>
-                  <artifactId>netty-transport</artifactId>
-                  <version>${oldest.netty.version}</version>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>io.netty</groupId>
-                  <artifactId>netty-transport-classes-epoll</artifactId>
-                  <version>${oldest.netty.version}</version>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>io.netty</groupId>
-                  <artifactId>netty-transport-native-unix-common</artifactId>
-                  <version>${oldest.netty.version}</version>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>io.netty</groupId>
-                  <artifactId>netty-transport-native-epoll</artifactId>
-                  <version>${oldest.netty.version}</version>
-                  <classifier>linux-x86_64</classifier>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>com.google.protobuf</groupId>
-                  <artifactId>protobuf-java</artifactId>
-                  <version>3.24.4</version>
-                  <outputDirectory>${project.build.directory}/too-old-protobuf</outputDirectory>
-                </artifactItem>
-              </artifactItems>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
       <!-- For simulations that speak these bytes. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

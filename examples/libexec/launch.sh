@@ -2,11 +2,10 @@
 # Requires $root, the repository's root. POSIX sh.
 #
 #   JAVA_HOME          the JDK, version 25 or newer, if java isn't on the PATH
-#   BALSA_BUILD=never  runs the existing build, even if it is outdated; then Java 17 is enough
+#   BALSA_BUILD=never  runs the existing build, even if it is outdated
 #   NO_COLOR           disables colours
 
 java_min=25
-[ "${BALSA_BUILD:-}" != never ] || java_min=17
 
 # Defaults that a script may override: the module with the main class, and the JVM options.
 module=quickstart
@@ -24,13 +23,10 @@ java_major() {
   printf '%s' "${major:-0}"
 }
 
-# Sets $java and $major.
+# Sets $java.
 find_java() {
   for java in "${JAVA_HOME:+$JAVA_HOME/bin/java}" "$(command -v java || true)" /usr/lib/jvm/*/bin/java; do
-    if [ -n "$java" ] && [ -x "$java" ]; then
-      major=$(java_major "$java")
-      [ "$major" -ge "$java_min" ] && return
-    fi
+    [ -x "$java" ] && [ "$(java_major "$java")" -ge "$java_min" ] && return
   done
   die "needs Java $java_min or newer: set JAVA_HOME or put java on the PATH"
 }
@@ -106,7 +102,7 @@ build() {
 # benchmarks and the system tests need it.
 train() {
   server_dist=$root/kvstore/target/dist
-  [ -e "$server_dist/lib/balsa.jsa" ] || [ -e "$server_dist/lib/balsa.aot" ] || sh "$server_dist/bin/balsa-prepare" --native >&2 </dev/null
+  [ -e "$server_dist/lib/balsa.aot" ] || sh "$server_dist/bin/balsa-prepare" --native >&2 </dev/null
 }
 
 # Finds Java, and builds the module if necessary.
@@ -138,11 +134,8 @@ launch() {
   prepare
   terminal=false
   [ -t 1 ] && [ -z "${NO_COLOR:-}" ] && terminal=true
-  # Suppresses warnings of newer JVMs about Netty.
-  quiet=
-  [ "$major" -ge 24 ] && quiet='--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow'
-  # shellcheck disable=SC2086 # $quiet and $jvm_options are lists.
-  exec "$java" $quiet $jvm_options -XX:+UseSerialGC -Xshare:auto \
+  # shellcheck disable=SC2086 # $jvm_options is a list.
+  exec "$java" --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow $jvm_options -XX:+UseSerialGC -Xshare:auto \
     -Dbalsa.home="$root" -Dbalsa.terminal="$terminal" $logging \
     -cp "$dist/lib/*" "$main" "$@"
 }

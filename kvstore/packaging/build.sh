@@ -37,7 +37,6 @@ is_installed() {
   done
 }
 
-# Older JVMs would start more slowly, because they accept prepared classes only in the directory in which these were created.
 find_jdk() {
   for jdk in ${RUNTIME_JDK:+"$RUNTIME_JDK"} ${JAVA_HOME:+"$JAVA_HOME"} \
     "$(dirname "$(dirname "$(readlink -f "$(command -v java || echo /)")")")" /usr/lib/jvm/*; do

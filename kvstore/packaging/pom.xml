@@ -129,7 +129,7 @@
               <skip>${training.skip}</skip>
               <!-- The archive works only with the Java that has created it. -->
               <environmentVariables>
-                <JAVA_HOME>${test.jdk}</JAVA_HOME>
+                <JAVA_HOME>${java.home}</JAVA_HOME>
               </environmentVariables>
               <executable>sh</executable>
               <arguments>

@@ -16,8 +16,6 @@
 
   <properties>
     <publishing.skip>false</publishing.skip>
-    <!-- Code of this protoc runs on protobuf 3.25, which gRPC brings, and from 4.28 on (decision 23). -->
-    <protoc.version>3.25.1</protoc.version>
   </properties>
 
   <dependencies>
@@ -53,37 +51,6 @@
 
   <build>
     <plugins>
-      <plugin>
-        <groupId>org.xolstice.maven.plugins</groupId>
-        <artifactId>protobuf-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <goals>
-              <goal>compile</goal>
-              <goal>test-compile</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
-      <!--
-        Classes that are compiled against protobuf 4 don't link with 3.25. For the compiler, the old jar on the module path hides the
-        new one on the class path.
-      -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>default-compile</id>
-            <configuration>
-              <compilerArgs combine.children="append">
-                <arg>--module-path=${project.build.directory}/oldest-protobuf/protobuf-java-${protoc.version}.jar</arg>
-                <arg>--add-modules=ALL-MODULE-PATH</arg>
-              </compilerArgs>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>

@@ -16,8 +16,6 @@
 
   <properties>
     <publishing.skip>false</publishing.skip>
-    <!-- Code of this protoc runs on protobuf 3.25, which gRPC brings, and from 4.28 on (decision 23). -->
-    <protoc.version>3.25.1</protoc.version>
   </properties>
 
   <dependencies>
@@ -54,36 +52,4 @@
       <optional>true</optional>
     </dependency>
   </dependencies>
-
-  <build>
-    <plugins>
-      <plugin>
-        <groupId>org.xolstice.maven.plugins</groupId>
-        <artifactId>protobuf-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <goals>
-              <goal>compile</goal>
-              <goal>test-compile</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
-      <!-- Classes that are compiled against protobuf 4 don't link with 3.25, so the compiler sees the old classes. -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>default-compile</id>
-            <configuration>
-              <compilerArgs combine.children="append">
-                <arg>--patch-module=com.google.protobuf=${project.build.directory}/oldest-protobuf/protobuf-java-${protoc.version}.jar</arg>
-              </compilerArgs>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
-  </build>
 </project>

@@ -7,7 +7,7 @@ set -eu
 
 awk '
   /^[0-9a-f]+-/ {
-    if ($6 ~ /\.(aot|jsa)$/) part = "class archive"
+    if ($6 ~ /\.aot$/) part = "class archive"
     else if ($6 ~ /libjvm/) part = "library of the JVM"
     else if ($6 ~ /librocksdb/) part = "library of RocksDB"
     else if ($6 ~ /^\//) part = "other libraries"

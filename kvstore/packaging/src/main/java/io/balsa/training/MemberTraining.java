@@ -33,11 +33,8 @@ final class MemberTraining {
   private static final String WATCH =
       "{\"create_request\":{\"key\":\"YQ==\",\"range_end\":\"Yg==\",\"start_revision\":1,\"prev_kv\":true}}";
 
-  /**
-   * The number of keys per application: enough for JDK 25 to compile each method that runs for every second key. Older JVMs
-   * record only classes, and need few keys.
-   */
-  private static final int KEYS = Runtime.version().feature() >= 25 ? 100 : 2;
+  /** The number of keys per application: enough for the JVM to compile each method that runs for every second key. */
+  private static final int KEYS = 100;
 
   private static final long LEADER_MILLIS = 500;
 

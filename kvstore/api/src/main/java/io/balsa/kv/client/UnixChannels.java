@@ -4,7 +4,8 @@ import io.balsa.kv.api.UnixUrl;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.nio.NioEventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioDomainSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.UnixDomainSocketAddress;
@@ -12,9 +13,9 @@ import java.net.UnixDomainSocketAddress;
 /** Channels to Unix sockets. Unlike gRPC's own, they need no native library. Thread-safe. */
 final class UnixChannels {
   /** One daemon thread for all such channels of the process, started by the first connection. */
-  @SuppressWarnings("deprecation") // Netty 4.1 lacks the replacement.
   private static final EventLoopGroup LOOP =
-      new NioEventLoopGroup(1, new DefaultThreadFactory("balsa-unix-client", true));
+      new MultiThreadIoEventLoopGroup(
+          1, new DefaultThreadFactory("balsa-unix-client", true), NioIoHandler.newFactory());
 
   private UnixChannels() {}
 

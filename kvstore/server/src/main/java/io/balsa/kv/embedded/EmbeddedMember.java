@@ -1,12 +1,14 @@
 package io.balsa.kv.embedded;
 
 import io.balsa.kv.client.StoreClient;
+import io.balsa.kv.model.StartupException;
 import io.balsa.kv.model.UsageException;
 import io.balsa.kv.server.KvServer;
 import io.balsa.kv.server.MemberEnvironment;
 import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.config.ServerConfig;
 import java.net.URI;
+import java.net.URL;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,14 +63,14 @@ public final class EmbeddedMember implements AutoCloseable {
    * is no leader.
    *
    * @throws UsageException if a flag is invalid
-   * @throws io.balsa.kv.model.StartupException if the member can't start; all resources are then closed
+   * @throws StartupException if the member can't start; all resources are then closed
    */
   public static EmbeddedMember start(String... flags) {
     return start(List.of(flags), MemberEnvironment.SYSTEM);
   }
 
   static EmbeddedMember start(List<String> args, MemberEnvironment environment) {
-    LibraryCheck.run();
+    refuseShadedBesidePlain();
     // Limit the member's memory by default, because the heap belongs to the application. The
     // caller's own --balsa-memory comes later, and overrides this one.
     List<String> all = new ArrayList<>(List.of("--balsa-memory=" + MEMORY_BYTES_DEFAULT));
@@ -127,5 +129,18 @@ public final class EmbeddedMember implements AutoCloseable {
   public void close() {
     server.close();
     client.close();
+  }
+
+  /** The shaded and the plain jars both contain the client, with different gRPC types in its signatures. */
+  private static void refuseShadedBesidePlain() {
+    ClassLoader loader = EmbeddedMember.class.getClassLoader();
+    List<URL> clients =
+        loader.resources("io/balsa/kv/client/StoreClient.class").distinct().toList();
+    long shaded = loader.resources("io/balsa/shaded/raft/RaftNode.class").distinct().count();
+    if (shaded > 0 && clients.size() > shaded) {
+      throw new StartupException(
+          "the class path has the store twice: remove either io.balsa:balsa-kv-shaded or the other balsa-kv* "
+              + clients);
+    }
   }
 }

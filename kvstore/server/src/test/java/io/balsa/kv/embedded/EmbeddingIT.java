@@ -65,21 +65,12 @@ final class EmbeddingIT {
         .noneMatch(name -> name.matches("balsa-raft-(server|objects).*"));
   }
 
-  /**
-   * Frameworks choose the version of protobuf. Messages that are compiled against 4.37.1 fail with older ones, first in the metrics:
-   * findings/protobuf-java-compiled-against-newer.sh.
-   */
   @Test
-  void applicationRunsWithTheseJarsAloneAndTheOldestProtobuf(@TempDir Path dir) throws Exception {
-    Path protobuf = Path.of("../api/target/oldest-protobuf");
-    assertThat(protobuf).isDirectoryContaining("glob:**.jar");
+  void applicationRunsWithTheseJarsAlone(@TempDir Path dir) throws Exception {
     String classPath =
-        protobuf
-            + "/*"
-            + File.pathSeparator
-            + Stream.concat(jars().stream(), Stream.of(locationOf(Application.class)))
-                .map(Path::toString)
-                .collect(Collectors.joining(File.pathSeparator));
+        Stream.concat(jars().stream(), Stream.of(locationOf(Application.class)))
+            .map(Path::toString)
+            .collect(Collectors.joining(File.pathSeparator));
     Path output = dir.resolve("output");
     Process process =
         new ProcessBuilder(

@@ -91,20 +91,16 @@ final class LauncherOptionsTest {
         .contains("-Xmx2G");
   }
 
-  /** Without {@code -XX:TrimNativeHeapInterval}, the native memory of a past load stays resident. */
   @Test
-  void olderJvmReturnsFreeNativeMemoryIfItHasTheOption() throws IOException {
+  void olderJavaIsRefusedWithBothVersions() throws IOException {
     install(dir);
-    Files.writeString(dir.resolve("runtime/release"), "JAVA_VERSION=\"17\"\n");
-    Path jvm = Files.createDirectories(dir.resolve("runtime/lib/server")).resolve("libjvm.so");
-    String trim = "-XX:TrimNativeHeapInterval=60000";
+    Files.writeString(dir.resolve("runtime/release"), "JAVA_VERSION=\"21.0.9\"\n");
 
-    Files.writeString(jvm, "\0UseSerialGC\0");
-    assertThat(jvmArguments(Map.of("BALSA_HEAP", "2g"), dir.resolve("bin/balsa")))
-        .doesNotContain(trim);
-
-    Files.writeString(jvm, "\0UseSerialGC\0TrimNativeHeapInterval\0");
-    assertThat(jvmArguments(Map.of("BALSA_HEAP", "2g"), dir.resolve("bin/balsa"))).contains(trim);
+    assertThat(jvmArguments(dir.resolve("bin/balsa")))
+        .singleElement()
+        .asString()
+        .startsWith("balsa: Java 25 or newer is required")
+        .endsWith("is version 21");
   }
 
   @Test

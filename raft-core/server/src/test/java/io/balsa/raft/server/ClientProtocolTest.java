@@ -23,9 +23,6 @@ import io.balsa.raft.server.wire.ClientWire.WireResponse;
 import io.balsa.raft.session.SessionLimits;
 import io.balsa.raft.session.SessionResult;
 import io.balsa.raft.spi.Transport;
-import java.net.URL;
-import java.net.URLClassLoader;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -40,49 +37,24 @@ final class ClientProtocolTest {
           .addField(99, UnknownFieldSet.Field.newBuilder().addVarint(1).build())
           .build();
 
-  /** Encodes and decodes each message. Needs only the JDK, Balsa and protobuf. */
-  public static final class RoundTrip implements Runnable {
-    static Request decode(Bytes encoded) {
-      return Request.of(Protobuf.decode(WireRequest.parser(), encoded));
-    }
-
-    @Override
-    public void run() {
-      Request request = new Request(Kind.LOCAL, "group", 7, Bytes.utf8("query"));
-      Outcome<SessionResult<Bytes>> result =
-          new Outcome.Committed<>(
-              EntryId.ZERO, new SessionResult.Opened<>(3, SessionLimits.DEFAULT));
-      Bytes body =
-          Protobuf.encode(WireOutcomes.newBuilder().addOutcomes(SessionCodec.encode(result)));
-      var committed = new Outcome.Committed<>(new EntryId(1, 2), body);
-      Response response = new Response(Rank.LEADER, -1, committed);
-
-      if (!decode(request.encode(-1)).equals(request)
-          || !Response.decode(response.encode()).equals(response)
-          || !SessionCodec.decode(Protobuf.decode(WireOutcomes.parser(), body).getOutcomes(0))
-              .equals(result)) {
-        throw new AssertionError("a message has changed");
-      }
-    }
+  private static Request decode(Bytes encoded) {
+    return Request.of(Protobuf.decode(WireRequest.parser(), encoded));
   }
 
   @Test
-  void messagesSurviveWithTheNewestAndTheOldestProtobuf() throws Exception {
-    new RoundTrip().run();
-    Path oldest;
-    try (Stream<Path> jars = Files.list(Path.of("target/oldest-protobuf"))) {
-      oldest = jars.findAny().orElseThrow();
-    }
-    URL[] classPath = {
-      oldest.toUri().toURL(), origin(RoundTrip.class), origin(Request.class), origin(Bytes.class)
-    };
-    try (var loader = new URLClassLoader(classPath, ClassLoader.getPlatformClassLoader())) {
-      ((Runnable) loader.loadClass(RoundTrip.class.getName()).getConstructor().newInstance()).run();
-    }
-  }
+  void messagesSurvive() {
+    Request request = new Request(Kind.LOCAL, "group", 7, Bytes.utf8("query"));
+    Outcome<SessionResult<Bytes>> result =
+        new Outcome.Committed<>(EntryId.ZERO, new SessionResult.Opened<>(3, SessionLimits.DEFAULT));
+    Bytes body =
+        Protobuf.encode(WireOutcomes.newBuilder().addOutcomes(SessionCodec.encode(result)));
+    Response response =
+        new Response(Rank.LEADER, -1, new Outcome.Committed<>(new EntryId(1, 2), body));
 
-  private static URL origin(Class<?> type) {
-    return type.getProtectionDomain().getCodeSource().getLocation();
+    assertThat(decode(request.encode(-1))).isEqualTo(request);
+    assertThat(Response.decode(response.encode())).isEqualTo(response);
+    assertThat(SessionCodec.decode(Protobuf.decode(WireOutcomes.parser(), body).getOutcomes(0)))
+        .isEqualTo(result);
   }
 
   @Test
@@ -148,7 +120,7 @@ final class ClientProtocolTest {
   @Test
   void truncatedMessageIsMalformed() {
     Bytes whole = Protobuf.encode(WireRequest.newBuilder().setBody(ByteString.copyFromUtf8("abc")));
-    assertThatThrownBy(() -> RoundTrip.decode(whole.slice(0, whole.size() - 1)))
+    assertThatThrownBy(() -> decode(whole.slice(0, whole.size() - 1)))
         .hasMessageContaining("malformed");
   }
 
@@ -163,7 +135,7 @@ final class ClientProtocolTest {
         .isLessThanOrEqualTo(Transport.ClientHandler.BYTES_MAX);
     Bytes result = ((Outcome.Committed<Bytes>) Response.decode(response).outcome()).result();
     assertThat(arrayOf(result) == arrayOf(response)).isTrue();
-    assertThat(arrayOf(RoundTrip.decode(request).body()) == arrayOf(request)).isTrue();
+    assertThat(arrayOf(decode(request).body()) == arrayOf(request)).isTrue();
   }
 
   private static byte[] arrayOf(Bytes bytes) {

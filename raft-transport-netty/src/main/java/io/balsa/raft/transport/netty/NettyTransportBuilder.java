@@ -5,6 +5,7 @@ import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.spi.NodeNames;
 import io.balsa.raft.transport.netty.tls.TlsContexts;
+import io.balsa.raft.transport.netty.wire.proto.Hello;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -229,6 +230,9 @@ public final class NettyTransportBuilder {
 
   /** @throws InvalidConfigException if a setting is out of range or the listening address is missing */
   public NettyTransport build() {
+    // A protobuf that is too old must fail here. On an event loop, it would only prevent
+    // connections.
+    var _ = Hello.getDefaultInstance();
     Map<NodeId, InetSocketAddress> peers = new HashMap<>(addresses);
     @Nullable InetSocketAddress own = peers.remove(self);
     List<Address> listenOn =
@@ -252,7 +256,7 @@ public final class NettyTransportBuilder {
             clientBytesMax,
             ioThreads,
             reusePort,
-            LibraryCheck.supported(compression),
+            compression.asAvailable(),
             http);
     return new NettyTransport(config, peers, sockets, resolver, unknownPeers, security());
   }

@@ -9,16 +9,18 @@ import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
+import io.netty.channel.IoHandlerFactory;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.epoll.EpollDomainSocketChannel;
-import io.netty.channel.epoll.EpollEventLoopGroup;
+import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollServerDomainSocketChannel;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.epoll.EpollSocketChannel;
-import io.netty.channel.nio.NioEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioChannelOption;
 import io.netty.channel.socket.nio.NioDomainSocketChannel;
 import io.netty.channel.socket.nio.NioServerDomainSocketChannel;
@@ -53,22 +55,16 @@ enum SocketTypes {
   private static final ByteBufAllocator ALLOCATOR = PooledByteBufAllocator.DEFAULT;
 
   static SocketTypes best() {
-    LibraryCheck.run();
     return Epoll.isAvailable() ? EPOLL : NIO;
   }
 
-  /**
-   * Creates event loops with classes that exist in Netty 4.1 and in 4.2. Netty 4.2 deprecates these classes, but many
-   * frameworks still set the version of Netty to 4.1 for the whole application.
-   */
-  @SuppressWarnings("deprecation")
   EventLoopGroup eventLoops(int threads, ThreadFactory threadFactory) {
-    // Uses two returns. For a single expression, javac 25 would refer to the common superclass,
-    // which Netty 4.1 lacks.
-    if (this == EPOLL) {
-      return new EpollEventLoopGroup(threads, threadFactory);
-    }
-    return new NioEventLoopGroup(threads, threadFactory);
+    IoHandlerFactory handlers =
+        switch (this) {
+          case EPOLL -> EpollIoHandler.newFactory();
+          case NIO -> NioIoHandler.newFactory();
+        };
+    return new MultiThreadIoEventLoopGroup(threads, threadFactory, handlers);
   }
 
   static boolean isUnix(Channel connection) {

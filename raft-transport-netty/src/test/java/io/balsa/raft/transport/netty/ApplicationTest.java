@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 
-/** Starts {@link Application} in a JVM of its own, as a Java module and with the libraries of frameworks. */
+/** Starts {@link Application} in a JVM of its own, as a Java module. */
 @Timeout(120)
 @Tag("slow")
 final class ApplicationTest {
@@ -85,34 +85,6 @@ final class ApplicationTest {
                 descriptor.toString(),
                 source.toString());
     assertThat(status).isZero();
-  }
-
-  /** Frameworks determine the versions of Netty and protobuf for the whole application. */
-  @Test
-  void applicationRunsWithOldestLibrariesOfFrameworks() throws Exception {
-    assertThat(run("--class-path", classPathWith("oldest-protobuf"), Application.class.getName()))
-        .isEqualToIgnoringNewLines("null: hello");
-  }
-
-  @Test
-  void startFailsWithOlderProtobufAndNamesTheVersionToUse() throws Exception {
-    String classPath = classPathWith("too-old-protobuf");
-    Process process = java("--class-path", classPath, Application.class.getName()).start();
-
-    assertThat(process.getErrorStream())
-        .asString(StandardCharsets.UTF_8)
-        .contains("set com.google.protobuf:protobuf-java to 3.25.x, or to 4.28.0 or newer");
-    assertThat(process.waitFor()).isNotZero();
-  }
-
-  /** The build copies old versions of Netty and protobuf to these directories. */
-  private static String classPathWith(String protobuf) {
-    return String.join(
-        File.pathSeparator,
-        join(Stream.of(Application.class, Logger.class)),
-        join(BALSA.stream()),
-        "target/oldest-netty/*",
-        "target/" + protobuf + "/*");
   }
 
   private static ProcessBuilder java(String... arguments) throws Exception {

@@ -1,7 +1,6 @@
 package io.balsa.raft.transport.netty;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
-import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
@@ -50,17 +49,6 @@ final class ArchitectureTest {
         .should()
         .onlyDependOnClassesThat()
         .resideOutsideOfPackages("io.balsa.raft.transport.netty", "io.balsa.raft.spi")
-        .check(PRODUCTION);
-  }
-
-  /** Frameworks such as Spring Boot 3 replace this module's version of Netty by 4.1. */
-  @Test
-  void transportUsesNoClassThatNetty41Lacks() {
-    noClasses()
-        .should()
-        .dependOnClassesThat()
-        .haveNameMatching(
-            "io\\.netty\\.channel\\..*(IoHandle|IoHandler|IoEvent|IoOps|IoRegistration).*")
         .check(PRODUCTION);
   }
 

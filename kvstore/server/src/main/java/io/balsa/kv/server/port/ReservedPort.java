@@ -6,12 +6,14 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.EventLoopGroup;
+import io.netty.channel.IoHandlerFactory;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.Epoll;
-import io.netty.channel.epoll.EpollEventLoopGroup;
+import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollServerDomainSocketChannel;
 import io.netty.channel.epoll.EpollServerSocketChannel;
-import io.netty.channel.nio.NioEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerDomainSocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.unix.DomainSocketAddress;
@@ -83,14 +85,10 @@ public final class ReservedPort implements AutoCloseable {
   }
 
   /** Creates event loops that serve these sockets: with epoll if it is available, otherwise with NIO. */
-  @SuppressWarnings("deprecation") // Netty 4.1 lacks the replacements.
   public static EventLoopGroup eventLoops(int threads, ThreadFactory factory) {
-    // Uses two returns. For a single expression, javac 25 would refer to the common superclass,
-    // which Netty 4.1 lacks.
-    if (Epoll.isAvailable()) {
-      return new EpollEventLoopGroup(threads, factory);
-    }
-    return new NioEventLoopGroup(threads, factory);
+    IoHandlerFactory handlers =
+        Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
+    return new MultiThreadIoEventLoopGroup(threads, factory, handlers);
   }
 
   private static ReservedPort bindForEpoll(InetSocketAddress address, boolean reusePort)
