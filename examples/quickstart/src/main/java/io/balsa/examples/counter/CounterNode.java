@@ -82,15 +82,15 @@ final class CounterNode {
       return;
     }
     Outcome<Long> outcome = EmbeddingExample.add(node, Long.parseLong(typed));
-    if (outcome instanceof Outcome.Committed<Long> committed) {
-      out.println("counter = " + committed.result() + " (entry " + committed.id() + ")");
-    } else if (outcome instanceof Outcome.Refused<Long> refused) {
-      out.println("not added: " + refused.reason());
-    } else if (outcome instanceof Outcome.Rejected<Long> rejected) {
-      out.println("not added: " + rejected.reason().explanation());
-    } else {
-      out.println(
-          "outcome unknown: the number may still be added; check the counter before you retry");
+    switch (outcome) {
+      case Outcome.Committed<Long> committed ->
+          out.println("counter = " + committed.result() + " (entry " + committed.id() + ")");
+      case Outcome.Refused<Long> refused -> out.println("not added: " + refused.reason());
+      case Outcome.Rejected<Long> rejected ->
+          out.println("not added: " + rejected.reason().explanation());
+      case Outcome.Unknown<Long> _ ->
+          out.println(
+              "outcome unknown: the number may still be added; check the counter before you retry");
     }
   }
 

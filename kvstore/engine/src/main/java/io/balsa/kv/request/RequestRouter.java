@@ -475,18 +475,18 @@ public final class RequestRouter implements AutoCloseable {
     public void accept(Outcome<KvResult> outcome, Throwable failure) {
       if (failure != null) {
         onFailure(failure);
-      } else if (outcome instanceof Outcome.Committed<KvResult> committed) {
-        onCommitted(committed.result());
-      } else if (outcome instanceof Outcome.Rejected<KvResult> rejected) {
-        if (freeReservation != null && rejected.reason() == RejectReason.OVERLOADED) {
-          retry(INITIAL_BACKOFF.toNanos(), NO_TERM, KvError.TOO_MANY_REQUESTS);
-        } else {
-          onRejected(rejected.reason(), KvError.NOT_PROPOSED);
-        }
-      } else if (outcome instanceof Outcome.Refused<KvResult> refused) {
-        fail(new CallException(KvError.Code.FAILED_PRECONDITION, "balsa: " + refused.reason()));
-      } else {
-        fail(KvError.TIMEOUT.exception());
+        return;
+      }
+      switch (outcome) {
+        case Outcome.Committed<KvResult> committed -> onCommitted(committed.result());
+        case Outcome.Rejected<KvResult> rejected
+            when freeReservation != null && rejected.reason() == RejectReason.OVERLOADED ->
+            retry(INITIAL_BACKOFF.toNanos(), NO_TERM, KvError.TOO_MANY_REQUESTS);
+        case Outcome.Rejected<KvResult> rejected ->
+            onRejected(rejected.reason(), KvError.NOT_PROPOSED);
+        case Outcome.Refused<KvResult> refused ->
+            fail(new CallException(KvError.Code.FAILED_PRECONDITION, "balsa: " + refused.reason()));
+        case Outcome.Unknown<KvResult> _ -> fail(KvError.TIMEOUT.exception());
       }
     }
 

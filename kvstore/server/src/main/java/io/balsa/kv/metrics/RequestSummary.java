@@ -18,19 +18,13 @@ final class RequestSummary {
 
   /** Returns a text such as {@code key "a" to "b"}; empty for requests without keys. */
   static String of(@Nullable Object request) {
-    if (request instanceof RangeRequest range) {
-      return keys(range.getKey(), range.getRangeEnd());
-    }
-    if (request instanceof PutRequest put) {
-      return keys(put.getKey(), ByteString.EMPTY);
-    }
-    if (request instanceof DeleteRangeRequest delete) {
-      return keys(delete.getKey(), delete.getRangeEnd());
-    }
-    if (request instanceof TxnRequest txn) {
-      return txn(txn);
-    }
-    return "";
+    return switch (request) {
+      case RangeRequest range -> keys(range.getKey(), range.getRangeEnd());
+      case PutRequest put -> keys(put.getKey(), ByteString.EMPTY);
+      case DeleteRangeRequest delete -> keys(delete.getKey(), delete.getRangeEnd());
+      case TxnRequest txn -> txn(txn);
+      default -> "";
+    };
   }
 
   private static String txn(TxnRequest txn) {

@@ -173,15 +173,16 @@ public final class Comparison {
       return new Comparison(change.isOn());
     }
     Comparison next = Encoding.decode(Encoding.encode(this::writeTo), Comparison::readFrom);
-    if (command instanceof Begin begin && isOn) {
-      next.begin(begin, index, results);
-    } else if (command instanceof Report report && report.round() == round) {
-      next.add(report);
-    } else if (command instanceof Verdict given && accepts(given)) {
-      next.decide(given);
-      if (!chosen.isEmpty() || !given.loss().isEmpty()) {
-        next.disputedAt = index;
+    switch (command) {
+      case Begin begin when isOn -> next.begin(begin, index, results);
+      case Report report when report.round() == round -> next.add(report);
+      case Verdict given when accepts(given) -> {
+        next.decide(given);
+        if (!chosen.isEmpty() || !given.loss().isEmpty()) {
+          next.disputedAt = index;
+        }
       }
+      case Begin _, Report _, Verdict _, Switch _ -> {} // outdated, or without effect
     }
     if (!diverged.containsAll(next.diverged)) {
       next.disputedAt = index;

@@ -277,14 +277,16 @@ final class GroupApplier<R> {
    */
   private void run(Work work) {
     if (!isWaitingForSpace && work.equals(queue.peek())) {
-      Work next = queue.remove();
-      if (next instanceof Work.Apply apply) {
-        throughIndex = apply.range().throughIndex();
-        mergeFollowing();
-        applyRange();
-      } else if (next instanceof Work.Install install) {
-        pendingInstalls.decrementAndGet();
-        restore(install);
+      switch (queue.remove()) {
+        case Work.Apply apply -> {
+          throughIndex = apply.range().throughIndex();
+          mergeFollowing();
+          applyRange();
+        }
+        case Work.Install install -> {
+          pendingInstalls.decrementAndGet();
+          restore(install);
+        }
       }
     }
   }

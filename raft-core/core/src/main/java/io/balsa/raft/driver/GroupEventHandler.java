@@ -668,12 +668,10 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
 
   @Override
   public void send(Send send, OutboundBatch outbox) {
-    if (send instanceof Send.Deliver deliver) {
-      outbox.add(send.to(), context.group(), deliver.message());
-    } else if (send instanceof Send.Append append) {
-      appends.send(append, outbox);
-    } else {
-      snapshotSender.start((Send.SendSnapshot) send);
+    switch (send) {
+      case Send.Deliver deliver -> outbox.add(send.to(), context.group(), deliver.message());
+      case Send.Append append -> appends.send(append, outbox);
+      case Send.SendSnapshot snapshot -> snapshotSender.start(snapshot);
     }
   }
 

@@ -163,12 +163,12 @@ final class HostEventHandler implements EventLoop.Handler {
 
   /** Handles a message that belongs to no group. */
   void onHostMessage(NodeId from, Message message) {
-    if (message instanceof HostHeartbeat heartbeat) {
-      onHostHeartbeat(from, heartbeat);
-    } else if (message instanceof Message.Ping ping) {
-      outbox.add(from, GroupId.HOST, peers.roundTrips().responseTo(ping, now));
-    } else if (message instanceof Message.Pong pong) {
-      peers.roundTrips().onPong(from, pong, now);
+    switch (message) {
+      case HostHeartbeat heartbeat -> onHostHeartbeat(from, heartbeat);
+      case Message.Ping ping ->
+          outbox.add(from, GroupId.HOST, peers.roundTrips().responseTo(ping, now));
+      case Message.Pong pong -> peers.roundTrips().onPong(from, pong, now);
+      default -> {}
     }
   }
 

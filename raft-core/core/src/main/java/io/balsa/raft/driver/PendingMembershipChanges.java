@@ -107,13 +107,14 @@ final class PendingMembershipChanges {
 
   /** Returns whether the decision completes the change. */
   private boolean decide(Pending pending, ProposalDecision decision, Consumer<Runnable> callbacks) {
-    if (decision instanceof ProposalDecision.Accepted accepted) {
-      pending.entry = accepted.first();
-      return accepted.first().index() <= appliedIndex && completeLate(pending, callbacks);
-    } else if (decision instanceof ProposalDecision.Rejected rejected) {
-      callbacks.accept(() -> pending.listener.onRejected(rejected.reason(), rejected.leader()));
-    } else {
-      callbacks.accept(pending.listener::onUnknown);
+    switch (decision) {
+      case ProposalDecision.Accepted accepted -> {
+        pending.entry = accepted.first();
+        return accepted.first().index() <= appliedIndex && completeLate(pending, callbacks);
+      }
+      case ProposalDecision.Rejected rejected ->
+          callbacks.accept(() -> pending.listener.onRejected(rejected.reason(), rejected.leader()));
+      case ProposalDecision.Unknown _ -> callbacks.accept(pending.listener::onUnknown);
     }
     return true;
   }

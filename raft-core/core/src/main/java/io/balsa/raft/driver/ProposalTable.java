@@ -136,13 +136,13 @@ final class ProposalTable<R> {
 
   private void decide(
       Pending<R> pending, ProposalDecision decision, int offset, Callbacks<R> callbacks) {
-    if (decision instanceof ProposalDecision.Accepted accepted) {
-      EntryId first = accepted.first();
-      accept(pending, new EntryId(first.term(), first.index() + offset), callbacks);
-    } else if (decision instanceof ProposalDecision.Rejected rejected) {
-      callbacks.add(finish(pending), l -> l.onRejected(rejected.reason(), rejected.leader()));
-    } else {
-      callbacks.add(finish(pending), ProposalListener::onUnknown);
+    switch (decision) {
+      case ProposalDecision.Accepted(_, _, EntryId first) ->
+          accept(pending, new EntryId(first.term(), first.index() + offset), callbacks);
+      case ProposalDecision.Rejected rejected ->
+          callbacks.add(finish(pending), l -> l.onRejected(rejected.reason(), rejected.leader()));
+      case ProposalDecision.Unknown _ ->
+          callbacks.add(finish(pending), ProposalListener::onUnknown);
     }
   }
 

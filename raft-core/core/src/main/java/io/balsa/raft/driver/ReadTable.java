@@ -88,10 +88,10 @@ final class ReadTable {
     if (reads == null) {
       return;
     }
-    if (decision instanceof ReadDecision.Granted granted) {
-      applied.runWhenApplied(granted.readIndex(), reads);
-    } else if (decision instanceof ReadDecision.Rejected rejected) {
-      reads.forEach(read -> read.fail(new ReadFailedException(rejected.reason())));
+    switch (decision) {
+      case ReadDecision.Granted granted -> applied.runWhenApplied(granted.readIndex(), reads);
+      case ReadDecision.Rejected rejected ->
+          reads.forEach(read -> read.fail(new ReadFailedException(rejected.reason())));
     }
   }
 

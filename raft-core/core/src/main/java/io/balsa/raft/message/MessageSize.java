@@ -13,35 +13,40 @@ final class MessageSize {
   private MessageSize() {}
 
   static long of(Message message) {
-    if (message instanceof Message.AppendRequest request) {
-      return ofAppend(request);
-    }
-    if (message instanceof Message.AbridgedAppend abridged) {
-      return ofAppend(abridged.append())
-          + (long) COMMAND_OVERHEAD_BYTES * abridged.references().size();
-    }
-    if (message instanceof Message.ProposeRequest request) {
-      return ofProposal(request);
-    }
-    if (message instanceof Message.InstallSnapshotRequest request) {
-      return ofChunk(request);
-    }
-    if (message instanceof Message.InstallSnapshotResponse response) {
-      return (long) OVERHEAD_BYTES + response.fingerprints().size();
-    }
-    if (message instanceof Message.Introduction introduction) {
-      return (long) OVERHEAD_BYTES + introduction.state().size();
-    }
-    if (message instanceof Message.PreVoteResponse response) {
-      return (long) OVERHEAD_BYTES + response.lineage().size();
-    }
-    if (message instanceof Message.Pong pong) {
-      return OVERHEAD_BYTES
-          + pong.roundTripNanos().keySet().stream()
-              .mapToLong(peer -> peer.value().length() + 2L * Long.BYTES)
-              .sum();
-    }
-    return OVERHEAD_BYTES; // no other message has a payload
+    return switch (message) {
+      case Message.AppendRequest request -> ofAppend(request);
+      case Message.AbridgedAppend abridged ->
+          ofAppend(abridged.append())
+              + (long) COMMAND_OVERHEAD_BYTES * abridged.references().size();
+      case Message.ProposeRequest request -> ofProposal(request);
+      case Message.InstallSnapshotRequest request -> ofChunk(request);
+      case Message.InstallSnapshotResponse response ->
+          (long) OVERHEAD_BYTES + response.fingerprints().size();
+      case Message.Introduction introduction -> (long) OVERHEAD_BYTES + introduction.state().size();
+      case Message.PreVoteResponse response -> (long) OVERHEAD_BYTES + response.lineage().size();
+      case Message.Pong pong ->
+          OVERHEAD_BYTES
+              + pong.roundTripNanos().keySet().stream()
+                  .mapToLong(peer -> peer.value().length() + 2L * Long.BYTES)
+                  .sum();
+      case Message.PreVoteRequest _,
+          Message.VoteRequest _,
+          Message.VoteResponse _,
+          Message.AppendAccepted _,
+          Message.AppendRejected _,
+          Message.HeartbeatRequest _,
+          Message.HeartbeatResponse _,
+          Message.Contradiction _,
+          Message.Outvoted _,
+          Message.TimeoutNow _,
+          Message.ProposeAccepted _,
+          Message.ProposeRejected _,
+          Message.ReadIndexRequest _,
+          Message.ReadIndexResponse _,
+          Message.HostHeartbeat _,
+          Message.Ping _ ->
+          OVERHEAD_BYTES;
+    };
   }
 
   private static long ofAppend(Message.AppendRequest request) {

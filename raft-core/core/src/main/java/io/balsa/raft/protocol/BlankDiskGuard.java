@@ -97,12 +97,13 @@ final class BlankDiskGuard {
 
   /** Returns whether the message admits this node to the group. If so, the core must also process it as usual. */
   boolean admits(NodeId from, Message message) {
-    if (message instanceof PreVoteRequest request) {
-      state.outbox.send(from, new PreVoteResponse(state.term(), request.term(), false));
-    } else if (message instanceof HeartbeatRequest heartbeat) {
-      onHeartbeat(from, heartbeat);
-    } else if (message instanceof ReadIndexResponse response && response.readId() == readId) {
-      onReadIndex(from, response);
+    switch (message) {
+      case PreVoteRequest request ->
+          state.outbox.send(from, new PreVoteResponse(state.term(), request.term(), false));
+      case HeartbeatRequest heartbeat -> onHeartbeat(from, heartbeat);
+      case ReadIndexResponse response when response.readId() == readId ->
+          onReadIndex(from, response);
+      default -> {}
     }
     return !isPending();
   }

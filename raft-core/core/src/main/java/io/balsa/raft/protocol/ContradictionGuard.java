@@ -144,20 +144,21 @@ final class ContradictionGuard {
    */
   private boolean contradicts(Message message) {
     boolean isRefused = refusedTerm == state.term();
-    if (message instanceof AppendRequest append) {
-      return isRefused
-          || contradicts(append.prev(), append.prevNonce())
-          || contradicts(append.entries());
-    } else if (message instanceof HeartbeatRequest heartbeat) {
-      return isRefused
-          || isUsedTwice(heartbeat.term(), heartbeat.nonce())
-          || contradicts(heartbeat.leaderCommit(), Lineage.UNKNOWN);
-    } else if (message instanceof ReadIndexResponse read) {
-      return isRefused || contradicts(new EntryId(read.term(), read.readIndex()), Lineage.UNKNOWN);
-    } else if (message instanceof ProposeAccepted accepted) {
-      return isRefused || contradicts(accepted.first(), Lineage.UNKNOWN);
-    }
-    return message instanceof InstallSnapshotRequest request && contradicts(request.meta());
+    return switch (message) {
+      case AppendRequest append ->
+          isRefused
+              || contradicts(append.prev(), append.prevNonce())
+              || contradicts(append.entries());
+      case HeartbeatRequest heartbeat ->
+          isRefused
+              || isUsedTwice(heartbeat.term(), heartbeat.nonce())
+              || contradicts(heartbeat.leaderCommit(), Lineage.UNKNOWN);
+      case ReadIndexResponse read ->
+          isRefused || contradicts(new EntryId(read.term(), read.readIndex()), Lineage.UNKNOWN);
+      case ProposeAccepted accepted -> isRefused || contradicts(accepted.first(), Lineage.UNKNOWN);
+      case InstallSnapshotRequest request -> contradicts(request.meta());
+      default -> false;
+    };
   }
 
   private boolean contradicts(List<Entry> entries) {

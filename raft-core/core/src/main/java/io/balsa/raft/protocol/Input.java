@@ -12,6 +12,9 @@ import java.util.SortedSet;
 /** An event that the driver passes to the core, together with the current time. The core has no other inputs. */
 public sealed interface Input {
 
+  /** An input that a leader handles differently from the other roles. */
+  sealed interface ByRole extends Input {}
+
   /** Reports that {@link RaftCore#nextDeadline} has passed. */
   record TimePassed() implements Input {}
 
@@ -22,7 +25,7 @@ public sealed interface Input {
    * Proposes commands with consecutive ids, which are higher than those of earlier inputs (see {@code ProposalIds}).
    * Each command receives exactly one {@link ProposalDecision}. A follower forwards the commands to the leader.
    */
-  record Propose(long firstProposalId, List<Bytes> commands) implements Input {
+  record Propose(long firstProposalId, List<Bytes> commands) implements ByRole {
     public Propose {
       commands = List.copyOf(commands);
     }
@@ -33,7 +36,7 @@ public sealed interface Input {
    * {@link ProposalDecision}. An accepted change is complete once this node has applied the first entry of the change,
    * and the latest applied membership isn't joint.
    */
-  record ChangeMembership(long proposalId, MembershipChange change) implements Input {}
+  record ChangeMembership(long proposalId, MembershipChange change) implements ByRole {}
 
   /**
    * Requests a read index for a linearizable read. Each request receives exactly one {@link ReadDecision}.
@@ -42,14 +45,14 @@ public sealed interface Input {
    * @param byLease whether a leader with a valid lease may grant the read without contacting other members (thesis
    *     §6.4.1)
    */
-  record ReadBarrier(long readId, boolean byLease) implements Input {}
+  record ReadBarrier(long readId, boolean byLease) implements ByRole {}
 
   /**
    * Transfers leadership to {@code target}, if this node is the leader; see {@code LeadershipTransfer}.
    *
    * @param pins whether the application has chosen the target, which then leads regardless of priorities and distances
    */
-  record TransferLeadership(NodeId target, boolean pins) implements Input {
+  record TransferLeadership(NodeId target, boolean pins) implements ByRole {
     public TransferLeadership(NodeId target) {
       this(target, false);
     }
@@ -81,13 +84,13 @@ public sealed interface Input {
   record SnapshotReceived(NodeId from, SnapshotMeta meta) implements Input {}
 
   /** Reports that the peer has stored the complete snapshot. */
-  record SnapshotSent(NodeId peer, SnapshotMeta meta) implements Input {}
+  record SnapshotSent(NodeId peer, SnapshotMeta meta) implements ByRole {}
 
   /** Reports that the snapshot transfer to the peer has failed. The core decides when to retry. */
-  record SnapshotFailed(NodeId peer) implements Input {}
+  record SnapshotFailed(NodeId peer) implements ByRole {}
 
   /** Reports that the peer's process has apparently ended. The report may be wrong. */
-  record PeerUnreachable(NodeId peer) implements Input {}
+  record PeerUnreachable(NodeId peer) implements ByRole {}
 
   /**
    * Reports that the peer's host has been silent for an election timeout. The report may be wrong.

@@ -30,214 +30,207 @@ public final class ProtocolPrinter {
 
   /** Formats an input, for example {@code n2 VoteResponse t1 granted}, {@code persisted #4} or {@code time}. */
   public static String input(Input input) {
-    if (input instanceof Input.TimePassed) {
-      return "time";
-    } else if (input instanceof Input.Received received) {
-      return received.from() + " " + message(received.message());
-    } else if (input instanceof Input.Propose propose) {
-      return "propose "
-          + range(propose.firstProposalId(), propose.commands().size())
-          + " "
-          + commands(propose.commands());
-    } else if (input instanceof Input.ChangeMembership request) {
-      MembershipChange change = request.change();
-      return "change "
-          + request.proposalId()
-          + " to voters="
-          + change.voters()
-          + " learners="
-          + change.learners()
-          + (change.promotable().isEmpty() ? "" : " promotable=" + change.promotable())
-          + change.expected().map(id -> " expected=" + id).orElse("")
-          + (change.requiresCaughtUpVoters() ? "" : " allow-lagging-voters");
-    } else if (input instanceof Input.ReadBarrier read) {
-      return "read " + read.readId() + (read.byLease() ? " by lease" : "");
-    } else if (input instanceof Input.TransferLeadership transfer) {
-      return "transfer to " + transfer.target() + (transfer.pins() ? " and pin" : "");
-    } else if (input instanceof Input.Persisted persisted) {
-      return "persisted #" + persisted.persistId();
-    } else if (input instanceof Input.Applied applied) {
-      return "applied " + applied.index();
-    } else if (input instanceof Input.SnapshotTaken taken) {
-      return "snapshot taken through "
-          + taken.appliedThrough()
-          + " compact through "
-          + taken.compactThrough();
-    } else if (input instanceof Input.SnapshotIncoming incoming) {
-      return incoming.throughIndex() > 0
-          ? "incoming snapshot through " + incoming.throughIndex()
-          : "no incoming snapshot";
-    } else if (input instanceof Input.SnapshotReceived received) {
-      return "snapshot received from " + received.from() + ": " + snapshot(received.meta());
-    } else if (input instanceof Input.SnapshotSent sent) {
-      return "snapshot sent to " + sent.peer() + ": " + snapshot(sent.meta());
-    } else if (input instanceof Input.SnapshotFailed failed) {
-      return "snapshot failed to " + failed.peer();
-    } else if (input instanceof Input.PeerUnreachable unreachable) {
-      return "unreachable " + unreachable.peer();
-    } else if (input instanceof Input.PeerSilent silent) {
-      return "silent " + silent.peer();
-    } else if (input instanceof Input.Wake) {
-      return "wake";
-    } else if (input instanceof Input.Identified identified) {
-      return "identified founders="
-          + identified.founders().keySet()
-          + " missing="
-          + identified.missing();
-    }
-    return input.toString();
+    return switch (input) {
+      case Input.TimePassed _ -> "time";
+      case Input.Received received -> received.from() + " " + message(received.message());
+      case Input.Propose propose ->
+          "propose "
+              + range(propose.firstProposalId(), propose.commands().size())
+              + " "
+              + commands(propose.commands());
+      case Input.ChangeMembership request -> {
+        MembershipChange change = request.change();
+        yield "change "
+            + request.proposalId()
+            + " to voters="
+            + change.voters()
+            + " learners="
+            + change.learners()
+            + (change.promotable().isEmpty() ? "" : " promotable=" + change.promotable())
+            + change.expected().map(id -> " expected=" + id).orElse("")
+            + (change.requiresCaughtUpVoters() ? "" : " allow-lagging-voters");
+      }
+      case Input.ReadBarrier read -> "read " + read.readId() + (read.byLease() ? " by lease" : "");
+      case Input.TransferLeadership transfer ->
+          "transfer to " + transfer.target() + (transfer.pins() ? " and pin" : "");
+      case Input.Persisted persisted -> "persisted #" + persisted.persistId();
+      case Input.Applied applied -> "applied " + applied.index();
+      case Input.SnapshotTaken taken ->
+          "snapshot taken through "
+              + taken.appliedThrough()
+              + " compact through "
+              + taken.compactThrough();
+      case Input.SnapshotIncoming incoming ->
+          incoming.throughIndex() > 0
+              ? "incoming snapshot through " + incoming.throughIndex()
+              : "no incoming snapshot";
+      case Input.SnapshotReceived received ->
+          "snapshot received from " + received.from() + ": " + snapshot(received.meta());
+      case Input.SnapshotSent sent ->
+          "snapshot sent to " + sent.peer() + ": " + snapshot(sent.meta());
+      case Input.SnapshotFailed failed -> "snapshot failed to " + failed.peer();
+      case Input.PeerUnreachable unreachable -> "unreachable " + unreachable.peer();
+      case Input.PeerSilent silent -> "silent " + silent.peer();
+      case Input.Wake _ -> "wake";
+      case Input.Identified identified ->
+          "identified founders="
+              + identified.founders().keySet()
+              + " missing="
+              + identified.missing();
+    };
   }
 
   public static String message(Message message) {
-    if (message instanceof Message.PreVoteRequest request) {
-      return "PreVoteRequest t" + request.term() + " last=" + request.last();
-    } else if (message instanceof Message.PreVoteResponse response) {
-      return "PreVoteResponse t"
-          + response.term()
-          + " for=t"
-          + response.proposedTerm()
-          + verdict(response.granted())
-          + response.excludedBy().map(id -> " excluded=" + id).orElse("");
-    } else if (message instanceof Message.VoteRequest request) {
-      return "VoteRequest t"
-          + request.term()
-          + " last="
-          + request.last()
-          + (request.leadershipTransfer() ? " transfer" : "");
-    } else if (message instanceof Message.VoteResponse response) {
-      return "VoteResponse t" + response.term() + verdict(response.granted());
-    }
-    return replicationMessage(message);
+    return switch (message) {
+      case Message.PreVoteRequest request ->
+          "PreVoteRequest t" + request.term() + " last=" + request.last();
+      case Message.PreVoteResponse response ->
+          "PreVoteResponse t"
+              + response.term()
+              + " for=t"
+              + response.proposedTerm()
+              + verdict(response.granted())
+              + response.excludedBy().map(id -> " excluded=" + id).orElse("");
+      case Message.VoteRequest request ->
+          "VoteRequest t"
+              + request.term()
+              + " last="
+              + request.last()
+              + (request.leadershipTransfer() ? " transfer" : "");
+      case Message.VoteResponse response ->
+          "VoteResponse t" + response.term() + verdict(response.granted());
+      default -> replicationMessage(message);
+    };
   }
 
   private static String replicationMessage(Message message) {
-    if (message instanceof Message.AbridgedAppend abridged) {
-      return replicationMessage(abridged.append()) + " references=" + abridged.references().size();
-    } else if (message instanceof Message.AppendRequest request) {
-      return "Append t"
-          + request.term()
-          + " prev="
-          + request.prev()
-          + (request.entries().isEmpty() ? "" : " " + entries(request.entries()))
-          + " commit="
-          + request.leaderCommit();
-    } else if (message instanceof Message.AppendAccepted response) {
-      return "AppendAccepted t" + response.term() + " match=" + response.matchIndex();
-    } else if (message instanceof Message.AppendRejected response) {
-      return "AppendRejected t"
-          + response.term()
-          + " prev="
-          + response.prevIndex()
-          + " hint="
-          + response.hint()
-          + (response.incomingSnapshotIndex() > 0
-              ? " incoming=" + response.incomingSnapshotIndex()
-              : "");
-    } else if (message instanceof Message.HeartbeatRequest request) {
-      return "Heartbeat t"
-          + request.term()
-          + " commit="
-          + commit(request)
-          + " read="
-          + request.readSequence()
-          + (request.learnerSince().map(since -> " learner-since=" + since).orElse(""))
-          + (request.quiesce() ? " quiesce" : "")
-          + (request.retainLog() ? " retain-log" : "");
-    } else if (message instanceof Message.HeartbeatResponse response) {
-      return "HeartbeatResponse t"
-          + response.term()
-          + " read="
-          + response.readSequence()
-          + (response.quiescent() ? " quiescent" : "")
-          + (response.lagging() ? " lagging" : "");
-    } else if (message instanceof Message.TimeoutNow request) {
-      return "TimeoutNow t" + request.term() + (request.pins() ? " pins" : "");
-    } else if (message instanceof Message.Contradiction report) {
-      return "Contradiction t" + report.term();
-    } else if (message instanceof Message.Outvoted verdict) {
-      return "Outvoted t" + verdict.term() + " by " + verdict.supporters();
-    }
-    return otherMessage(message);
+    return switch (message) {
+      case Message.AbridgedAppend abridged ->
+          replicationMessage(abridged.append()) + " references=" + abridged.references().size();
+      case Message.AppendRequest request ->
+          "Append t"
+              + request.term()
+              + " prev="
+              + request.prev()
+              + (request.entries().isEmpty() ? "" : " " + entries(request.entries()))
+              + " commit="
+              + request.leaderCommit();
+      case Message.AppendAccepted response ->
+          "AppendAccepted t" + response.term() + " match=" + response.matchIndex();
+      case Message.AppendRejected response ->
+          "AppendRejected t"
+              + response.term()
+              + " prev="
+              + response.prevIndex()
+              + " hint="
+              + response.hint()
+              + (response.incomingSnapshotIndex() > 0
+                  ? " incoming=" + response.incomingSnapshotIndex()
+                  : "");
+      case Message.HeartbeatRequest request ->
+          "Heartbeat t"
+              + request.term()
+              + " commit="
+              + commit(request)
+              + " read="
+              + request.readSequence()
+              + (request.learnerSince().map(since -> " learner-since=" + since).orElse(""))
+              + (request.quiesce() ? " quiesce" : "")
+              + (request.retainLog() ? " retain-log" : "");
+      case Message.HeartbeatResponse response ->
+          "HeartbeatResponse t"
+              + response.term()
+              + " read="
+              + response.readSequence()
+              + (response.quiescent() ? " quiescent" : "")
+              + (response.lagging() ? " lagging" : "");
+      case Message.TimeoutNow request ->
+          "TimeoutNow t" + request.term() + (request.pins() ? " pins" : "");
+      case Message.Contradiction report -> "Contradiction t" + report.term();
+      case Message.Outvoted verdict ->
+          "Outvoted t" + verdict.term() + " by " + verdict.supporters();
+      default -> otherMessage(message);
+    };
   }
 
   private static String otherMessage(Message message) {
-    if (message instanceof Message.ProposeRequest request) {
-      return "ProposeRequest t"
-          + request.term()
-          + " "
-          + range(request.firstProposalId(), request.commands().size())
-          + " "
-          + commands(request.commands());
-    } else if (message instanceof Message.ProposeAccepted response) {
-      return "ProposeAccepted t"
-          + response.term()
-          + " "
-          + range(response.firstProposalId(), response.count())
-          + " at "
-          + response.first();
-    } else if (message instanceof Message.ProposeRejected response) {
-      return "ProposeRejected t"
-          + response.term()
-          + " "
-          + range(response.firstProposalId(), response.count())
-          + " "
-          + response.reason();
-    } else if (message instanceof Message.ReadIndexRequest request) {
-      return "ReadIndexRequest t" + request.term() + " read=" + request.readId();
-    } else if (message instanceof Message.ReadIndexResponse response) {
-      return "ReadIndexResponse t"
-          + response.term()
-          + " read="
-          + response.readId()
-          + " index="
-          + response.readIndex();
-    } else if (message instanceof Message.InstallSnapshotRequest request) {
-      return "InstallSnapshot t"
-          + request.term()
-          + " "
-          + snapshot(request.meta())
-          + " transfer="
-          + request.transferId()
-          + " offset="
-          + request.offset()
-          + " bytes="
-          + request.chunk().size()
-          + (request.last() ? " last" : "");
-    } else if (message instanceof Message.InstallSnapshotResponse response) {
-      return "InstallSnapshotResponse t"
-          + response.term()
-          + " transfer="
-          + response.transferId()
-          + " next="
-          + response.nextOffset();
-    } else if (message instanceof Message.HostHeartbeat heartbeat) {
-      return "HostHeartbeat start="
-          + heartbeat.startId()
-          + (heartbeat.expectsHeartbeats() ? " expects-heartbeats" : "");
-    } else if (message instanceof Message.Introduction) {
-      return "Introduction";
-    }
-    return message.toString();
+    return switch (message) {
+      case Message.ProposeRequest request ->
+          "ProposeRequest t"
+              + request.term()
+              + " "
+              + range(request.firstProposalId(), request.commands().size())
+              + " "
+              + commands(request.commands());
+      case Message.ProposeAccepted response ->
+          "ProposeAccepted t"
+              + response.term()
+              + " "
+              + range(response.firstProposalId(), response.count())
+              + " at "
+              + response.first();
+      case Message.ProposeRejected response ->
+          "ProposeRejected t"
+              + response.term()
+              + " "
+              + range(response.firstProposalId(), response.count())
+              + " "
+              + response.reason();
+      case Message.ReadIndexRequest request ->
+          "ReadIndexRequest t" + request.term() + " read=" + request.readId();
+      case Message.ReadIndexResponse response ->
+          "ReadIndexResponse t"
+              + response.term()
+              + " read="
+              + response.readId()
+              + " index="
+              + response.readIndex();
+      case Message.InstallSnapshotRequest request ->
+          "InstallSnapshot t"
+              + request.term()
+              + " "
+              + snapshot(request.meta())
+              + " transfer="
+              + request.transferId()
+              + " offset="
+              + request.offset()
+              + " bytes="
+              + request.chunk().size()
+              + (request.last() ? " last" : "");
+      case Message.InstallSnapshotResponse response ->
+          "InstallSnapshotResponse t"
+              + response.term()
+              + " transfer="
+              + response.transferId()
+              + " next="
+              + response.nextOffset();
+      case Message.HostHeartbeat heartbeat ->
+          "HostHeartbeat start="
+              + heartbeat.startId()
+              + (heartbeat.expectsHeartbeats() ? " expects-heartbeats" : "");
+      case Message.Introduction _ -> "Introduction";
+      default -> message.toString();
+    };
   }
 
   /** Formats a message and its receiver, for example {@code n2 Append t2 prev=11@t2 last=12@t2 commit=11}. */
   public static String send(Send send) {
-    if (send instanceof Send.Deliver deliver) {
-      return send.to() + " " + message(deliver.message());
-    }
-    if (send instanceof Send.Append append) {
-      return send.to()
-          + " Append t"
-          + append.term()
-          + " prev="
-          + append.prev()
-          + " last="
-          + append.last()
-          + " commit="
-          + append.leaderCommit();
-    }
-    Send.SendSnapshot snapshot = (Send.SendSnapshot) send;
-    return send.to() + " Snapshot t" + snapshot.term() + " atLeast=" + snapshot.atLeast();
+    return send.to()
+        + " "
+        + switch (send) {
+          case Send.Deliver deliver -> message(deliver.message());
+          case Send.Append append ->
+              "Append t"
+                  + append.term()
+                  + " prev="
+                  + append.prev()
+                  + " last="
+                  + append.last()
+                  + " commit="
+                  + append.leaderCommit();
+          case Send.SendSnapshot snapshot ->
+              "Snapshot t" + snapshot.term() + " atLeast=" + snapshot.atLeast();
+        };
   }
 
   /** Formats a batch, for example {@code #4 t2 vote=n1 12@t2 "x=1"}. */
@@ -309,21 +302,21 @@ public final class ProtocolPrinter {
 
   public static String decision(ProposalDecision decision) {
     String which = "proposals " + range(decision.firstProposalId(), decision.count());
-    if (decision instanceof ProposalDecision.Accepted accepted) {
-      return which + " accepted at " + accepted.first();
-    }
-    if (decision instanceof ProposalDecision.Rejected rejected) {
-      return which + " rejected " + rejected.reason() + " leader=" + nodeOrNone(rejected.leader());
-    }
-    return which + " unknown";
+    return switch (decision) {
+      case ProposalDecision.Accepted accepted -> which + " accepted at " + accepted.first();
+      case ProposalDecision.Rejected rejected ->
+          which + " rejected " + rejected.reason() + " leader=" + nodeOrNone(rejected.leader());
+      case ProposalDecision.Unknown _ -> which + " unknown";
+    };
   }
 
   public static String decision(ReadDecision decision) {
     String which = "read " + decision.readId();
-    if (decision instanceof ReadDecision.Rejected rejected) {
-      return which + " rejected " + rejected.reason() + " leader=" + nodeOrNone(rejected.leader());
-    }
-    return which + " granted at " + ((ReadDecision.Granted) decision).readIndex();
+    return switch (decision) {
+      case ReadDecision.Granted granted -> which + " granted at " + granted.readIndex();
+      case ReadDecision.Rejected rejected ->
+          which + " rejected " + rejected.reason() + " leader=" + nodeOrNone(rejected.leader());
+    };
   }
 
   /** Formats an entry, for example {@code 12@t2 "x=1"}, {@code 12@t2 noop} or {@code 12@t2 members n1,n2,n3}. */

@@ -126,14 +126,26 @@ final class Quiescence {
 
   /** Wakes this node if the input counts as activity of the group. Activity also restarts the leader's idle period. */
   void beforeInput(Input input) {
-    if (input instanceof Input.PeerSilent silent) {
-      onPeerSilent(silent.peer());
-    } else if (input instanceof Input.PeerUnreachable unreachable) {
-      onPeerSilent(unreachable.peer());
-    } else if (input instanceof Input.Wake) {
-      onWake();
-    } else if (isActivity(input)) {
-      onActivity(input);
+    switch (input) {
+      case Input.PeerSilent silent -> onPeerSilent(silent.peer());
+      case Input.PeerUnreachable unreachable -> onPeerSilent(unreachable.peer());
+      case Input.Wake _ -> onWake();
+      case Input.Received received when !isActivity(received.message()) -> {}
+      case Input.Received _,
+          Input.Propose _,
+          Input.ReadBarrier _,
+          Input.ChangeMembership _,
+          Input.TransferLeadership _,
+          Input.SnapshotReceived _ ->
+          onActivity(input);
+      case Input.TimePassed _,
+          Input.Persisted _,
+          Input.Applied _,
+          Input.SnapshotTaken _,
+          Input.SnapshotIncoming _,
+          Input.SnapshotSent _,
+          Input.SnapshotFailed _,
+          Input.Identified _ -> {}
     }
   }
 
@@ -174,19 +186,12 @@ final class Quiescence {
    * Returns whether the input is activity of the group. A heartbeat response counts as activity only if this node is
    * quiescent and the response doesn't just confirm that a follower has become quiescent.
    */
-  private boolean isActivity(Input input) {
-    if (input instanceof Input.Received received) {
-      if (received.message() instanceof HeartbeatResponse response) {
-        return isQuiescent() && !(state.role instanceof LeaderState && response.quiescent());
-      }
-      return !(received.message() instanceof HeartbeatRequest) // see onHeartbeat
-          && !(isQuiescent() && isClientResponse(received.message()));
+  private boolean isActivity(Message message) {
+    if (message instanceof HeartbeatResponse response) {
+      return isQuiescent() && !(state.role instanceof LeaderState && response.quiescent());
     }
-    return input instanceof Input.Propose
-        || input instanceof Input.ReadBarrier
-        || input instanceof Input.ChangeMembership
-        || input instanceof Input.TransferLeadership
-        || input instanceof Input.SnapshotReceived;
+    return !(message instanceof HeartbeatRequest) // see onHeartbeat
+        && !(isQuiescent() && isClientResponse(message));
   }
 
   /**

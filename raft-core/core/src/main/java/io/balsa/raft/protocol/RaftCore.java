@@ -226,10 +226,10 @@ public final class RaftCore {
     // heartbeat arrives.
     var unused = state.applyLag.update(state.positions, state.now);
     followerRules.rejectLostProposals();
-    if (state.role instanceof LeaderState leader) {
-      leaderRules.prepareReady(leader);
-    } else if (state.role instanceof FollowerState follower) {
-      followerRules.prepareReady(follower);
+    switch (state.role) {
+      case LeaderState leader -> leaderRules.prepareReady(leader);
+      case FollowerState follower -> followerRules.prepareReady(follower);
+      case RoleState.CandidateState _ -> {}
     }
     Optional<PersistBatch> persist = Optional.empty();
     if (state.outbox.mustPersist()) {
@@ -265,14 +265,14 @@ public final class RaftCore {
   }
 
   private long deadlineOfRole() {
-    if (state.role instanceof LeaderState leader) {
-      return Math.min(leaderRules.nextDeadline(leader), leadershipTransfer.nextDeadline(leader));
-    }
-    long deadline = state.electionTimer.deadline();
-    if (state.role instanceof FollowerState follower) {
-      deadline = Math.min(deadline, follower.reads.nextDeadline().orElse(deadline));
-    }
-    return deadline;
+    long election = state.electionTimer.deadline();
+    return switch (state.role) {
+      case LeaderState leader ->
+          Math.min(leaderRules.nextDeadline(leader), leadershipTransfer.nextDeadline(leader));
+      case FollowerState follower ->
+          Math.min(election, follower.reads.nextDeadline().orElse(election));
+      case RoleState.CandidateState _ -> election;
+    };
   }
 
   /** Returns the peers whose hosts must be monitored, sorted by id; empty unless this node is quiescent. */
@@ -355,64 +355,59 @@ public final class RaftCore {
     return blankDiskGuard.isPending() ? Participation.BLANK : Participation.MEMBER;
   }
 
-  /** Handles the inputs that matter in every role. {@link Quiescence} has already handled {@link Input.PeerSilent} and {@link Input.Wake}. */
   private void handle(Input input) {
-    if (input instanceof Input.Received received) {
-      receive(received.from(), received.directory(), received.message());
-    } else if (input instanceof Input.TimePassed) {
-      onTimePassed();
-    } else if (input instanceof Input.Persisted persisted) {
-      onPersisted(persisted.persistId());
-    } else if (input instanceof Input.Applied applied) {
-      state.positions.appliedThrough(applied.index());
-    } else if (input instanceof Input.SnapshotTaken taken) {
-      onSnapshotTaken(taken);
-    } else if (input instanceof Input.SnapshotIncoming incoming) {
-      state.incomingSnapshotIndex = incoming.throughIndex();
-    } else if (input instanceof Input.SnapshotReceived received) {
-      contradictionGuard.checkStored(received.meta());
-      followerRules.onSnapshotReceived(received.from(), received.meta());
-    } else if (input instanceof Input.Identified identified) {
-      state.host = identified;
-      blankDiskGuard.onIdentified();
-    } else if (state.role instanceof LeaderState leader) {
-      handleAsLeader(leader, input);
-    } else {
-      handleAsNonLeader(input);
+    switch (input) {
+      case Input.Received received ->
+          receive(received.from(), received.directory(), received.message());
+      case Input.TimePassed _ -> onTimePassed();
+      case Input.Persisted persisted -> onPersisted(persisted.persistId());
+      case Input.Applied applied -> state.positions.appliedThrough(applied.index());
+      case Input.SnapshotTaken taken -> onSnapshotTaken(taken);
+      case Input.SnapshotIncoming incoming -> state.incomingSnapshotIndex = incoming.throughIndex();
+      case Input.SnapshotReceived received -> {
+        contradictionGuard.checkStored(received.meta());
+        followerRules.onSnapshotReceived(received.from(), received.meta());
+      }
+      case Input.Identified identified -> {
+        state.host = identified;
+        blankDiskGuard.onIdentified();
+      }
+      case Input.ByRole byRole when state.role instanceof LeaderState leader ->
+          handleAsLeader(leader, byRole);
+      case Input.ByRole byRole -> handleAsNonLeader(byRole);
+      case Input.PeerSilent _, Input.Wake _ -> {} // Quiescence has handled them.
     }
   }
 
-  private void handleAsLeader(LeaderState leader, Input input) {
-    if (input instanceof Input.Propose propose) {
-      leaderRules.onPropose(leader, propose);
-    } else if (input instanceof Input.ReadBarrier read) {
-      leaderRules.onReadBarrier(leader, read);
-    } else if (input instanceof Input.ChangeMembership change) {
-      membershipChanger.onChangeMembership(leader, change);
-    } else if (input instanceof Input.TransferLeadership transfer) {
-      leadershipTransfer.onTransferLeadership(leader, transfer.target(), transfer.pins());
-    } else if (input instanceof Input.SnapshotSent sent) {
-      leaderRules.onSnapshotSent(leader, sent);
-    } else if (input instanceof Input.SnapshotFailed failed) {
-      leaderRules.onSnapshotFailed(leader, failed.peer());
-    } else if (input instanceof Input.PeerUnreachable unreachable) {
-      leaderRules.onPeerUnreachable(leader, unreachable.peer());
-      leadershipTransfer.onPeerUnreachable(leader, unreachable.peer());
+  private void handleAsLeader(LeaderState leader, Input.ByRole input) {
+    switch (input) {
+      case Input.Propose propose -> leaderRules.onPropose(leader, propose);
+      case Input.ReadBarrier read -> leaderRules.onReadBarrier(leader, read);
+      case Input.ChangeMembership change -> membershipChanger.onChangeMembership(leader, change);
+      case Input.TransferLeadership transfer ->
+          leadershipTransfer.onTransferLeadership(leader, transfer.target(), transfer.pins());
+      case Input.SnapshotSent sent -> leaderRules.onSnapshotSent(leader, sent);
+      case Input.SnapshotFailed failed -> leaderRules.onSnapshotFailed(leader, failed.peer());
+      case Input.PeerUnreachable unreachable -> {
+        leaderRules.onPeerUnreachable(leader, unreachable.peer());
+        leadershipTransfer.onPeerUnreachable(leader, unreachable.peer());
+      }
     }
   }
 
-  /** Forwards or rejects requests. Ignores the inputs that concern only a leader, such as the end of a sent snapshot. */
-  private void handleAsNonLeader(Input input) {
-    if (input instanceof Input.Propose propose) {
-      followerRules.onPropose(propose);
-    } else if (input instanceof Input.ReadBarrier read) {
-      followerRules.onReadBarrier(read.readId());
-    } else if (input instanceof Input.ChangeMembership change) {
-      Optional<NodeId> leader = state.role.leader();
-      RejectReason reason = leader.isPresent() ? RejectReason.NOT_LEADER : state.leaderlessReason();
-      state.outbox.reject(change.proposalId(), 1, reason, leader);
-    } else if (input instanceof Input.PeerUnreachable unreachable) {
-      electionRules.onPeerUnreachable(unreachable.peer());
+  /** Forwards or rejects requests. */
+  private void handleAsNonLeader(Input.ByRole input) {
+    switch (input) {
+      case Input.Propose propose -> followerRules.onPropose(propose);
+      case Input.ReadBarrier read -> followerRules.onReadBarrier(read.readId());
+      case Input.ChangeMembership change -> {
+        Optional<NodeId> leader = state.role.leader();
+        RejectReason reason =
+            leader.isPresent() ? RejectReason.NOT_LEADER : state.leaderlessReason();
+        state.outbox.reject(change.proposalId(), 1, reason, leader);
+      }
+      case Input.PeerUnreachable unreachable -> electionRules.onPeerUnreachable(unreachable.peer());
+      case Input.TransferLeadership _, Input.SnapshotSent _, Input.SnapshotFailed _ -> {}
     }
   }
 
@@ -537,52 +532,55 @@ public final class RaftCore {
   /** Handles a message. This node has already adopted any higher term. Most messages with a lower term are ignored. */
   private void handleMessage(NodeId from, long directory, Message message) {
     boolean isCurrent = message.term() == state.term();
-    if (message instanceof PreVoteRequest request) {
-      electionRules.onPreVoteRequest(from, request);
-    } else if (message instanceof PreVoteResponse response) {
-      electionRules.onPreVoteResponse(from, response);
-    } else if (message instanceof VoteRequest request) {
-      electionRules.onVoteRequest(from, request);
-    } else if (message instanceof VoteResponse response && isCurrent) {
-      electionRules.onVoteResponse(from, response);
-    } else if (message instanceof TimeoutNow request && isCurrent) {
-      electionRules.onTimeoutNow(from, request);
-    } else if (message instanceof AppendRequest request && isCurrent) {
-      followerRules.onAppendRequest(from, request);
-    } else if (message instanceof HeartbeatRequest request && isCurrent) {
-      followerRules.onHeartbeatRequest(from, request);
-    } else if (message instanceof AppendRequest || message instanceof HeartbeatRequest) {
-      followerRules.notifyStaleLeader(from);
-    } else if (message instanceof ProposeAccepted response) {
-      followerRules.onProposeAccepted(response);
-    } else if (message instanceof ProposeRejected response) {
-      followerRules.onProposeRejected(response);
-    } else if (message instanceof ReadIndexResponse response && isCurrent) {
-      followerRules.onReadIndexResponse(response);
-    } else if (isCurrent && state.role instanceof LeaderState leader) {
-      handleMessageAsLeader(leader, from, directory, message);
-    } else if (message instanceof ProposeRequest request) {
-      leaderRules.onLateProposeRequest(from, request);
-    }
-  }
-
-  private void handleMessageAsLeader(
-      LeaderState leader, NodeId from, long directory, Message message) {
-    if (message instanceof AppendAccepted response) {
-      leaderRules.onAppendAccepted(leader, from, directory, response);
-    } else if (message instanceof AppendRejected response) {
-      leaderRules.onAppendRejected(leader, from, response);
-    } else if (message instanceof HeartbeatResponse response) {
-      leaderRules.onHeartbeatResponse(leader, from, directory, response);
-    } else if (message instanceof ProposeRequest request) {
-      leaderRules.onProposeRequest(leader, from, request);
-    } else if (message instanceof ReadIndexRequest request) {
-      if (request.isFromBlankNode()) {
-        membershipChanger.onBlankNode(leader, from, request.readId());
+    LeaderState leader = isCurrent && state.role instanceof LeaderState role ? role : null;
+    switch (message) {
+      case PreVoteRequest request -> electionRules.onPreVoteRequest(from, request);
+      case PreVoteResponse response -> electionRules.onPreVoteResponse(from, response);
+      case VoteRequest request -> electionRules.onVoteRequest(from, request);
+      case VoteResponse response when isCurrent -> electionRules.onVoteResponse(from, response);
+      case TimeoutNow request when isCurrent -> electionRules.onTimeoutNow(from, request);
+      case AppendRequest request when isCurrent -> followerRules.onAppendRequest(from, request);
+      case HeartbeatRequest request when isCurrent ->
+          followerRules.onHeartbeatRequest(from, request);
+      case AppendRequest _, HeartbeatRequest _ -> followerRules.notifyStaleLeader(from);
+      case ProposeAccepted response -> followerRules.onProposeAccepted(response);
+      case ProposeRejected response -> followerRules.onProposeRejected(response);
+      case ReadIndexResponse response when isCurrent -> followerRules.onReadIndexResponse(response);
+      case AppendAccepted response when leader != null ->
+          leaderRules.onAppendAccepted(leader, from, directory, response);
+      case AppendRejected response when leader != null ->
+          leaderRules.onAppendRejected(leader, from, response);
+      case HeartbeatResponse response when leader != null ->
+          leaderRules.onHeartbeatResponse(leader, from, directory, response);
+      case ProposeRequest request when leader != null ->
+          leaderRules.onProposeRequest(leader, from, request);
+      case ProposeRequest request -> leaderRules.onLateProposeRequest(from, request);
+      case ReadIndexRequest request when leader != null -> {
+        if (request.isFromBlankNode()) {
+          membershipChanger.onBlankNode(leader, from, request.readId());
+        }
+        leaderRules.onReadIndexRequest(leader, from, request);
       }
-      leaderRules.onReadIndexRequest(leader, from, request);
-    } else {
-      throw new AssertionError("the driver must handle " + message);
+      case VoteResponse _,
+          TimeoutNow _,
+          ReadIndexResponse _,
+          AppendAccepted _,
+          AppendRejected _,
+          HeartbeatResponse _,
+          ReadIndexRequest _ -> {} // from an earlier term, or for a leader
+      case Message.AbridgedAppend _,
+          Message.InstallSnapshotRequest _,
+          Message.InstallSnapshotResponse _,
+          Message.Contradiction _,
+          Message.Outvoted _,
+          Message.HostHeartbeat _,
+          Message.Ping _,
+          Message.Pong _,
+          Message.Introduction _ -> {
+        if (leader != null) {
+          throw new AssertionError("the driver must handle " + message);
+        }
+      }
     }
   }
 }

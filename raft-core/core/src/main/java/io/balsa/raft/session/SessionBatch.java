@@ -64,26 +64,28 @@ final class SessionBatch<R> {
       return;
     }
     SessionCommand command = decoded.get();
-    if (command instanceof SessionCommand.Numbered numbered) {
-      applyNumbered(entry, numbered);
-    } else if (command instanceof SessionCommand.WithoutSession withoutSession) {
-      pass(entry.withPayload(withoutSession.command()), 0, 0);
-    } else if (command instanceof SessionCommand.Open open) {
-      boolean isOpen = table.open(entry.index(), open);
-      receiver.accept(
-          isOpen
-              ? new SessionResult.Opened<>(entry.index(), open.limits())
-              : new SessionResult.TooManyPending<>());
-    } else if (command instanceof SessionCommand.Withdraw withdraw) {
-      DuplicateCheck check = table.accept(entry.index(), withdraw.header(), withdraw.number());
-      receiver.accept(toResult(check == DuplicateCheck.APPLY ? DuplicateCheck.SKIP : check));
-    } else if (command instanceof SessionCommand.KeepAlive keepAlive) {
-      receiver.accept(result(table.keepAlive(entry.index(), keepAlive.header())));
-    } else if (command instanceof SessionCommand.Close close) {
-      receiver.accept(result(table.close(close.header())));
-    } else if (command instanceof SessionCommand.ReportSilence report) {
-      report.sessions().forEach(silent -> table.onSilent(entry.id(), silent));
-      receiver.accept(new SessionResult.SessionUpdated<>());
+    switch (command) {
+      case SessionCommand.Numbered numbered -> applyNumbered(entry, numbered);
+      case SessionCommand.WithoutSession withoutSession ->
+          pass(entry.withPayload(withoutSession.command()), 0, 0);
+      case SessionCommand.Open open -> {
+        boolean isOpen = table.open(entry.index(), open);
+        receiver.accept(
+            isOpen
+                ? new SessionResult.Opened<>(entry.index(), open.limits())
+                : new SessionResult.TooManyPending<>());
+      }
+      case SessionCommand.Withdraw withdraw -> {
+        DuplicateCheck check = table.accept(entry.index(), withdraw.header(), withdraw.number());
+        receiver.accept(toResult(check == DuplicateCheck.APPLY ? DuplicateCheck.SKIP : check));
+      }
+      case SessionCommand.KeepAlive keepAlive ->
+          receiver.accept(result(table.keepAlive(entry.index(), keepAlive.header())));
+      case SessionCommand.Close close -> receiver.accept(result(table.close(close.header())));
+      case SessionCommand.ReportSilence report -> {
+        report.sessions().forEach(silent -> table.onSilent(entry.id(), silent));
+        receiver.accept(new SessionResult.SessionUpdated<>());
+      }
     }
     notifyEnded(entry);
   }

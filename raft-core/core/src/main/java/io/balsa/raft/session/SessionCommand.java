@@ -79,27 +79,29 @@ sealed interface SessionCommand {
 
   default Bytes encode() {
     ByteBuffer out;
-    if (this instanceof Open open) {
-      out = begin(OPEN, SessionLimits.BYTES + Long.BYTES);
-      out.put(open.limits().encode()).putLong(open.nonce());
-    } else if (this instanceof Numbered numbered) {
-      out = begin(COMMAND, numbered.header(), Long.BYTES + numbered.command().size());
-      numbered.command().writeTo(out.putLong(numbered.number()));
-    } else if (this instanceof Withdraw withdraw) {
-      out = begin(WITHDRAW, withdraw.header(), Long.BYTES).putLong(withdraw.number());
-    } else if (this instanceof ReportSilence report) {
-      out = begin(REPORT_SILENCE, 2 * Long.BYTES * report.sessions().size());
-      for (Silent silent : report.sessions()) {
-        out.putLong(silent.session()).putLong(silent.changedAt());
+    switch (this) {
+      case Open open -> {
+        out = begin(OPEN, SessionLimits.BYTES + Long.BYTES);
+        out.put(open.limits().encode()).putLong(open.nonce());
       }
-    } else if (this instanceof KeepAlive keepAlive) {
-      out = begin(KEEP_ALIVE, keepAlive.header(), 0);
-    } else if (this instanceof Close close) {
-      out = begin(CLOSE, close.header(), 0);
-    } else {
-      Bytes command = ((WithoutSession) this).command();
-      out = begin(WITHOUT_SESSION, command.size());
-      command.writeTo(out);
+      case Numbered numbered -> {
+        out = begin(COMMAND, numbered.header(), Long.BYTES + numbered.command().size());
+        numbered.command().writeTo(out.putLong(numbered.number()));
+      }
+      case Withdraw withdraw ->
+          out = begin(WITHDRAW, withdraw.header(), Long.BYTES).putLong(withdraw.number());
+      case ReportSilence report -> {
+        out = begin(REPORT_SILENCE, 2 * Long.BYTES * report.sessions().size());
+        for (Silent silent : report.sessions()) {
+          out.putLong(silent.session()).putLong(silent.changedAt());
+        }
+      }
+      case KeepAlive keepAlive -> out = begin(KEEP_ALIVE, keepAlive.header(), 0);
+      case Close close -> out = begin(CLOSE, close.header(), 0);
+      case WithoutSession(Bytes command) -> {
+        out = begin(WITHOUT_SESSION, command.size());
+        command.writeTo(out);
+      }
     }
     return Bytes.wrap(out.array());
   }

@@ -234,28 +234,24 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
   @Override
   public String describeCommand(Bytes command) {
     SessionCommand decoded = SessionCommand.decode(command).orElse(null);
-    if (decoded instanceof SessionCommand.Numbered numbered) {
-      return stateMachine.describeCommand(numbered.command())
-          + " (session %d)".formatted(numbered.header().session());
-    }
-    if (decoded instanceof SessionCommand.WithoutSession withoutSession) {
-      return stateMachine.describeCommand(withoutSession.command());
-    }
-    if (decoded instanceof SessionCommand.KeepAlive keepAlive) {
-      return "keep session %d alive".formatted(keepAlive.header().session());
-    }
-    if (decoded instanceof SessionCommand.Withdraw withdraw) {
-      return "withdraw command %d of session %d"
-          .formatted(withdraw.number(), withdraw.header().session());
-    }
-    if (decoded instanceof SessionCommand.ReportSilence report) {
-      return "report the silence of the sessions "
-          + report.sessions().stream().map(SessionCommand.Silent::session).toList();
-    }
-    if (decoded instanceof SessionCommand.Close close) {
-      return "close session %d".formatted(close.header().session());
-    }
-    return decoded == null ? command.toString() : "open a session";
+    return switch (decoded) {
+      case SessionCommand.Numbered numbered ->
+          stateMachine.describeCommand(numbered.command())
+              + " (session %d)".formatted(numbered.header().session());
+      case SessionCommand.WithoutSession withoutSession ->
+          stateMachine.describeCommand(withoutSession.command());
+      case SessionCommand.KeepAlive keepAlive ->
+          "keep session %d alive".formatted(keepAlive.header().session());
+      case SessionCommand.Withdraw withdraw ->
+          "withdraw command %d of session %d"
+              .formatted(withdraw.number(), withdraw.header().session());
+      case SessionCommand.ReportSilence report ->
+          "report the silence of the sessions "
+              + report.sessions().stream().map(SessionCommand.Silent::session).toList();
+      case SessionCommand.Close close -> "close session %d".formatted(close.header().session());
+      case SessionCommand.Open _ -> "open a session";
+      case null -> command.toString();
+    };
   }
 
   @Override

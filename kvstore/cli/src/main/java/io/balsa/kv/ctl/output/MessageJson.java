@@ -47,26 +47,19 @@ public final class MessageJson {
   }
 
   private static Object value(FieldDescriptor field, Object value, boolean hasHexIds) {
-    if (value instanceof List<?> values) {
-      return values.stream().map(element -> value(field, element, hasHexIds)).toList();
-    }
-    if (value instanceof Message message) {
-      return of(message, hasHexIds);
-    }
-    if (value instanceof ByteString bytes) {
-      return Base64.getEncoder().encodeToString(bytes.toByteArray());
-    }
-    if (value instanceof EnumValueDescriptor constant) {
-      return constant.getNumber();
-    }
-    if (value instanceof Integer number && field.getType() == FieldDescriptor.Type.UINT32) {
-      return Integer.toUnsignedLong(number);
-    }
-    if (value instanceof Long number && field.getType() == FieldDescriptor.Type.UINT64) {
-      return hasHexIds && MEMBER_IDS.contains(field.getName())
-          ? Long.toHexString(number)
-          : new BigInteger(Long.toUnsignedString(number));
-    }
-    return value;
+    return switch (value) {
+      case List<?> values ->
+          values.stream().map(element -> value(field, element, hasHexIds)).toList();
+      case Message message -> of(message, hasHexIds);
+      case ByteString bytes -> Base64.getEncoder().encodeToString(bytes.toByteArray());
+      case EnumValueDescriptor constant -> constant.getNumber();
+      case Integer number when field.getType() == FieldDescriptor.Type.UINT32 ->
+          Integer.toUnsignedLong(number);
+      case Long number when field.getType() == FieldDescriptor.Type.UINT64 ->
+          hasHexIds && MEMBER_IDS.contains(field.getName())
+              ? Long.toHexString(number)
+              : new BigInteger(Long.toUnsignedString(number));
+      default -> value;
+    };
   }
 }

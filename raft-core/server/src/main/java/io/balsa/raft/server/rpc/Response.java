@@ -34,16 +34,17 @@ public record Response(Rank rank, long cluster, Outcome<Bytes> outcome) {
 
   public Bytes encode() {
     WireResponse.Builder wire = WireResponse.newBuilder().setRank(rank).setCluster(cluster);
-    if (outcome instanceof Outcome.Committed<Bytes> committed) {
-      wire.setCommitted(
-          WireResponse.Committed.newBuilder()
-              .setTerm(committed.id().term())
-              .setIndex(committed.id().index())
-              .setResult(Protobuf.wrap(committed.result())));
-    } else if (outcome instanceof Outcome.Refused<Bytes> refused) {
-      wire.setRefused(refused.reason());
-    } else if (outcome instanceof Outcome.Rejected<Bytes> rejected) {
-      wire.setRejected(Rejection.valueOf(rejected.reason().name()));
+    switch (outcome) {
+      case Outcome.Committed<Bytes> committed ->
+          wire.setCommitted(
+              WireResponse.Committed.newBuilder()
+                  .setTerm(committed.id().term())
+                  .setIndex(committed.id().index())
+                  .setResult(Protobuf.wrap(committed.result())));
+      case Outcome.Refused<Bytes> refused -> wire.setRefused(refused.reason());
+      case Outcome.Rejected<Bytes> rejected ->
+          wire.setRejected(Rejection.valueOf(rejected.reason().name()));
+      case Outcome.Unknown<Bytes> _ -> {}
     }
     return Protobuf.encode(wire);
   }

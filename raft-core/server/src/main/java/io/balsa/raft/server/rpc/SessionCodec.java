@@ -44,37 +44,33 @@ public final class SessionCodec {
 
   public static WireOutcome encode(Outcome<SessionResult<Bytes>> outcome) {
     WireOutcome.Builder wire = WireOutcome.newBuilder();
-    if (outcome instanceof Outcome.Committed<SessionResult<Bytes>> committed) {
-      encode(committed.result(), wire);
-    } else if (outcome instanceof Outcome.Refused<?> refused) {
-      wire.setRefusedByHost(refused.reason());
-    } else if (outcome instanceof Outcome.Rejected<?> rejected) {
-      wire.setRejected(Rejection.valueOf(rejected.reason().name()));
+    switch (outcome) {
+      case Outcome.Committed<SessionResult<Bytes>> committed -> encode(committed.result(), wire);
+      case Outcome.Refused<?> refused -> wire.setRefusedByHost(refused.reason());
+      case Outcome.Rejected<?> rejected ->
+          wire.setRejected(Rejection.valueOf(rejected.reason().name()));
+      case Outcome.Unknown<?> _ -> {}
     }
     return wire.build();
   }
 
   private static void encode(SessionResult<Bytes> result, WireOutcome.Builder wire) {
-    if (result instanceof SessionResult.Applied<Bytes> applied) {
-      wire.setApplied(Protobuf.wrap(applied.result())).setUsesSession(applied.usesSession());
-    } else if (result instanceof SessionResult.Refused<Bytes> refused) {
-      wire.setRefused(refused.reason());
-    } else if (result instanceof SessionResult.Opened<Bytes> opened) {
-      wire.getOpenedBuilder().setSession(opened.session()).setLimits(encodeLimits(opened.limits()));
-    } else if (result instanceof SessionResult.ResultEvicted<Bytes> evicted) {
-      wire.setResultEvicted(true).setUsesSession(evicted.usesSession());
-    } else if (result instanceof SessionResult.SessionUpdated) {
-      wire.setSessionUpdated(true);
-    } else if (result instanceof SessionResult.Skipped) {
-      wire.setSkipped(true);
-    } else if (result instanceof SessionResult.OutOfOrder) {
-      wire.setOutOfOrder(true);
-    } else if (result instanceof SessionResult.Expired) {
-      wire.setExpired(true);
-    } else if (result instanceof SessionResult.TooManyPending) {
-      wire.setTooManyPending(true);
-    } else if (result instanceof SessionResult.InvalidCommand) {
-      wire.setInvalidCommand(true);
+    switch (result) {
+      case SessionResult.Applied<Bytes> applied ->
+          wire.setApplied(Protobuf.wrap(applied.result())).setUsesSession(applied.usesSession());
+      case SessionResult.Refused<Bytes> refused -> wire.setRefused(refused.reason());
+      case SessionResult.Opened<Bytes> opened ->
+          wire.getOpenedBuilder()
+              .setSession(opened.session())
+              .setLimits(encodeLimits(opened.limits()));
+      case SessionResult.ResultEvicted<Bytes> evicted ->
+          wire.setResultEvicted(true).setUsesSession(evicted.usesSession());
+      case SessionResult.SessionUpdated<Bytes> _ -> wire.setSessionUpdated(true);
+      case SessionResult.Skipped<Bytes> _ -> wire.setSkipped(true);
+      case SessionResult.OutOfOrder<Bytes> _ -> wire.setOutOfOrder(true);
+      case SessionResult.Expired<Bytes> _ -> wire.setExpired(true);
+      case SessionResult.TooManyPending<Bytes> _ -> wire.setTooManyPending(true);
+      case SessionResult.InvalidCommand<Bytes> _ -> wire.setInvalidCommand(true);
     }
   }
 

@@ -44,81 +44,60 @@ final class MessageEncoder {
 
   /** Sets the message as the body of {@code wire}, and returns {@code wire}. */
   static WireGroupMessage.Builder encode(Message message, WireGroupMessage.Builder wire) {
-    if (message instanceof Message.PreVoteRequest m) {
-      return wire.setPreVoteRequest(
-          WirePreVoteRequest.newBuilder().setTerm(m.term()).setLast(id(m.last())));
-    } else if (message instanceof Message.PreVoteResponse m) {
-      return wire.setPreVoteResponse(preVoteResponse(m));
-    } else if (message instanceof Message.VoteRequest m) {
-      return wire.setVoteRequest(
-          WireVoteRequest.newBuilder()
-              .setTerm(m.term())
-              .setLast(id(m.last()))
-              .setLeadershipTransfer(m.leadershipTransfer()));
-    } else if (message instanceof Message.VoteResponse m) {
-      return wire.setVoteResponse(
-          WireVoteResponse.newBuilder().setTerm(m.term()).setGranted(m.granted()));
-    } else if (message instanceof Message.AppendRequest m) {
-      return wire.setAppendRequest(append(m));
-    } else if (message instanceof Message.AbridgedAppend m) {
-      return wire.setAbridgedAppend(abridged(m));
-    } else if (message instanceof Message.AppendAccepted m) {
-      return wire.setAppendAccepted(
-          WireAppendAccepted.newBuilder().setTerm(m.term()).setMatchIndex(m.matchIndex()));
-    } else if (message instanceof Message.AppendRejected m) {
-      return wire.setAppendRejected(appendRejected(m));
-    } else if (message instanceof Message.HeartbeatRequest m) {
-      return wire.setHeartbeatRequest(heartbeat(m));
-    } else if (message instanceof Message.HeartbeatResponse m) {
-      return wire.setHeartbeatResponse(heartbeatResponse(m));
-    } else if (message instanceof Message.Contradiction m) {
-      return wire.setContradiction(WireContradiction.newBuilder().setTerm(m.term()));
-    } else if (message instanceof Message.Outvoted m) {
-      return wire.setOutvoted(outvoted(m));
-    } else if (message instanceof Message.TimeoutNow m) {
-      return wire.setTimeoutNow(
-          WireTimeoutNow.newBuilder()
-              .setTerm(m.term())
-              .setLastIndex(m.lastIndex())
-              .setPins(m.pins()));
-    } else if (message instanceof Message.ProposeRequest m) {
-      return wire.setProposeRequest(proposal(m));
-    } else if (message instanceof Message.ProposeAccepted m) {
-      return wire.setProposeAccepted(accepted(m));
-    } else if (message instanceof Message.ProposeRejected m) {
-      return wire.setProposeRejected(rejected(m));
-    } else if (message instanceof Message.ReadIndexRequest m) {
-      return wire.setReadIndexRequest(
-          WireReadIndexRequest.newBuilder().setTerm(m.term()).setReadId(m.readId()));
-    } else if (message instanceof Message.ReadIndexResponse m) {
-      return wire.setReadIndexResponse(
-          WireReadIndexResponse.newBuilder()
-              .setTerm(m.term())
-              .setReadId(m.readId())
-              .setReadIndex(m.readIndex()));
-    } else if (message instanceof Message.InstallSnapshotRequest m) {
-      return wire.setInstallSnapshotRequest(chunk(m));
-    } else if (message instanceof Message.InstallSnapshotResponse m) {
-      return wire.setInstallSnapshotResponse(chunkResponse(m));
-    }
-    return withHostMessage(wire, message);
-  }
-
-  private static WireGroupMessage.Builder withHostMessage(
-      WireGroupMessage.Builder wire, Message message) {
-    if (message instanceof Message.Introduction m) {
-      return wire.setIntroduction(PayloadBytes.toWire(m.state()));
-    } else if (message instanceof Message.Ping m) {
-      return wire.setPing(m.id());
-    } else if (message instanceof Message.Pong m) {
-      return wire.setPong(pong(m));
-    } else if (message instanceof Message.HostHeartbeat m) {
-      return wire.setHostHeartbeat(
-          WireHostHeartbeat.newBuilder()
-              .setStartId(m.startId())
-              .setExpectsHeartbeats(m.expectsHeartbeats()));
-    }
-    throw new AssertionError("no encoding for " + message);
+    return switch (message) {
+      case Message.PreVoteRequest m ->
+          wire.setPreVoteRequest(
+              WirePreVoteRequest.newBuilder().setTerm(m.term()).setLast(id(m.last())));
+      case Message.PreVoteResponse m -> wire.setPreVoteResponse(preVoteResponse(m));
+      case Message.VoteRequest m ->
+          wire.setVoteRequest(
+              WireVoteRequest.newBuilder()
+                  .setTerm(m.term())
+                  .setLast(id(m.last()))
+                  .setLeadershipTransfer(m.leadershipTransfer()));
+      case Message.VoteResponse m ->
+          wire.setVoteResponse(
+              WireVoteResponse.newBuilder().setTerm(m.term()).setGranted(m.granted()));
+      case Message.AppendRequest m -> wire.setAppendRequest(append(m));
+      case Message.AbridgedAppend m -> wire.setAbridgedAppend(abridged(m));
+      case Message.AppendAccepted m ->
+          wire.setAppendAccepted(
+              WireAppendAccepted.newBuilder().setTerm(m.term()).setMatchIndex(m.matchIndex()));
+      case Message.AppendRejected m -> wire.setAppendRejected(appendRejected(m));
+      case Message.HeartbeatRequest m -> wire.setHeartbeatRequest(heartbeat(m));
+      case Message.HeartbeatResponse m -> wire.setHeartbeatResponse(heartbeatResponse(m));
+      case Message.Contradiction m ->
+          wire.setContradiction(WireContradiction.newBuilder().setTerm(m.term()));
+      case Message.Outvoted m -> wire.setOutvoted(outvoted(m));
+      case Message.TimeoutNow m ->
+          wire.setTimeoutNow(
+              WireTimeoutNow.newBuilder()
+                  .setTerm(m.term())
+                  .setLastIndex(m.lastIndex())
+                  .setPins(m.pins()));
+      case Message.ProposeRequest m -> wire.setProposeRequest(proposal(m));
+      case Message.ProposeAccepted m -> wire.setProposeAccepted(accepted(m));
+      case Message.ProposeRejected m -> wire.setProposeRejected(rejected(m));
+      case Message.ReadIndexRequest m ->
+          wire.setReadIndexRequest(
+              WireReadIndexRequest.newBuilder().setTerm(m.term()).setReadId(m.readId()));
+      case Message.ReadIndexResponse m ->
+          wire.setReadIndexResponse(
+              WireReadIndexResponse.newBuilder()
+                  .setTerm(m.term())
+                  .setReadId(m.readId())
+                  .setReadIndex(m.readIndex()));
+      case Message.InstallSnapshotRequest m -> wire.setInstallSnapshotRequest(chunk(m));
+      case Message.InstallSnapshotResponse m -> wire.setInstallSnapshotResponse(chunkResponse(m));
+      case Message.Introduction m -> wire.setIntroduction(PayloadBytes.toWire(m.state()));
+      case Message.Ping m -> wire.setPing(m.id());
+      case Message.Pong m -> wire.setPong(pong(m));
+      case Message.HostHeartbeat m ->
+          wire.setHostHeartbeat(
+              WireHostHeartbeat.newBuilder()
+                  .setStartId(m.startId())
+                  .setExpectsHeartbeats(m.expectsHeartbeats()));
+    };
   }
 
   private static WirePreVoteResponse.Builder preVoteResponse(Message.PreVoteResponse m) {
