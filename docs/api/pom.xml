@@ -115,7 +115,7 @@
                 <argument>-charset</argument>
                 <argument>UTF-8</argument>
                 <argument>--release</argument>
-                <argument>17</argument>
+                <argument>${maven.compiler.release}</argument>
                 <argument>-protected</argument>
                 <argument>-doctitle</argument>
                 <argument>Balsa ${project.version}</argument>

@@ -16,8 +16,6 @@
 
   <properties>
     <publishing.skip>false</publishing.skip>
-    <!-- Javadoc 17 can't document a part of a package in an automatic module. -->
-    <legacyMode>true</legacyMode>
     <raft.javadoc />
   </properties>
 

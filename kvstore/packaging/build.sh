@@ -2,7 +2,7 @@
 # Builds the packages of the server in target/packages from the distribution in target/dist. Run it with ./mvnw -Ppackages package.
 #
 #   balsa-VERSION-linux-PLATFORM.tar.gz      contains a Java runtime; PLATFORM is x64 or arm64
-#   balsa-VERSION-linux-no-runtime.tar.gz    for both platforms; needs an installed Java, version 17 or newer
+#   balsa-VERSION-linux-no-runtime.tar.gz    for both platforms; needs an installed Java, version 25 or newer
 #   balsa_VERSION_ARCHITECTURE.deb           for Debian and Ubuntu; built if dpkg-deb is installed
 #   balsa-etcd_VERSION_all.deb               adds the names etcd, etcdctl and etcdutl to it
 #   balsa-VERSION-linux-PLATFORM-image.tar   container image; built if mmdebstrap, umoci and jq are installed
