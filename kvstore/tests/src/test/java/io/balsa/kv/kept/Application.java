@@ -1,5 +1,8 @@
 package io.balsa.kv.kept;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.ReadMode;
 import io.balsa.raft.file.FileLogStore;
@@ -12,6 +15,9 @@ import io.balsa.raft.server.JobLeases;
 import io.balsa.raft.server.RaftClient;
 import io.balsa.raft.server.RaftServer;
 import io.balsa.raft.server.RaftService;
+import io.balsa.raft.server.wire.ClientWire.WireOutcomes;
+import io.balsa.raft.server.wire.ClientWire.WireRequest;
+import io.balsa.raft.server.wire.ClientWire.WireResponse;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.Transport;
 import io.balsa.raft.storage.rocksdb.log.RocksLogStore;
@@ -19,6 +25,7 @@ import io.balsa.raft.storage.rocksdb.state.Batch;
 import io.balsa.raft.storage.rocksdb.state.RocksStateMachine;
 import io.balsa.raft.storage.rocksdb.state.View;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -82,14 +89,20 @@ final class Application {
     network = new MemoryNetwork(runtime);
   }
 
-  RaftServer.Builder server(Path dir, Log log) {
+  /** Returns the host without groups. */
+  RaftServer.Builder host(Path dir) {
     return RaftServer.builder(HOST, dir, HOST + "=" + HOST)
         .network(network)
         .environment(runtime, Disk.ofSystemWithoutFlush())
-        .logStore(log::open)
+        .logStore(Log.FILES::open)
         .replicas(1)
         .allowAdministration(certificate -> true)
-        .onOpen(nodes::put)
+        .onOpen(nodes::put);
+  }
+
+  RaftServer.Builder server(Path dir, Log log) {
+    return host(dir)
+        .logStore(log::open)
         .group("map", ReplicatedMap.hosting(String.class, Item.class))
         .group("journal", Journal::new)
         .group("jobs", JobLeases.hosting())
@@ -111,6 +124,45 @@ final class Application {
           }
         };
     return RaftClient.builder(HOST).network(only).runtime(runtime).connect();
+  }
+
+  /** Returns a dialer that adds its calls to a list. */
+  Transport.Dialer recording(List<Exchange> calls) {
+    Transport.Dialer dialer = network.dialer();
+    return (endpoint, request, timeout) ->
+        dialer
+            .request(endpoint, request, timeout)
+            .thenApply(response -> {
+              calls.add(new Exchange(LibraryRecorder.topic(request), request, response));
+              return response;
+            });
+  }
+
+  /** Repeats recorded requests. */
+  void assertSameResponses(List<Exchange> calls) throws IOException {
+    Transport.Dialer dialer = network.dialer();
+    for (Exchange call : calls) {
+      Bytes response = runtime.join(dialer.request(HOST, call.request(), PATIENCE));
+      assertThat(meaning(call.request(), response))
+          .as("the response to %s", call.topic())
+          .isEqualTo(meaning(call.request(), call.response()));
+    }
+  }
+
+  /** Returns the parts of a response that don't depend on the moment. */
+  private static List<?> meaning(Bytes request, Bytes encoded) throws IOException {
+    WireResponse response = WireResponse.parseFrom(encoded.toByteArray());
+    ByteString result = response.getCommitted().getResult();
+    Object content =
+        switch (WireRequest.parseFrom(request.toByteArray()).getKind()) {
+          case ADMINISTER -> "";
+          case PROPOSE ->
+              WireOutcomes.parseFrom(result).getOutcomesList().stream()
+                  .map(outcome -> List.of(outcome.getOutcomeCase(), outcome.getApplied()))
+                  .toList();
+          default -> result;
+        };
+    return List.of(response.getCluster(), response.getOutcomeCase(), content);
   }
 
   void takeSnapshots() {

@@ -11,18 +11,23 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 
 /**
- * One part of the data that a release has written, such as {@code kept/0.1/store}. It never changes after the release: if a test
- * fails, fix the code, not the data. With {@code -Dkept.record=RELEASE}, each test class first records its part from the current
- * build.
+ * One part of the data that a release has written, such as {@code kept/0.1/store}. It never changes: if a test
+ * fails, fix the code, not the data. With {@code -Dkept.record=RELEASE}, each test class first records its part of a new release
+ * from the current build.
  */
 record Kept(Path dir) {
-  private static final Path ROOT = Path.of("src/test/resources/kept");
+  static final Path ROOT = Path.of("src/test/resources/kept");
+
+  /** The SHA-256 of each release's folder, which {@link KeptFilesTest} checks. An entry never changes. 0.1 is commit 5d9801118. */
+  static final Map<String, String> CHECKSUMS =
+      Map.of("0.1", "f3d368f7874bda9bec6a6401c57fcae1bde553642337416a54e0bd9a3eae37ee");
 
   /** Files that no start needs. RocksDB's own log contains paths. */
   private static final Pattern DISPENSABLE = Pattern.compile("LOG|LOG\\.old\\..*|OPTIONS-.*");
@@ -34,10 +39,15 @@ record Kept(Path dir) {
     void record(Kept kept, Path scratch) throws Exception;
   }
 
-  /** Returns this part of each release. */
+  /** Returns this part of each release that has it. */
   static List<Kept> ofAllReleases(String part) throws IOException {
     try (Stream<Path> releases = Files.list(ROOT)) {
-      return releases.sorted().map(release -> new Kept(release.resolve(part))).toList();
+      return releases
+          .sorted()
+          .map(release -> release.resolve(part))
+          .filter(Files::exists)
+          .map(Kept::new)
+          .toList();
     }
   }
 
@@ -48,6 +58,7 @@ record Kept(Path dir) {
       return;
     }
     assertThat(release).as("kept.record").matches("\\d+(\\.\\d+)+");
+    assertThat(CHECKSUMS).as("only a new release can be recorded").doesNotContainKey(release);
     Path target = ROOT.resolve(release).resolve(part);
     assertThat(target).as("the data of a release is recorded only once").doesNotExist();
     Path recorded = Files.createDirectory(scratch.resolve("recorded"));

@@ -2,15 +2,11 @@ package io.balsa.kv.kept;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import io.balsa.kv.kept.Application.Log;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.server.JobLeases;
 import io.balsa.raft.server.RaftServer;
 import io.balsa.raft.server.ReplicatedLocks;
-import io.balsa.raft.server.wire.ClientWire.WireOutcomes;
-import io.balsa.raft.server.wire.ClientWire.WireRequest;
-import io.balsa.raft.server.wire.ClientWire.WireResponse;
 import io.balsa.raft.spi.Transport;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
 import java.io.IOException;
@@ -112,32 +108,9 @@ final class KeptLibraryTest {
   @Test
   void serverAnswersTheRecordedRequests() throws IOException {
     try (RaftServer server = start(kept.unzip(Log.FILES.server(), dir), Log.FILES)) {
-      Transport.Dialer dialer = application.network.dialer();
-      for (Exchange call : Exchange.read(kept, "calls")) {
-        Bytes response =
-            runtime.join(dialer.request(Application.HOST, call.request(), Application.PATIENCE));
-        assertThat(meaning(call.request(), response))
-            .as("the response to %s", call.topic())
-            .isEqualTo(meaning(call.request(), call.response()));
-      }
+      application.assertSameResponses(Exchange.read(kept, "calls"));
       kept.assertObserved(Log.FILES.server(), application.content(server));
     }
-  }
-
-  /** Returns the parts of a response that don't depend on the moment. */
-  private static List<?> meaning(Bytes request, Bytes encoded) throws IOException {
-    WireResponse response = WireResponse.parseFrom(encoded.toByteArray());
-    ByteString result = response.getCommitted().getResult();
-    Object content =
-        switch (WireRequest.parseFrom(request.toByteArray()).getKind()) {
-          case ADMINISTER -> "";
-          case PROPOSE ->
-              WireOutcomes.parseFrom(result).getOutcomesList().stream()
-                  .map(outcome -> List.of(outcome.getOutcomeCase(), outcome.getApplied()))
-                  .toList();
-          default -> result;
-        };
-    return List.of(response.getCluster(), response.getOutcomeCase(), content);
   }
 
   @Test

@@ -74,7 +74,14 @@ final class KeptStoreTest {
   }
 
   @Test
-  void archiveIsVerifiedAndRestored() throws Exception {
+  void archiveWithoutAKeyIsRestored() throws Exception {
+    String from = "--from=" + kept.unzip("plain-archive", dir).toUri();
+    kept.assertObserved(
+        "member", restore("backup", "restore", from), ObjectArrays.concat(NOT_RESTORED, "stamp"));
+  }
+
+  @Test
+  void encryptedArchiveIsVerifiedAndRestored() throws Exception {
     String url = kept.unzip("archive", dir).toUri().toString();
     Path key = Files.writeString(dir.resolve("key"), StoreRecorder.ARCHIVE_KEY);
     // Pass --timeline, because without it the verification fails on an archive that wasn't updated

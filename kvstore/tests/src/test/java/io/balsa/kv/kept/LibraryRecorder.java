@@ -13,7 +13,6 @@ import io.balsa.raft.server.ReplicatedLocks;
 import io.balsa.raft.server.wire.ClientWire.Kind;
 import io.balsa.raft.server.wire.ClientWire.WireRequest;
 import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
-import io.balsa.raft.spi.Transport;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -54,7 +53,8 @@ final class LibraryRecorder {
       server.admin().awaitReady(Application.PATIENCE);
       runRound(2);
       List<Exchange> calls = new ArrayList<>();
-      List<String> results = application.converse(application.connect(recording(calls)));
+      List<String> results =
+          application.converse(application.connect(application.recording(calls)));
       runtime.advance(Duration.ofSeconds(2));
       kept.zip(log.server(), dir);
       kept.write(log.server(), application.content(server));
@@ -90,17 +90,6 @@ final class LibraryRecorder {
     client.admin().awaitReady(Application.PATIENCE);
     client.admin().deleteGroup("deleted" + round);
     client.admin().awaitReady(Application.PATIENCE);
-  }
-
-  private Transport.Dialer recording(List<Exchange> calls) {
-    Transport.Dialer dialer = application.network.dialer();
-    return (endpoint, request, timeout) ->
-        dialer
-            .request(endpoint, request, timeout)
-            .thenApply(response -> {
-              calls.add(new Exchange(topic(request), request, response));
-              return response;
-            });
   }
 
   /** Returns the kind of a request, with its group or its kind of administration. */

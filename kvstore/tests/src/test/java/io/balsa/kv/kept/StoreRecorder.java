@@ -43,6 +43,7 @@ final class StoreRecorder {
     StoreRecorder recorder = new StoreRecorder(kept, scratch);
     recorder.recordMember();
     recorder.recordStandby();
+    recorder.recordPlainArchive();
     assertThat(recorder.replayed)
         .as("the kinds of commands in the logs. Add a new kind to CommandRound")
         .containsAll(EnumSet.allOf(KvCommand.BodyCase.class));
@@ -57,17 +58,10 @@ final class StoreRecorder {
       member.server.node().takeSnapshot().join();
     }
     Path key = Files.writeString(scratch.resolve("key"), ARCHIVE_KEY);
-    Tuning relocated =
-        new Tuning() {
-          @Override
-          public ObjectStore objectStore(String url, ObjectStore store) {
-            return ObjectStore.directory(archive);
-          }
-        };
     try (StoreMember member =
         new StoreMember(
             dir,
-            relocated,
+            archivingTo(archive),
             "--balsa-backup-url=file:///archive",
             "--balsa-backup-key-file=" + key)) {
       Await.until("a snapshot", StoreMember.PATIENCE, () -> backup(member).getArchivedIndex() > 0);
@@ -86,6 +80,33 @@ final class StoreRecorder {
       saveSnapshots(member);
     }
     kept.zip("archive", archive);
+  }
+
+  /** Keeps the real location out of the files. */
+  private static Tuning archivingTo(Path archive) {
+    return new Tuning() {
+      @Override
+      public ObjectStore objectStore(String url, ObjectStore store) {
+        return ObjectStore.directory(archive);
+      }
+    };
+  }
+
+  /** Records the archive, without a key, of a cluster that was restored from the saved snapshot. */
+  private void recordPlainArchive() throws IOException {
+    Path dir = scratch.resolve("restored");
+    Path plain = scratch.resolve("plain-archive");
+    Ctl.expectSuccess(
+        "snapshot",
+        "restore",
+        "--bump-revision=0",
+        "--data-dir=" + dir,
+        scratch + "/snapshots/etcd");
+    try (StoreMember member =
+        new StoreMember(dir, archivingTo(plain), "--balsa-backup-url=file:///archive")) {
+      Await.until("a snapshot", StoreMember.PATIENCE, () -> backup(member).getArchivedIndex() > 0);
+    }
+    kept.zip("plain-archive", plain);
   }
 
   private static BackupStatus backup(StoreMember member) {
