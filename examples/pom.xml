@@ -105,4 +105,13 @@
       </plugins>
     </pluginManagement>
   </build>
+
+  <profiles>
+    <profile>
+      <id>full</id>
+      <modules>
+        <module>pinned</module>
+      </modules>
+    </profile>
+  </profiles>
 </project>

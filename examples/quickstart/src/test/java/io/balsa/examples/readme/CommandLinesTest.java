@@ -6,9 +6,12 @@ import io.balsa.examples.cluster.ClusterMain;
 import io.balsa.kv.ctl.BalsaCtl;
 import io.balsa.kv.ctl.client.Invocation;
 import io.balsa.kv.server.config.Flags;
+import io.balsa.kv.testkit.process.Trees;
 import io.balsa.raft.server.AdminCommand;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -55,6 +58,16 @@ class CommandLinesTest {
     }
     assertThat(problems).isEmpty();
     assertThat(count).isGreaterThan(200);
+  }
+
+  /** Users' scripts contain the commands of earlier pages; see {@code examples/pinned/README.md}. */
+  @Test
+  void parsersAcceptThePinnedCommandLines() throws IOException {
+    Path pinned = Trees.repository().resolve("examples/pinned/src/test/resources/commands.txt");
+    assertThat(Files.readAllLines(pinned))
+        .isNotEmpty()
+        .allSatisfy(
+            line -> assertThat(problem(commands(line).findFirst().orElseThrow())).isEmpty());
   }
 
   @ParameterizedTest

@@ -1,0 +1,6 @@
+package pinned.tutorial;
+
+/** A service that hands out ticket numbers. */
+public interface Tickets {
+  long next();
+}
