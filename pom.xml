@@ -33,7 +33,7 @@
 
   <!--
     Dependencies point one way: raft-core ◄ raft-transport-netty, storage-rocksdb ◄ kvstore ◄ examples. The tests of all
-    modules use raft-core/testkit, which depends on raft-core alone. Folders and artifacts have different names
+    modules use raft-core/testkit and simulator, which depend on raft-core alone. Folders and artifacts have different names
     (docs/decisions/0023-published-artifacts.md).
   -->
   <modules>
@@ -164,6 +164,11 @@
       </dependency>
       <dependency>
         <groupId>io.balsa</groupId>
+        <artifactId>balsa-raft-simulator</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.balsa</groupId>
         <artifactId>balsa-raft-archive</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -226,6 +231,11 @@
       <dependency>
         <groupId>io.balsa</groupId>
         <artifactId>balsa-kv-testkit</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.balsa</groupId>
+        <artifactId>balsa-kv-harness</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

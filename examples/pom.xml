@@ -14,7 +14,7 @@
   <name>Balsa: examples</name>
   <description>The examples, the benchmarks and the system tests, with their launchers in bin.</description>
 
-  <!-- Clusters of the store come from kvstore/testkit. -->
+  <!-- Clusters of the store come from kvstore/harness. -->
   <modules>
     <module>quickstart</module>
     <module>spring-service</module>

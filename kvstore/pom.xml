@@ -14,13 +14,14 @@
   <name>Balsa: store</name>
   <description>The modules of the etcd-compatible store.</description>
 
-  <!-- Dependencies point one way: api ◄ engine ◄ server ◄ cli ◄ packaging, and server ◄ testkit ◄ shaded. -->
+  <!-- Dependencies point one way: api ◄ engine ◄ server ◄ cli ◄ packaging, server ◄ testkit ◄ shaded, and server ◄ harness. -->
   <modules>
     <module>api</module>
     <module>engine</module>
     <module>server</module>
     <module>cli</module>
     <module>testkit</module>
+    <module>harness</module>
     <module>simulator</module>
     <module>packaging</module>
     <module>tests</module>

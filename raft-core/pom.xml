@@ -14,7 +14,7 @@
   <name>Balsa: library</name>
   <description>The modules of the Raft library.</description>
 
-  <!-- Dependencies point one way: core ◄ archive ◄ server ◄ objects ◄ testkit, spring-boot; archive ◄ s3. -->
+  <!-- Dependencies point one way: core ◄ archive ◄ server ◄ objects, spring-boot; server ◄ testkit ◄ simulator; archive ◄ s3. -->
   <modules>
     <module>bom</module>
     <module>test-support</module>
@@ -24,6 +24,7 @@
     <module>server</module>
     <module>objects</module>
     <module>testkit</module>
+    <module>simulator</module>
     <module>spring-boot</module>
     <module>tests</module>
   </modules>

@@ -57,6 +57,11 @@
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>
+      <artifactId>balsa-kv-harness</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.balsa</groupId>
       <artifactId>balsa-spring-boot-starter</artifactId>
       <version>${project.version}</version>
       <scope>test</scope>

@@ -120,7 +120,7 @@
       <dependencies>
         <dependency>
           <groupId>io.balsa</groupId>
-          <artifactId>balsa-raft-testkit</artifactId>
+          <artifactId>balsa-raft-simulator</artifactId>
           <scope>test</scope>
         </dependency>
         <dependency>

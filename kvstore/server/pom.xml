@@ -243,7 +243,7 @@
         </dependency>
         <dependency>
           <groupId>io.balsa</groupId>
-          <artifactId>balsa-raft-testkit</artifactId>
+          <artifactId>balsa-raft-simulator</artifactId>
           <scope>test</scope>
         </dependency>
         <dependency>

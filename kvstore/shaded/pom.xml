@@ -117,12 +117,6 @@
                   </excludes>
                 </filter>
                 <filter>
-                  <artifact>io.balsa:balsa-kv-testkit</artifact>
-                  <includes>
-                    <include>io/balsa/kv/testkit/*.class</include>
-                  </includes>
-                </filter>
-                <filter>
                   <artifact>io.grpc:grpc-services</artifact>
                   <excludes>
                     <exclude>io/grpc/binarylog/**</exclude>

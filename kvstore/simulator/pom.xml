@@ -22,7 +22,7 @@
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>
-      <artifactId>balsa-raft-testkit</artifactId>
+      <artifactId>balsa-raft-simulator</artifactId>
     </dependency>
     <!-- The heap store. -->
     <dependency>

@@ -13,7 +13,7 @@
   <artifactId>balsa-kv-testkit</artifactId>
 
   <name>Balsa: store, test kit</name>
-  <description>The JUnit extension of the store, and clusters on one machine for tests, benchmarks and launchers.</description>
+  <description>The JUnit extension of the store.</description>
 
   <properties>
     <publishing.skip>false</publishing.skip>
@@ -24,17 +24,6 @@
     <dependency>
       <groupId>io.balsa</groupId>
       <artifactId>balsa-kv</artifactId>
-    </dependency>
-    <!-- Optional: an application that uses only the extension needs neither certificates nor commands. -->
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-pkitesting</artifactId>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <groupId>info.picocli</groupId>
-      <artifactId>picocli</artifactId>
-      <optional>true</optional>
     </dependency>
     <!-- For EmbeddedStoreExtension. Only tests load this class, and they bring JUnit. -->
     <dependency>

@@ -23,6 +23,10 @@
       <groupId>io.balsa</groupId>
       <artifactId>balsa-kv-testkit</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.balsa</groupId>
+      <artifactId>balsa-kv-harness</artifactId>
+    </dependency>
   </dependencies>
 
   <build>
@@ -72,7 +76,12 @@
         </dependency>
         <dependency>
           <groupId>io.balsa</groupId>
-          <artifactId>balsa-raft-testkit</artifactId>
+          <artifactId>balsa-raft-simulator</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.balsa</groupId>
+          <artifactId>balsa-raft-objects</artifactId>
           <scope>test</scope>
         </dependency>
         <dependency>

@@ -113,7 +113,7 @@
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>
-      <artifactId>balsa-raft-testkit</artifactId>
+      <artifactId>balsa-raft-simulator</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -25,15 +25,7 @@
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>
-      <artifactId>balsa-raft-archive</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.balsa</groupId>
       <artifactId>balsa-raft-server</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.balsa</groupId>
-      <artifactId>balsa-raft-objects</artifactId>
     </dependency>
     <!-- The contract tests are JUnit classes to extend, so both libraries are part of the kit and not only of its tests. -->
     <dependency>

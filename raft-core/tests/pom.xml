@@ -18,7 +18,12 @@
   <dependencies>
     <dependency>
       <groupId>io.balsa</groupId>
-      <artifactId>balsa-raft-testkit</artifactId>
+      <artifactId>balsa-raft-simulator</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.balsa</groupId>
+      <artifactId>balsa-raft-objects</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -26,7 +26,7 @@
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>
-      <artifactId>balsa-kv-testkit</artifactId>
+      <artifactId>balsa-kv-harness</artifactId>
     </dependency>
     <dependency>
       <groupId>io.netty</groupId>

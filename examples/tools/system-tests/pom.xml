@@ -21,7 +21,7 @@
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>
-      <artifactId>balsa-kv-testkit</artifactId>
+      <artifactId>balsa-kv-harness</artifactId>
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>
@@ -50,7 +50,7 @@
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>
-      <artifactId>balsa-raft-testkit</artifactId>
+      <artifactId>balsa-raft-simulator</artifactId>
     </dependency>
     <!-- The wire codec and the store as the simulator runs them. -->
     <dependency>

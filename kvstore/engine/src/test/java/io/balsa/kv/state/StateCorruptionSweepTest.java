@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.StorageException;
-import io.balsa.raft.testkit.disk.CorruptionOutcome;
-import io.balsa.raft.testkit.disk.Damage;
-import io.balsa.raft.testkit.disk.RandomCases;
+import io.balsa.raft.testkit.storage.CorruptionOutcome;
+import io.balsa.raft.testkit.storage.Damage;
+import io.balsa.raft.testkit.storage.RandomCases;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -1,4 +1,4 @@
-/** The JUnit extension for applications. The subpackages are the harness of Balsa's own tests and launchers. */
+/** The JUnit extension for applications. */
 @NullMarked
 package io.balsa.kv.testkit;
 

@@ -4,7 +4,7 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.balsa.raft.model.ReadFailedException;
 import io.balsa.raft.server.RaftClient;
 import io.balsa.raft.session.SessionException;
-import io.balsa.raft.testkit.cluster.ApplicationRun;
+import io.balsa.raft.testkit.machine.ApplicationRun;
 import io.balsa.raft.testkit.world.SimProcess;
 import io.balsa.raft.testkit.world.World;
 import java.time.Duration;

@@ -2,7 +2,7 @@ package io.balsa.raft.file;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.balsa.raft.testkit.disk.RandomCases;
+import io.balsa.raft.testkit.storage.RandomCases;
 import java.util.EnumMap;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;

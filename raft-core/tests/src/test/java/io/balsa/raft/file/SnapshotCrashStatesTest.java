@@ -8,7 +8,7 @@ import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.spi.SnapshotStore;
 import io.balsa.raft.testkit.disk.MemoryDisk;
-import io.balsa.raft.testkit.disk.RandomCases;
+import io.balsa.raft.testkit.storage.RandomCases;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;

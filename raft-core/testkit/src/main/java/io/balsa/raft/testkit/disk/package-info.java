@@ -1,6 +1,6 @@
 /**
  * File systems for storage tests: one in memory that simulates the worst power failures that POSIX permits, and a
- * wrapper that fails at a chosen call. {@code RecoveryWorkload} uses both to test the recovery of small files.
+ * wrapper that fails at a chosen call.
  *
  * <p>Depends only on {@code file.disk}.
  */

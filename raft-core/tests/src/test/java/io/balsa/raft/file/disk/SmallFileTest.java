@@ -1,7 +1,7 @@
 package io.balsa.raft.file.disk;
 
-import io.balsa.raft.testkit.disk.RandomCases;
-import io.balsa.raft.testkit.disk.RecoveryWorkload;
+import io.balsa.raft.testkit.storage.RandomCases;
+import io.balsa.raft.testkit.storage.RecoveryWorkload;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

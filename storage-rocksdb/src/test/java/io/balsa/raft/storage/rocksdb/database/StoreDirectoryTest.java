@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.StorageException;
-import io.balsa.raft.testkit.disk.RandomCases;
-import io.balsa.raft.testkit.disk.RecoveryWorkload;
+import io.balsa.raft.testkit.storage.RandomCases;
+import io.balsa.raft.testkit.storage.RecoveryWorkload;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -11,7 +11,7 @@ import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.testkit.contract.LogModel;
 import io.balsa.raft.testkit.contract.RandomBatches;
-import io.balsa.raft.testkit.disk.RandomCases;
+import io.balsa.raft.testkit.storage.RandomCases;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

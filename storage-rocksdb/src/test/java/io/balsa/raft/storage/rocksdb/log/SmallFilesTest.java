@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.DataCorruptionException;
-import io.balsa.raft.testkit.disk.RandomCases;
-import io.balsa.raft.testkit.disk.RecoveryWorkload;
+import io.balsa.raft.testkit.storage.RandomCases;
+import io.balsa.raft.testkit.storage.RecoveryWorkload;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -1,0 +1,47 @@
+package io.balsa.raft.testkit.cluster;
+
+import io.balsa.raft.server.RaftServer;
+import io.balsa.raft.testkit.world.World;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/** Lets a new group of a ready cluster fail. The hosts and the cluster must stay ready, also through a restart. */
+record FailedGroup(TwoSites center, Client operator, List<Host> hosts) {
+  /** The state machines of this group fail at each command. */
+  static final String NAME = "z";
+
+  /** Makes the group fail, and checks that the cluster stays ready. Blocks. */
+  void check() {
+    operator.attempt("create " + NAME, admin -> admin.createGroup(NAME));
+    requireReady();
+    var unused =
+        operator.raft.group(NAME).propose(new Command(operator.site.cluster, NAME, 0, 1).encode());
+    center.world.sleep(5 * World.SECOND);
+    requireReady();
+    center.pick(hosts).stop(0);
+    requireReady();
+  }
+
+  private void requireReady() {
+    center.await(
+        () -> unready().isEmpty(),
+        30 * World.SECOND,
+        "FailureStaysInGroup",
+        () -> unready().toString());
+    String failure = operator.attempt("await", admin -> admin.awaitReady(Duration.ofMinutes(2)));
+    center.check(failure.isEmpty(), "FailureStaysInGroup", () -> failure);
+  }
+
+  private List<String> unready() {
+    return hosts.stream()
+        .flatMap(host ->
+            host
+                .server()
+                .map(RaftServer::whyNotReady)
+                .orElse(Optional.of("it is down"))
+                .map(reason -> host + ": " + reason)
+                .stream())
+        .toList();
+  }
+}
