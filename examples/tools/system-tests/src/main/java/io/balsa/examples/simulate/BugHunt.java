@@ -1,6 +1,5 @@
 package io.balsa.examples.simulate;
 
-import io.balsa.kv.testkit.process.Trees;
 import io.balsa.raft.testkit.simulator.RunScope;
 import io.balsa.raft.testkit.simulator.SeedRunner;
 import io.balsa.raft.testkit.simulator.SeedRunner.Finding;
@@ -15,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.stream.Collectors;
 
 /** Runs the simulators on planted bugs, to verify that they detect them. */
 final class BugHunt {
@@ -56,20 +54,12 @@ final class BugHunt {
     return found.isPresent() ? 0 : 1;
   }
 
-  /** Returns the seeds that have last detected the bugs, by the bugs' names. */
-  static Map<String, Long> knownSeeds() {
-    return Trees.resource(BugHunt.class, "known-seeds.txt")
-        .lines()
-        .map(line -> line.split(" ", 2))
-        .collect(Collectors.toMap(words -> words[0], words -> Long.valueOf(words[1])));
-  }
-
   /**
    * Prints a line for each bug, and returns the exit code. A seed that fails without a bug is a failure too.
    *
-   * @param known the seeds to try first. An outdated one costs only its run
+   * @param known has the seeds to try first, and receives those that detect a bug. An outdated one costs only its run
    */
-  int all(List<PlantedBug> bugs, Map<String, Long> known) {
+  int all(List<PlantedBug> bugs, SeedCache known) {
     List<String> missed = new ArrayList<>();
     for (PlantedBug bug : bugs) {
       long startedAt = System.nanoTime();
@@ -77,10 +67,12 @@ final class BugHunt {
       try {
         Patch patch = new Patch(bug);
         found =
-            Optional.ofNullable(known.get(bug.name()))
+            known
+                .seedOf(bug)
                 .filter(seeds::contains)
                 .flatMap(seed -> search(bug, patch, new Seeds(seed, 1, 1), Tracing.NONE))
                 .or(() -> search(bug, patch, seeds, Tracing.NONE));
+        found.ifPresent(finding -> known.record(bug, finding.seed()));
         out.printf("%s (%.1f s)%n", verdict(bug, found), (System.nanoTime() - startedAt) / 1e9);
       } catch (IllegalStateException e) {
         out.println(bug.name() + " can't be planted: " + e.getMessage());

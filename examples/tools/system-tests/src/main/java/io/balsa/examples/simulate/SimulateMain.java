@@ -8,6 +8,7 @@ import io.balsa.raft.testkit.simulator.SeedRunner.Tracing;
 import io.balsa.raft.testkit.zoo.Patch;
 import io.balsa.raft.testkit.zoo.PlantedBug;
 import java.io.PrintWriter;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -93,6 +94,12 @@ public final class SimulateMain implements Callable<Integer> {
           "Search for these bugs, or for \"all\". A * matches any text. A workload selects only its own bugs.")
   private List<String> bugs = new ArrayList<>();
 
+  @Option(
+      names = "--seed-cache",
+      paramLabel = "FILE",
+      description = "With several bugs: keep the seed that detects each here, and try it first.")
+  private Optional<Path> seedCache = Optional.empty();
+
   @Option(names = "--list-bugs", description = "List the bugs, or those of a workload.")
   private boolean listBugs;
 
@@ -140,7 +147,7 @@ public final class SimulateMain implements Callable<Integer> {
 
   @Option(
       names = "--hashes",
-      description = "Print only a hash of each seed's events, to compare two JVMs.")
+      description = "Print only a hash of each seed's events, to compare two commits.")
   private boolean hashes;
 
   @Spec private CommandSpec command = CommandSpec.create();
@@ -291,6 +298,6 @@ public final class SimulateMain implements Callable<Integer> {
     BugHunt hunt = new BugHunt(scope, range, out);
     return selected.size() == 1
         ? hunt.one(selected.get(0), shrinks(), tracing(out))
-        : hunt.all(selected, BugHunt.knownSeeds());
+        : hunt.all(selected, new SeedCache(seedCache));
   }
 }

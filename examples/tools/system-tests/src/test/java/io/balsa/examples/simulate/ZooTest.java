@@ -2,18 +2,21 @@ package io.balsa.examples.simulate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.balsa.kv.testkit.process.Trees;
 import io.balsa.raft.testkit.simulator.RunScope;
 import io.balsa.raft.testkit.zoo.PatchCompiler;
 import io.balsa.raft.testkit.zoo.PlantedBug;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -49,14 +52,8 @@ final class ZooTest {
   }
 
   @Test
-  void knownSeedsBelongToBugs() {
-    assertThat(BugHunt.knownSeeds().keySet())
-        .isSubsetOf(PlantedBug.all().stream().map(PlantedBug::name).toList());
-  }
-
-  @Test
   @Tag("long")
-  void knownSeedComesFirstButCountsOnlyIfItDetectsTheBugAndWasAskedFor() {
+  void cachedSeedComesFirstButCountsOnlyIfItDetectsTheBugAndWasAskedFor(@TempDir Path dir) {
     List<PlantedBug> bugs =
         List.of(
             PlantedBug.named("CORE_VOTE_NOT_WRITTEN"),
@@ -67,8 +64,11 @@ final class ZooTest {
                 "register",
                 List.of(
                     new PlantedBug.Edit("protocol/RaftCore.java", "package io", "package  io"))));
-    Map<String, Long> known =
-        Map.of(bugs.get(0).name(), 2L, bugs.get(1).name(), 3L, "HARMLESS", 1L);
+    Path file =
+        Trees.replace(
+            dir.resolve("seeds"),
+            "CORE_VOTE_NOT_WRITTEN=2\nCORE_ACK_SENT_BEFORE_DURABLE=3\nHARMLESS=1\n");
+    SeedCache known = new SeedCache(Optional.of(file));
     StringWriter out = new StringWriter();
 
     int exitCode =
@@ -80,6 +80,7 @@ final class ZooTest {
             "DURABLE was detected: seed 1",
             "not detected: HARMLESS");
     assertThat(exitCode).isOne();
+    assertThat(new SeedCache(Optional.of(file)).seedOf(bugs.get(1))).contains(1L);
   }
 
   @ParameterizedTest
@@ -98,6 +99,8 @@ final class ZooTest {
     RunScope scope = RunScope.FULL.withFaults(Duration.ofSeconds(10));
     BugHunt hunt = new BugHunt(scope, new Seeds(1, 500, 1), new PrintWriter(out));
 
-    assertThat(hunt.all(List.of(PlantedBug.named(bug)), Map.of())).as("%s", out).isZero();
+    assertThat(hunt.all(List.of(PlantedBug.named(bug)), new SeedCache(Optional.empty())))
+        .as("%s", out)
+        .isZero();
   }
 }
