@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -19,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Sends random operations to a real etcd and to Balsa, and compares every field of every response. Only a {@link KnownDifference}
  * is accepted.
  *
- * <p>{@code -Ddifferential.operations} sets the number of operations and {@code -Ddifferential.seed} the random seed.
+ * <p>{@code -Ddifferential.operations} sets the number of operations and {@code -Dsim.first} the random seed.
  */
 @Timeout(3600)
 @Tag("slow")
@@ -27,11 +26,10 @@ final class DifferentialTest {
   private static final int OPERATIONS = Integer.getInteger("differential.operations", 1500);
   private static final int JSON_OPERATIONS = Integer.getInteger("differential.operations", 300);
   private static final int DIFFERENCES_MAX = 5;
-  private static final long SEED =
-      Long.getLong("differential.seed", ThreadLocalRandom.current().nextLong(1_000_000));
+  private static final long SEED = Long.getLong("sim.first", 1);
 
-  /** The seed of the JSON requests. Fixed by default, because a new seed may find another malformed request that etcd tolerates. */
-  private static final long JSON_SEED = Long.getLong("differential.seed", 1);
+  /** The nightly check keeps this seed, because a new one may find another malformed request that etcd tolerates. */
+  private static final long JSON_SEED = Long.getLong("differential.json.seed", 1);
 
   @TempDir private Path dir;
 
@@ -52,8 +50,7 @@ final class DifferentialTest {
         Cluster balsa = TestClusters.start(dir.resolve("balsa"), 1);
         ServerPair pair = new ServerPair(etcd, balsa, transport)) {
       System.out.printf(
-          "differential: -Ddifferential.operations=%d -Ddifferential.seed=%d%n",
-          operations.size(), seed);
+          "differential: -Ddifferential.operations=%d with seed %d%n", operations.size(), seed);
       List<String> differences = compare(pair, operations);
       pair.coverage()
           .forEach((what, times) -> System.out.printf("differential: %6d × %s%n", times, what));

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compares the translation of the log with the etcd on the PATH. {@code -Dreplay.rounds} and {@code -Dreplay.seed} vary the run. */
+/** Compares the translation of the log with the etcd on the PATH. {@code -Dreplay.rounds} and {@code -Dsim.first} vary the run. */
 @Tag("slow")
 class EtcdLogReplayTest {
   private static final int ROUNDS = Integer.getInteger("replay.rounds", 1);
@@ -52,7 +52,7 @@ class EtcdLogReplayTest {
     try (Cluster cluster = Cluster.of(ServerProgram.etcd()).size(1).flags(flags).start()) {
       ClusterMember etcd = cluster.member(0);
       var writes =
-          new RandomEtcdWrites(new Random(Long.getLong("replay.seed", 1)), etcd.client().channel());
+          new RandomEtcdWrites(new Random(Long.getLong("sim.first", 1)), etcd.client().channel());
       Path older = writes.saveDatabase(dir.resolve("0.db"));
       writes.setUpUsers();
       for (int round = 1; round <= ROUNDS; round++) {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * I/O errors and power failures while a member writes its identity. Options:
- * {@code -Dcrash.cases=10000 -Dcrash.seed=1}.
+ * {@code -Dcrash.cases=10000 -Dsim.first=1}.
  */
 @Tag("slow")
 final class MemberFilesTest {

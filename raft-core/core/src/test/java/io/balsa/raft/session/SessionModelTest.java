@@ -19,8 +19,8 @@ final class SessionModelTest {
 
   @Test
   void replicasMatchTheModelAndEachOther() {
-    long first = Long.getLong("sessions.first", System.nanoTime() % 1_000_000);
-    System.out.println("sessions: " + LOGS + " logs from -Dsessions.first=" + first);
+    long first = Long.getLong("sim.first", 1);
+    System.out.println("sessions: " + LOGS + " logs from -Dsim.first=" + first);
     int[] resultCounts = new int[2];
     for (long seed = first; seed < first + LOGS; seed++) {
       run(seed, resultCounts);

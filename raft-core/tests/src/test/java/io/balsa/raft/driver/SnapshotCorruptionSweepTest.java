@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Corrupts the snapshots of three groups in one place. Each group must restore its snapshot unchanged or refuse to start.
- * Options: {@code -Dsweep.cases=20000 -Dsweep.seed=1}.
+ * Options: {@code -Dsweep.cases=20000 -Dsim.first=1}.
  */
 @Tag("slow")
 final class SnapshotCorruptionSweepTest {

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Corrupts a log of several segments in one place and opens it. The store must return every acknowledged entry or reject the log
  * with the name of the file. {@link FileLogAudit} must reach the same verdict. Options:
- * {@code -Dsweep.cases=20000 -Dsweep.seed=1}.
+ * {@code -Dsweep.cases=20000 -Dsim.first=1}.
  */
 @Tag("slow")
 final class LogCorruptionSweepTest {

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Simulates a power failure, a killed process or a failed flush before each change that the log makes to its files, and recovers
  * from every resulting disk state. Acknowledged writes must survive, and others must be complete or absent. Options:
- * {@code -Dcrash.cases=10000 -Dcrash.seed=1}.
+ * {@code -Dcrash.cases=10000 -Dsim.first=1}.
  */
 @Tag("slow")
 final class LogCrashStatesTest {

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Simulates a power failure or a killed process before each change that the snapshot store makes to its files. The store must
- * then hold the last committed snapshot or the one being committed. Options: {@code -Dcrash.cases=10000 -Dcrash.seed=1}.
+ * then hold the last committed snapshot or the one being committed. Options: {@code -Dcrash.cases=10000 -Dsim.first=1}.
  */
 @Tag("slow")
 final class SnapshotCrashStatesTest {

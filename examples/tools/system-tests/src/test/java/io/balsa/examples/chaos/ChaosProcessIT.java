@@ -84,6 +84,7 @@ final class ChaosProcessIT {
               "50",
               "--faults",
               "kill-all",
+              "--seed=" + i,
               "--bug",
               "REPLY_BEFORE_FSYNC");
     }

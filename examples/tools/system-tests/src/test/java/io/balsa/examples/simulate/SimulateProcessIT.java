@@ -25,7 +25,7 @@ class SimulateProcessIT {
 
   @Test
   void seedsPass() throws IOException, InterruptedException {
-    Finished run = simulate(QUICK, "--seeds", "5", "--jobs", "2");
+    Finished run = simulate(QUICK, "--first", "1", "--seeds", "5", "--jobs", "2");
     assertThat(run.exitCode()).as("%s", run).isZero();
     assertThat(run.out()).endsWith("\n5 passed, 0 failed\n");
   }

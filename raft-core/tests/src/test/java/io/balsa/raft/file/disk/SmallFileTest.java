@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** A replaced file holds its old or its new content after any failure. Options: {@code -Dcrash.cases=10000 -Dcrash.seed=1}. */
+/** A replaced file holds its old or its new content after any failure. Options: {@code -Dcrash.cases=10000 -Dsim.first=1}. */
 final class SmallFileTest {
   private static final Path DIRECTORY = Path.of("/member");
 

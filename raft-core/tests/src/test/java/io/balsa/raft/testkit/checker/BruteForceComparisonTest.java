@@ -22,8 +22,8 @@ final class BruteForceComparisonTest {
   @ParameterizedTest
   @EnumSource
   void checkerAgreesWithBruteForce(SequentialModel model) {
-    long first = Long.getLong("checker.first", 1);
-    System.out.println("checker: " + model + " from -Dchecker.first=" + first);
+    long first = Long.getLong("sim.first", 1);
+    System.out.println("checker: " + model + " from -Dsim.first=" + first);
     HistoryCoverage coverage = new HistoryCoverage(model);
     for (long seed = first; seed < first + HISTORIES; seed++) {
       SplittableRandom random = new SplittableRandom(seed);

@@ -20,7 +20,7 @@ import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.DBOptions;
 import org.rocksdb.RocksDB;
 
-/** Recovery of a store directory after crashes and failures. Options: {@code -Dcrash.cases=10000 -Dcrash.seed=1}. */
+/** Recovery of a store directory after crashes and failures. Options: {@code -Dcrash.cases=10000 -Dsim.first=1}. */
 @Tag("slow")
 final class StoreDirectoryTest {
   @TempDir Path dir;

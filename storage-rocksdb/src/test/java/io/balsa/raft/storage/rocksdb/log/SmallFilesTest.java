@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Tests the format file and the {@link WriteMark}, which record whether the database may be created and which write it must
  * contain. Injects an I/O error into each call, and a power failure before each change. Options: {@code -Dcrash.cases=10000
- * -Dcrash.seed=1}.
+ * -Dsim.first=1}.
  */
 @Tag("slow")
 final class SmallFilesTest {
