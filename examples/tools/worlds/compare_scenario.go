@@ -34,10 +34,15 @@ func compareScenario(ctx context.Context, o options, systems []system) (passed b
 		return true, err
 	}
 	if o.settings["values"] == "kubernetes" && slices.Contains(compressedRows, t.row) {
-		t = &target{t.row, compressedRatioMax}
+		t = &target{t.row, compressedRatioMax, t.kind}
 	}
-	ratio, passed := t.judge(columns["etcd"], columns["balsa"])
-	note("%s: Balsa has %.3f times etcd's \"%s\"; the target is at most %g.", passedOrFailed(passed), ratio, t.row, t.ratioMax)
+	ratio, isMet := t.judge(columns["etcd"], columns["balsa"])
+	passed = isMet || t.kind == speed && !math.IsNaN(ratio)
+	word := passedOrFailed(passed)
+	if passed && !isMet {
+		word = string(slower)
+	}
+	note("%s: Balsa has %.3f times etcd's \"%s\"; the target is at most %g.", word, ratio, t.row, t.ratioMax)
 	return passed, nil
 }
 

@@ -64,7 +64,7 @@ func compareWorlds(ctx context.Context, o options, systems []system) (passed boo
 	} else {
 		printSummary(results)
 	}
-	return len(seedsWith(lost, results)) == 0, err
+	return len(failedSeeds(results)) == 0, err
 }
 
 // resume takes over the saved rounds, if they were run with the same programs.

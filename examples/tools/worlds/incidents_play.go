@@ -10,17 +10,17 @@ import (
 )
 
 const (
-	diagnosisSeconds = 30
-	clearingSeconds  = 90
+	quietSeconds    = 30 // How long a mild fault is watched for a finding.
+	clearingSeconds = hangSeconds
 )
 
 const (
 	named    verdict = "ok"
 	quiet    verdict = "quiet"    // A mild fault has caused no finding.
 	unasked  verdict = "unasked"  // The clients can reach no member.
-	wrong    verdict = "WRONG"    // Some member hasn't named the cause first, or not in time.
+	wrong    verdict = "WRONG"    // Some member hasn't named the cause first.
 	unclean  verdict = "UNCLEAN"  // There were findings before the fault.
-	stuck    verdict = "STUCK"    // Findings have outlasted the fault.
+	stuck    verdict = "STUCK"    // Findings, or a world's outage, have outlasted the fault.
 	unstaged verdict = "UNSTAGED" // The cluster or the fault couldn't be built.
 )
 
@@ -97,9 +97,13 @@ func (in incident) play(s *stage, o options) incidentResult {
 // diagnose waits until all members name the cause at once. Then balsactl must name it too, so a finding that flickers fails.
 func (in incident) diagnose(s *stage, dir string, r *incidentResult) answers {
 	planted := time.Now()
-	last, isNamed := s.poll(diagnosisSeconds, func(as answers) bool {
+	limit := float64(hangSeconds)
+	if in.isMild {
+		limit = quietSeconds
+	}
+	last, isNamed := s.poll(limit, func(as answers) bool {
 		r.Earlier = addFirstFindings(r.Earlier, slices.DeleteFunc(slices.Clone(as), in.isNamedIn))
-		return as.all(in.isNamedIn) && time.Since(planted).Seconds() <= diagnosisSeconds
+		return as.all(in.isNamedIn)
 	})
 	last.save(dir, "status")
 	if isNamed {

@@ -17,7 +17,8 @@ const usageText = `Usage: worlds [OPTION...]            compares Balsa with etcd
        worlds healthy                checks that it reports nothing about a busy cluster without faults
 
 A world has slow, full, starved, restarting or half reachable members. etcd's Go client writes, reads, watches, renews and locks.
-Balsa loses a world if its clients fare worse than etcd's in every round. Needs Linux and root; see docs/internals/worlds.md.
+A world fails if Balsa refuses calls that etcd serves, or never recovers. A loss of time is only reported.
+Needs Linux and root; see docs/internals/worlds.md.
 
   --list            prints the chosen worlds and all scenarios, and runs nothing
   --out DIR         keeps results, timelines and logs (default: target/worlds); the same command resumes from there
@@ -33,7 +34,7 @@ Drawn worlds:
 
 Scenarios, which have their own defaults:
   --only SYSTEM     runs only etcd or balsa
-  --limit DURATION  the time for each system (default: 5m)
+  --limit DURATION  the time for each system (default: 10m)
   --seconds S       the duration of equal-members, which must be below --limit, or of a row of three-sites
   --members N       1, 3 or 5
   --tls             mutual TLS on the client and peer ports
@@ -56,7 +57,7 @@ Healthy, which accepts --out and --json too:
   --minutes N       the duration of the load (default: 30)
 
 BALSA_SERVER names another server than this checkout's, such as that of a package, or etcd itself.
-Exits with 0 if Balsa has passed, with 1 if it has lost a world or missed a target, and with 2 if there is no verdict.
+Exits with 0 if Balsa has passed, with 1 if a world, an incident or a target other than a time has failed, and with 2 if there is no verdict.
 `
 
 var (
@@ -107,7 +108,7 @@ func parseOptions(arguments []string) (o options, err error) {
 	flags.StringVar(&o.out, "out", "target/worlds", "")
 	flags.IntVar(&o.rounds, "rounds", 4, "")
 	flags.StringVar(&o.only, "only", "", "")
-	flags.DurationVar(&o.limit, "limit", 5*time.Minute, "")
+	flags.DurationVar(&o.limit, "limit", 10*time.Minute, "")
 	count, first, listed := flags.Uint64("seeds", 40, ""), flags.Uint64("first", 1, ""), flags.String("seed", "", "")
 	for _, name := range numberSettings {
 		flags.Float64(name, 0, "")

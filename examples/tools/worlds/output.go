@@ -100,7 +100,10 @@ func printResult(r result, dir string) {
 	if r.Failure != "" {
 		fmt.Println("      Can't run this world with", r.Failure)
 	}
-	if r.Verdict == lost {
+	if r.Verdict == stuck {
+		fmt.Printf("      Balsa didn't serve again within %d s. Timelines and logs are in %s.\n", hangSeconds, dir)
+	}
+	if r.Verdict == lost || r.Verdict == slower {
 		fmt.Printf("      Lost in: %s. Timelines and logs are in %s.\n", strings.Join(r.Losses, ", "), dir)
 		printErrors(r.Rounds)
 	}
@@ -127,15 +130,19 @@ func printErrors(rounds []round) {
 
 // printSummary prints the totals of the first rounds. Further rounds would skew them, because they run only where Balsa
 // looked worse.
+func failedSeeds(results []result) []string {
+	return append(seedsWith(lost, results), seedsWith(stuck, results)...)
+}
+
 func printSummary(results []result) {
 	var firsts []round
 	for _, r := range results {
 		firsts = append(firsts, r.firstRound()...)
 	}
 	printLine("all", "", sumOf(firsts...), "the sum of the first rounds")
-	lostSeeds, open := seedsWith(lost, results), seedsWith(undecided, results)
-	fmt.Printf("\n%s: %d ok, %d within the noise, %d lost, %d undecided.\n", passedOrFailed(len(lostSeeds)+len(open) == 0),
-		len(seedsWith(held, results)), len(seedsWith(noise, results)), len(lostSeeds), len(open))
+	lostSeeds, open := failedSeeds(results), seedsWith(undecided, results)
+	fmt.Printf("\n%s: %d ok, %d within the noise, %d slower, %d lost or stuck, %d undecided.\n", passedOrFailed(len(lostSeeds)+len(open) == 0),
+		len(seedsWith(held, results)), len(seedsWith(noise, results)), len(seedsWith(slower, results)), len(lostSeeds), len(open))
 	if len(lostSeeds) > 0 {
 		fmt.Println("To repeat the lost worlds: examples/tools/run worlds --fresh --seed", strings.Join(lostSeeds, ","))
 	}

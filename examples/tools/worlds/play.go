@@ -54,7 +54,20 @@ func play(w world, c *cluster, awaitStart func()) outcome {
 	}
 	<-ctx.Done()
 	timeline.Println("the faults end")
-	return s.finish(began, began.Add(worldTime))
+	seen := s.finish(began, began.Add(worldTime))
+	seen.IsStuck = !c.servesAgain()
+	return seen
+}
+
+// servesAgain waits until a new client can write and read.
+func (c *cluster) servesAgain() bool {
+	client := connect(c.endpoints()...)
+	defer client.Close()
+	return until(hangSeconds, func() bool {
+		_, putErr := client.Put(within(patience.Seconds()), "/recovered", "")
+		_, getErr := client.Get(within(patience.Seconds()), "/recovered")
+		return putErr == nil && getErr == nil
+	})
 }
 
 func (w world) build(c *cluster) {

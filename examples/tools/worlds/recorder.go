@@ -2,20 +2,28 @@ package main
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"regexp"
 	"slices"
 	"sync"
 	"time"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 )
 
 // patience is how long a client waits for a response or an event. It is the default of etcdctl.
 const patience = 5 * time.Second
 
+// hangSeconds bounds the wait for something that must happen at all. It is far longer than the slowest machine needs.
+const hangSeconds = 180
+
 // An outcome is what the clients of one system have seen in one round of a world.
 type outcome struct {
 	Calls       int            `json:"calls"`
 	FailedCalls int            `json:"failedCalls"`
+	Refusals    int            `json:"refusals"` // The failed calls that an alarm has refused. No lack of time explains them.
+	IsStuck     bool           `json:"isStuck"`  // Whether writes or reads have never succeeded again after the faults.
 	GapSeconds  float64        `json:"gapSeconds"`
 	LateEvents  int            `json:"lateEvents"`
 	LostLeases  int            `json:"lostLeases"`
@@ -68,6 +76,9 @@ func (r *recorder) record(kind string, err error, at time.Time) {
 		return
 	}
 	r.seen.FailedCalls++
+	if errors.Is(err, rpctypes.ErrNoSpace) || errors.Is(err, rpctypes.ErrCorrupt) {
+		r.seen.Refusals++
+	}
 	r.seen.Errors[kind+": "+numbers.ReplaceAllString(err.Error(), "N")]++
 	timeline.Printf("  failed %s: %v", kind, err)
 }

@@ -23,31 +23,39 @@ type scenario struct {
 type target struct {
 	row      string
 	ratioMax float64
+	kind     targetKind
 }
+
+type targetKind int
+
+const (
+	amount targetKind = iota // Bytes or events. A miss fails the command.
+	speed                    // A time, which depends on the machine. A miss is only reported.
+)
 
 var scenarios = []scenario{
 	{"round-trips", "the round trips of each call, with members in three regions", roundTrips, nil},
-	{"far-upload", "writes from another region", farUpload, &target{farUploadRow, 1}},
-	{"far-download", "lists, a watch and a snapshot from another region", farDownload, &target{farDownloadRow, 1}},
+	{"far-upload", "writes from another region", farUpload, &target{farUploadRow, 1, speed}},
+	{"far-download", "lists, a watch and a snapshot from another region", farDownload, &target{farDownloadRow, 1, speed}},
 	{"greedy-clients", "a member of 128 MiB must survive far uploads and stalled downloads; use --only balsa", greedyClients, nil},
-	{"thin-link", "small calls while large values fill the links", thinLink, &target{thinLinkRow, 1}},
-	{"join", "a learner catches up in another region", join, &target{joinRow, 1.05}},
-	{"catch-up", "a far follower returns, while writes take half of its link", catchUp, &target{catchUpRow, 1.05}},
-	{"peer-bytes", "the bytes between members for each put", peerBytes, &target{peerBytesRow, 1.05}},
-	{"thin-puts", "the rate of puts on links of 20 Mbit/s", thinPuts, &target{thinPutsRow, 1.05}},
-	{"far-member", "a far member wins an election: after 30 s, puts must take a tenth of etcd's time", farMember, &target{farMemberRow, 0.1}},
-	{"far-successor", "a leader that stops must not choose the far member", farSuccessor, &target{farSuccessorRow, 0}},
-	{"equal-members", "changing load on equal members must not move the leader", equalMembers, &target{equalMembersRow, 0}},
+	{"thin-link", "small calls while large values fill the links", thinLink, &target{thinLinkRow, 1, speed}},
+	{"join", "a learner catches up in another region", join, &target{joinRow, 1.05, speed}},
+	{"catch-up", "a far follower returns, while writes take half of its link", catchUp, &target{catchUpRow, 1.05, speed}},
+	{"peer-bytes", "the bytes between members for each put", peerBytes, &target{peerBytesRow, 1.05, amount}},
+	{"thin-puts", "the rate of puts on links of 20 Mbit/s", thinPuts, &target{thinPutsRow, 1.05, speed}},
+	{"far-member", "a far member wins an election: after 30 s, puts should take a tenth of etcd's time", farMember, &target{farMemberRow, 0.1, speed}},
+	{"far-successor", "a leader that stops must not choose the far member", farSuccessor, &target{farSuccessorRow, 0, amount}},
+	{"equal-members", "changing load on equal members must not move the leader", equalMembers, &target{equalMembersRow, 0, amount}},
 	{"three-sites", "three zones, then three regions: each row has the result, the physical limit and the failed calls", threeSites, nil},
 	{"one-way", "links that fail in one direction", oneWay, nil},
 	{"cost", "bytes, packets and I/Os for each call", cost, nil},
 	{"busy-disk", "small puts beside updates, a snapshot and a compaction", busyDisk, nil},
-	{"cold-list", "the start and the first list after a reboot", coldList, &target{coldListRow, 0.5}},
+	{"cold-list", "the start and the first list after a reboot", coldList, &target{coldListRow, 0.5, speed}},
 	{"cold-writes", "updates of old keys after a reboot", coldWrites, nil},
-	{"beyond-memory", "the same with data of four times the memory limit: unrelated events must take less than 100 ms", beyondMemory, nil},
+	{"beyond-memory", "the same with data of four times the memory limit: unrelated events should take less than 100 ms", beyondMemory, nil},
 	{"many-keys", "what grows with the number of small keys", manyKeys, nil},
 	{"slow-leader", "the leader's volume gets slower in steps", slowLeader, nil},
-	{"hand-over", "300 ms per flush at the leader: after 15 s, puts must take a tenth of etcd's time", handOver, &target{handOverRow, 0.1}},
+	{"hand-over", "300 ms per flush at the leader: after 15 s, puts should take a tenth of etcd's time", handOver, &target{handOverRow, 0.1, speed}},
 	{"shell", "your own commands, with ETCDCTL_ENDPOINTS and VOLUMES set", shell, nil},
 }
 

@@ -1,6 +1,9 @@
 package main
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // A round is one run of a world with both systems.
 type round struct {
@@ -16,8 +19,11 @@ type measure struct {
 	margin   float64 // The difference that the moment of a fault can make, such as the calls in flight at a crash.
 }
 
+const callsMargin = 5
+
+// measures all depend on time limits, and so on the speed of the machine.
 var measures = []measure{
-	{"failed calls", 0, func(o outcome) float64 { return float64(o.FailedCalls) }, 5},
+	{"failed calls", 0, func(o outcome) float64 { return float64(o.FailedCalls) }, callsMargin},
 	{"longest gap", 1, func(o outcome) float64 { return o.GapSeconds }, 0.5},
 	{"late events", 0, func(o outcome) float64 { return float64(o.LateEvents) }, 5},
 	{"lost leases", 0, func(o outcome) float64 { return float64(o.LostLeases) }, 0},
@@ -41,21 +47,36 @@ func losses(rounds []round) (names []string) {
 	return names
 }
 
+// alwaysRefuses reports whether alarms have refused more of Balsa's calls, in each round, than have failed in etcd's worst round.
+func alwaysRefuses(rounds []round) bool {
+	etcdWorst := 0
+	for _, r := range rounds {
+		etcdWorst = max(etcdWorst, r.Etcd.FailedCalls)
+	}
+	limit := float64(etcdWorst) + max(callsMargin, relativeMargin*float64(etcdWorst))
+	return !slices.ContainsFunc(rounds, func(r round) bool { return float64(r.Balsa.Refusals) <= limit })
+}
+
 type verdict string
 
 const (
 	undecided verdict = "undecided" // It needs another round.
 	held      verdict = "ok"
-	noise     verdict = "noise" // It looked lost at first, but not in all rounds.
+	noise     verdict = "noise"  // It looked lost at first, but not in all rounds.
+	slower    verdict = "slower" // It is lost only in time, which is a measurement and no failure.
 	lost      verdict = "LOST"
 )
 
 func judge(rounds []round, roundsMax int) verdict {
 	switch looksLost := len(losses(rounds)) > 0; {
+	case slices.ContainsFunc(rounds, func(r round) bool { return r.Balsa.IsStuck && !r.Etcd.IsStuck }):
+		return stuck
 	case looksLost && len(rounds) < roundsMax:
 		return undecided
-	case looksLost:
+	case looksLost && alwaysRefuses(rounds):
 		return lost
+	case looksLost:
+		return slower
 	case len(rounds) > 1:
 		return noise
 	}

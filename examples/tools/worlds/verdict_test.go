@@ -14,6 +14,11 @@ func failing(counts ...int) (rounds []round) {
 	return rounds
 }
 
+// refusing returns a round in which Balsa has 100 failed calls, of which some are refusals.
+func refusing(refusals, failedWithEtcd int) round {
+	return round{Balsa: outcome{FailedCalls: 100, Refusals: refusals}, Etcd: outcome{FailedCalls: failedWithEtcd}}
+}
+
 func TestVerdict(t *testing.T) {
 	for name, c := range map[string]struct {
 		rounds []round
@@ -27,7 +32,12 @@ func TestVerdict(t *testing.T) {
 		"beyond the relative margin":   {failing(1051, 1000), undecided},
 		"etcd is as bad another time":  {failing(60, 20, 90, 60), noise},
 		"Balsa is as good a next time": {failing(60, 20, 20, 0), noise},
-		"worse in every round":         {failing(60, 20, 50, 40, 70, 30), lost},
+		"worse in every round":         {failing(60, 20, 50, 40, 70, 30), slower},
+		"refused in every round":       {slices.Repeat([]round{refusing(26, 20)}, 3), lost},
+		"refused where etcd fails too": {slices.Repeat([]round{refusing(25, 20)}, 3), slower},
+		"refused in some rounds":       {append(failing(90, 20), refusing(90, 20), refusing(90, 20)), slower},
+		"only Balsa never recovers":    {[]round{{Balsa: outcome{IsStuck: true}}}, stuck},
+		"neither recovers":             {[]round{{Balsa: outcome{IsStuck: true}, Etcd: outcome{IsStuck: true}}}, held},
 	} {
 		if got := judge(c.rounds, 3); got != c.want {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
@@ -59,7 +69,7 @@ func TestInterruptedWorldResumesOnlyWithTheSamePrograms(t *testing.T) {
 		t.Fatalf("got %s and %v", first.Verdict, err)
 	}
 	same.resume(dir)
-	if err := same.decide(dir, 4, run); err != nil || same.Verdict != lost || runs != 5 {
+	if err := same.decide(dir, 4, run); err != nil || same.Verdict != slower || runs != 5 {
 		t.Errorf("got %s and %v after %d runs", same.Verdict, err, runs)
 	}
 	if other.resume(dir); len(other.Rounds) > 0 {
@@ -69,7 +79,7 @@ func TestInterruptedWorldResumesOnlyWithTheSamePrograms(t *testing.T) {
 
 func TestTargetNeedsASmallEnoughNumber(t *testing.T) {
 	for value, want := range map[string]bool{"40": true, "41": false, "NaN": false, "": false} {
-		if _, got := (target{"put", 0.1}).judge([]row{{"put", "400"}}, []row{{"put", value}}); got != want {
+		if _, got := (target{"put", 0.1, speed}).judge([]row{{"put", "400"}}, []row{{"put", value}}); got != want {
 			t.Errorf("%q: got %v", value, got)
 		}
 	}

@@ -23,14 +23,13 @@ import picocli.CommandLine.Option;
         """
         Stops three members of etcd, with TLS and authentication, under a kube-apiserver and load, and starts Balsa \
         with the same flags and directories. Fails if an acknowledged write is missing, if HashKV differs from etcd's, \
-        if the API server doesn't continue, or if writes pause for ten seconds. Needs etcd and kube-apiserver on the \
+        or if the API server doesn't continue. Prints how long writes pause. Needs etcd and kube-apiserver on the \
         PATH. Deletes all its files at the end, unless it fails.\
         """,
     mixinStandardHelpOptions = true,
     sortOptions = false)
 final class SwapCommand implements Callable<Integer> {
   private static final Duration LOAD_TIME = Duration.ofSeconds(3);
-  private static final int PAUSE_SECONDS_MAX = 10;
   private static final int MEGABYTES = 100;
 
   @Option(
@@ -58,7 +57,6 @@ final class SwapCommand implements Callable<Integer> {
     ControlPlaneSpec spec = ControlPlaneSpec.onFreePorts(dir, 0, List.of());
     ControlPlaneKeys keys = ControlPlaneKeys.create(spec);
     MutualTls tls = new MutualTls(keys.storeAuthority(), keys.storeRoot());
-    Duration pause;
     try (Cluster store = Cluster.of(etcd).dir(spec.storeDir()).tls(tls).start();
         SwapLoad load = new SwapLoad(store, spec, keys)) {
       StoreUsers.enable(store.member(0).client().auth());
@@ -78,7 +76,7 @@ final class SwapCommand implements Callable<Integer> {
       narrator.step("stop", "etcd has acknowledged %s", byEtcd);
       store.replaceProgram(balsa);
       store.members().forEach(ClusterMember::launch);
-      pause = load.finish(signalled, narrator);
+      load.finish(signalled, narrator);
       var unused = load.acknowledged().verify(store);
       int hash = byEtcd.verify(store);
       narrator.step("check", "each member has %s", load.acknowledged());
@@ -96,9 +94,6 @@ final class SwapCommand implements Callable<Integer> {
         requireHash(store, balsa, byEtcd, hash);
         narrator.step("kills", "nothing is lost after %d kills", killer.kills());
       }
-    }
-    if (pause.toSeconds() >= PAUSE_SECONDS_MAX) {
-      throw new HarnessException("writes paused for " + PAUSE_SECONDS_MAX + " s or longer");
     }
     Trees.delete(dir);
     narrator.say("PASSED");

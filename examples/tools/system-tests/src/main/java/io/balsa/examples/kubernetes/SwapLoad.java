@@ -13,8 +13,6 @@ import io.balsa.kv.testkit.process.ExitHook;
 import io.balsa.kv.testkit.process.Startup;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -96,9 +94,9 @@ final class SwapLoad implements AutoCloseable {
 
   /**
    * Waits until writes and the API server's watch work with the members that were just launched, and ends the load.
-   * Returns the longest pause after {@code since}, a value of {@link System#nanoTime}.
+   * Prints the longest pause after {@code since}, a value of {@link System#nanoTime}.
    */
-  Duration finish(long since, Narrator narrator) throws IOException {
+  void finish(long since, Narrator narrator) throws IOException {
     long launched = System.nanoTime();
     // Wait for writes instead of polling the members' health, which would slow down their start.
     Await.until(
@@ -121,11 +119,9 @@ final class SwapLoad implements AutoCloseable {
         () -> api.isOk(apiUrl + CONFIG_MAPS + "/watched?resourceVersion=0"));
     long end = System.nanoTime();
     narrator.step("Balsa", "the API server writes and watches without a restart");
-    List<Duration> pauses = new ArrayList<>();
     loads.forEach((path, load) -> {
       load.stop();
       Duration pause = WriteLoad.longestGap(load.attempts(), since, end);
-      pauses.add(pause);
       narrator.highlight(
           "pause",
           "%,d ms %s; %,d ms after the last start",
@@ -134,7 +130,6 @@ final class SwapLoad implements AutoCloseable {
           WriteLoad.longestGap(load.attempts(), launched, end).toMillis());
     });
     stop();
-    return Collections.max(pauses);
   }
 
   private void stop() {

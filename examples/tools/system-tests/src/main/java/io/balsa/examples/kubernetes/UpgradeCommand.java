@@ -82,7 +82,7 @@ final class UpgradeCommand implements Callable<Integer> {
       roll(store, next, "restart");
       requireRefusal(store, old, next);
 
-      var unusedPause = load.finish(start, narrator);
+      load.finish(start, narrator);
       var unusedHash = load.acknowledged().verify(store);
       require(
           client.admin().clusterStatus(ClusterStatusRequest.getDefaultInstance()).getStoreVersion()

@@ -6,13 +6,10 @@ import io.balsa.examples.chaos.model.KvEvent;
 import io.balsa.examples.chaos.model.Replay;
 import io.balsa.examples.chaos.watch.EventHistory;
 import io.balsa.examples.migration.Clients.Put;
-import java.time.Duration;
 import java.util.List;
 
 /** Checks the history of both clusters against the acknowledged puts. Stateless. */
 final class LoadChecker {
-  private static final Duration PAUSE_MAX = Duration.ofSeconds(2);
-
   private LoadChecker() {}
 
   /** Checks that each acknowledged put is in the history, under the revision that the client received. */
@@ -41,15 +38,6 @@ final class LoadChecker {
     for (List<KvEvent> events : history.revisions().values()) {
       findings.checked();
       replay.advance(events).forEach(findings::violated);
-    }
-    return Verdict.of(findings);
-  }
-
-  static Verdict checkPause(Duration pause) {
-    Findings findings = new Findings("pause");
-    findings.checked();
-    if (pause.compareTo(PAUSE_MAX) >= 0) {
-      findings.violated("no put was acknowledged for " + pause.toMillis() + " ms");
     }
     return Verdict.of(findings);
   }

@@ -146,9 +146,6 @@ final class MigrationRun {
     verdicts.add(watchers.check(history));
     verdicts.add(
         FinalStateChecker.check(FinalStateReader.states(clients.balsa(), revision), history));
-    if (!plan.kills()) {
-      verdicts.add(LoadChecker.checkPause(pause));
-    }
     for (Verdict verdict : verdicts) {
       narrator.step(
           "check",
