@@ -1,4 +1,4 @@
-# Runs the full build with its tests on each supported Java, and builds the documentation site.
+# Runs the full build with its tests, and builds the documentation site.
 name: Build
 on:
   push:
@@ -11,13 +11,8 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 jobs:
   test:
-    name: Java ${{ matrix.jdk }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
-    strategy:
-      fail-fast: false
-      matrix:
-        jdk: [17, 21, 25]
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v5
         with:
@@ -25,19 +20,24 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: | # the tests run on the first, and Maven on the last
-            ${{ matrix.jdk }}
-            25
+          java-version: 25
           cache: maven
       - uses: actions/setup-go@v6 # .ci/run builds etcd, with which tests compare the store
         with:
           go-version: "1.27"
           cache: false
-      - run: .ci/run -Dtest.jdk="$JAVA_HOME_${{ matrix.jdk }}_X64"
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
+      - uses: mamba-org/setup-micromamba@v2 # examples/libexec/programs.sh installs programs with it
+      - run: .ci/run
       - if: failure()
         uses: actions/upload-artifact@v6
         with:
-          name: test-reports-jdk-${{ matrix.jdk }}
+          name: test-reports
           path: "**/target/*-reports"
   site:
     runs-on: ubuntu-24.04

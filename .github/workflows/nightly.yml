@@ -1,5 +1,5 @@
-# Runs the simulators with new seeds. docs/internals/simulator.md explains how to repeat a seed that has failed.
-name: Nightly seeds
+# Runs each nightly row of examples/tools/checks.txt as a job. A failed job prints the command that repeats it.
+name: Nightly
 on:
   schedule:
     - cron: "17 2 * * *"
@@ -7,24 +7,26 @@ on:
 permissions:
   contents: read
 jobs:
-  simulate:
+  rows:
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 5
+    outputs:
+      names: ${{ steps.list.outputs.names }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - id: list
+        shell: bash
+        run: examples/tools/run check nightly --list | jq -Rnr '"names=\([inputs | split(" ")[0]])"' >>"$GITHUB_OUTPUT"
+  check:
+    needs: rows
+    runs-on: ubuntu-24.04
+    timeout-minutes: 350
     strategy:
       fail-fast: false
       matrix:
-        options: # the same batches as in examples/tools/release-checks.txt
-          - --seeds 2000
-          - --seeds 500 --workload session
-          - --seeds 500 --workload groups
-          - --seeds 500 --workload cluster
-          - --seeds 500 --workload config
-          - --seeds 500 --workload jobs
-          - --seeds 500 --workload ledger
-          - --seeds 1500 --store
-          - --seeds 2000 --workload careless
-          - --seeds 2000 --workload store-careless
-          - --seeds 500 --store --next-build
+        row: ${{ fromJSON(needs.rows.outputs.names) }}
     steps:
       - uses: actions/checkout@v5
         with:
@@ -34,4 +36,26 @@ jobs:
           distribution: temurin
           java-version: 25
           cache: maven
-      - run: examples/tools/run simulate --jobs 2 ${{ matrix.options }}
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.27"
+          cache: false
+      - uses: mamba-org/setup-micromamba@v2 # examples/libexec/programs.sh installs programs with it
+      - if: matrix.row == 'planted-bugs'
+        uses: actions/cache@v4
+        with:
+          path: target/bug-seeds
+          key: bug-seeds-${{ github.run_id }}
+          restore-keys: bug-seeds-
+      - name: Run the row as root, which the worlds need
+        env:
+          ROW: ${{ matrix.row }}
+        run: |
+          sudo apt-get update
+          trap 'sudo chown -R "$USER" target' EXIT
+          sudo --preserve-env env PATH="$PATH" examples/tools/run check nightly --only "$ROW"
+      - if: always()
+        uses: actions/upload-artifact@v6
+        with:
+          name: log-${{ matrix.row }}
+          path: target/check/*.log

@@ -7,7 +7,7 @@
 # (~/.cache by default), from Go's modules, conda-forge or Debian's packages. Nothing else changes, and root isn't needed.
 set -eu
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/balsa/programs
-names='arm64-jdk jdk-17 etcd kubernetes helm gradle prometheus go spin chromium xfsprogs nftables strace faketime mdbook lychee'
+names='arm64-jdk etcd kubernetes helm gradle prometheus go spin chromium xfsprogs nftables strace faketime mdbook lychee'
 
 # For each name: what it stands for, how to recognize it, and how to install it. Debian's packages have the system's version.
 describe() {
@@ -77,10 +77,6 @@ describe() {
       version=0.23.0 what='lychee 0.23'
       works() { prints ' 0\.23\.' lychee --version; }
       install() { from_conda lychee && expose lychee; } ;;
-    jdk-17)
-      version=17 what='a JDK 17, whose directory the command jdk-17 prints'
-      works() { has jdk-17 && prints ' "17\.' "$(jdk-17)/bin/java" -version; }
-      install() { from_conda openjdk && printf '#!/bin/sh\necho "%s"\n' "$PWD/conda/lib/jvm" >bin/jdk-17 && chmod +x bin/jdk-17; } ;;
     arm64-jdk)
       version=25 what='a JDK 25 for arm64, whose directory the command arm64-jdk prints'
       works() { has arm64-jdk && [ -d "$(arm64-jdk)/jmods" ]; }

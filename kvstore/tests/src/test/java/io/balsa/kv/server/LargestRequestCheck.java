@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A put of the largest size that the flags allow. It needs several seconds of CPU time within the request's timeout, so no other
- * tests may run beside it. Its name keeps it out of the parallel builds; {@code .ci/run} and the release check run it afterwards.
+ * tests may run beside it. Its name keeps it out of the parallel builds; {@code .ci/run} and the checks for a tag run it.
  */
 @Timeout(120)
 final class LargestRequestCheck {
