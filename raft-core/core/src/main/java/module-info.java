@@ -37,7 +37,8 @@ module io.balsa.raft {
       io.balsa.raft.transport.netty;
   exports io.balsa.raft.lifecycle to
       io.balsa.kv,
-      io.balsa.raft.server;
+      io.balsa.raft.server,
+      io.balsa.raft.storage.rocksdb;
   exports io.balsa.raft.file.disk to
       io.balsa.kv,
       io.balsa.kv.cli,
@@ -51,6 +52,7 @@ module io.balsa.raft {
       io.balsa.raft.storage.rocksdb,
       io.balsa.raft.testkit;
   exports io.balsa.raft.fileset to
+      io.balsa.raft.archive,
       io.balsa.raft.testkit;
   exports io.balsa.raft.protocol to
       io.balsa.raft.testkit;

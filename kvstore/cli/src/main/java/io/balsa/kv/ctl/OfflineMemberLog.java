@@ -37,6 +37,7 @@ final class OfflineMemberLog implements AutoCloseable {
       DataDirectory.requireSupportedFormat(Disk.ofSystem(), member);
     }
     Path log = dir.equals(member) ? DataDirectory.findLog(Disk.ofSystem(), dir) : dir;
+    DataDirectory.requireSupportedStore(Disk.ofSystem(), log);
     if (!FileLogAudit.isLog(Disk.ofSystem(), log)) {
       throw new CtlException(
           member != null

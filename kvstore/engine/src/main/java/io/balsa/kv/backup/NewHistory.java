@@ -8,6 +8,7 @@ import io.balsa.raft.archive.Ownership;
 import io.balsa.raft.archive.TimelineHead;
 import io.balsa.raft.archive.TimelineReader;
 import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.UnsupportedFormatException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -113,6 +114,10 @@ public final class NewHistory {
         return Optional.of(
             "the archive contains another cluster's history: restore from it, or use an empty location");
       }
+    }
+    Optional<UnsupportedFormatException> foreign = archive.foreignFormat();
+    if (foreign.isPresent()) {
+      return Optional.of(String.valueOf(foreign.get().getMessage()));
     }
     for (String id : isForced ? List.<String>of() : archive.timelines()) {
       Ownership.Role role = archive.role(id);

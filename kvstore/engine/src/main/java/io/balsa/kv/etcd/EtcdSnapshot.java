@@ -10,12 +10,18 @@ import io.balsa.kv.snapshot.StateSource;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.StateImporter;
 import io.balsa.kv.state.rows.Alarm;
+import io.balsa.raft.model.UnsupportedFormatException;
+import io.balsa.raft.model.UnsupportedFormatException.Origin;
 import io.balsa.raft.spi.RaftRuntime;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -31,6 +37,9 @@ public final class EtcdSnapshot implements StateSource, AutoCloseable {
 
   /** The length of a database is a multiple of this number. */
   private static final int SECTOR_BYTES = 512;
+
+  /** The start of a tar file that a development build saved. */
+  private static final String FIRST_TAR_ENTRY = "BALSA-SNAPSHOT\0";
 
   private static final int READ_BYTES = 64 << 10;
 
@@ -75,22 +84,49 @@ public final class EtcdSnapshot implements StateSource, AutoCloseable {
     }
   }
 
-  /** @throws SnapshotException if the file is truncated or damaged. Most of the content isn't verified yet */
+  /**
+   * @throws SnapshotException if the file is truncated or damaged. Most of the content isn't verified yet
+   * @throws UnsupportedFormatException if another version of Balsa wrote the file
+   */
   public static EtcdSnapshot open(Path path, boolean skipsHashCheck) throws IOException {
     if (!BboltFile.isBbolt(path)) {
+      rejectTar(path);
       throw new SnapshotException(
           path, "is neither one of Balsa nor of etcd, or its start is damaged; use another copy");
     }
     try {
       BboltFile file = BboltFile.open(path);
       try {
-        return new EtcdSnapshot(path, file, skipsHashCheck);
+        EtcdSnapshot snapshot = new EtcdSnapshot(path, file, skipsHashCheck);
+        snapshot.requireSupportedVersion();
+        return snapshot;
       } catch (IOException | RuntimeException e) {
         file.close();
         throw e;
       }
     } catch (BboltException e) {
       throw damaged(path, e);
+    }
+  }
+
+  private static void rejectTar(Path path) throws IOException {
+    byte[] expected = FIRST_TAR_ENTRY.getBytes(StandardCharsets.US_ASCII);
+    try (InputStream in = Files.newInputStream(path)) {
+      if (Arrays.equals(in.readNBytes(expected.length), expected)) {
+        throw StoreVersion.withWayAcross(
+            new UnsupportedFormatException(
+                "the snapshot " + path, Origin.OLDER, "the format 'balsa'", "the format 'etcd'"));
+      }
+    }
+  }
+
+  private void requireSupportedVersion() throws IOException {
+    int version = database.readStoreVersion();
+    if (version > StoreVersion.supported()) {
+      if (!matchesHash()) {
+        throw hashMismatch();
+      }
+      throw StoreVersion.tooNew("the snapshot " + path, version);
     }
   }
 
@@ -174,14 +210,9 @@ public final class EtcdSnapshot implements StateSource, AutoCloseable {
     Executor hasher = runtime.lane("kv-import-hash");
     CompletableFuture<Boolean> isIntact = CompletableFuture.supplyAsync(this::matchesHash, hasher);
     try {
-      int version = reading(database::readStoreVersion);
-      if (version > StoreVersion.supported()) {
-        requireIntact(runtime, isIntact);
-        throw new SnapshotException(path, "can't be read: " + StoreVersion.tooNew("it", version));
-      }
       reading(() -> {
         try (StateImporter state = StateImporter.create(directory, config)) {
-          state.setVersion(version);
+          state.setVersion(database.readStoreVersion());
           database.readTimeline().ifPresent(state::setTimeline);
           database.readLimits().ifPresent(state::setLimits);
           EtcdImport.run(database, state, progress);
@@ -210,11 +241,15 @@ public final class EtcdSnapshot implements StateSource, AutoCloseable {
       throw new IOException("can't read " + path, e.getCause());
     }
     if (!matches) {
-      throw new SnapshotException(
-          path,
-          "is damaged at an unknown offset: its SHA-256 hash doesn't match; save a new snapshot"
-              + " or use another copy");
+      throw hashMismatch();
     }
+  }
+
+  private SnapshotException hashMismatch() {
+    return new SnapshotException(
+        path,
+        "is damaged at an unknown offset: its SHA-256 hash doesn't match; save a new snapshot"
+            + " or use another copy");
   }
 
   private boolean matchesHash() {

@@ -53,7 +53,8 @@ public final class CommandCodec {
   public static KvCommand decode(Bytes encoded) {
     KvCommand command = parse(encoded, true);
     if (command.getVersion() > StoreVersion.supported()) {
-      throw new UnknownCommandException(StoreVersion.tooNew("the command", command.getVersion()));
+      throw new UnknownCommandException(
+          String.valueOf(StoreVersion.tooNew("the command", command.getVersion()).getMessage()));
     }
     return switch (command.getBodyCase()) {
       case PUT, DELETE_RANGE, TXN -> command;

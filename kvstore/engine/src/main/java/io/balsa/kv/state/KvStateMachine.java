@@ -36,6 +36,7 @@ import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
+import io.balsa.raft.model.UnsupportedFormatException;
 import io.balsa.raft.spi.DurableStateMachine;
 import io.balsa.raft.spi.Snapshot;
 import java.io.DataInputStream;
@@ -456,7 +457,11 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
   public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
     compactor.runExclusively(() -> {
       synchronized (unpublishedWrite) {
-        store.restore(snapshot, rows -> validate(rows, meta));
+        try {
+          store.restore(snapshot, rows -> validate(rows, meta));
+        } catch (UnsupportedFormatException e) {
+          throw StoreVersion.withWayAcross(e);
+        }
         publishStored(validated -> {});
         keyTotal.reset();
       }

@@ -17,12 +17,12 @@ import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.rpc.ClientId;
 import io.balsa.kv.snapshot.SnapshotException;
 import io.balsa.kv.state.KvFixture;
-import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.ReadView;
 import io.balsa.kv.state.history.PublishedState;
 import io.balsa.kv.state.rows.AppliedStateRow;
 import io.balsa.kv.state.rows.LeaseRecord;
+import io.balsa.raft.model.UnsupportedFormatException;
 import io.balsa.raft.runtime.ThreadRuntime;
 import java.io.IOException;
 import java.io.InputStream;
@@ -164,18 +164,10 @@ final class EtcdSnapshotTest {
   /** The former release would drop or misread what the newer one has added. */
   @Test
   void backupOfFinalizedNewerReleaseIsRefused() throws IOException {
-    try (EtcdSnapshot snapshot = EtcdSnapshot.open(saveEmptyState(StoreVersion.supported() + 1));
-        ThreadRuntime threads = new ThreadRuntime()) {
-      assertThatThrownBy(() ->
-              snapshot.createState(
-                  threads,
-                  dir.resolve("state"),
-                  KvStateConfig.DEFAULT,
-                  (bytes, total) -> {},
-                  () -> true))
-          .isInstanceOf(SnapshotException.class)
-          .hasMessageContaining("Use the newer release");
-    }
+    Path newer = saveEmptyState(StoreVersion.supported() + 1);
+    assertThatThrownBy(() -> EtcdSnapshot.open(newer).close())
+        .isInstanceOf(UnsupportedFormatException.class)
+        .hasMessageContaining("Use the newer release");
   }
 
   private Path saveEmptyState(int version) throws IOException {

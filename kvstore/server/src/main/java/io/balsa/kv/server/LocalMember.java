@@ -42,6 +42,7 @@ import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.StorageException;
+import io.balsa.raft.model.UnsupportedFormatException;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.RaftMetrics;
 import io.balsa.raft.spi.RaftRuntime;
@@ -108,6 +109,8 @@ public final class LocalMember {
         repair.repairAfter(e);
         return openOnce(config, environment, pod, frontends);
       }
+    } catch (UnsupportedFormatException e) {
+      throw new StartupException(String.valueOf(e.getMessage()), e);
     }
   }
 

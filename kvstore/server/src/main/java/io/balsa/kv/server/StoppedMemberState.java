@@ -141,11 +141,11 @@ public final class StoppedMemberState implements StateSource {
     }
   }
 
-  /** Throws a {@link StartupException} unless the directory has files of a member that this build can read. */
+  /** Fails unless the directory has files of a member that this build can read. */
   static void requireMember(Disk disk, Path dataDir) throws IOException {
-    if (DataDirectory.hasIdentity(disk, dataDir)) {
-      DataDirectory.requireSupportedFormat(disk, dataDir);
-    } else if (!disk.isDirectory(DataDirectory.filesIn(dataDir).resolve("state"))) {
+    DataDirectory.requireSupportedFormat(disk, dataDir);
+    if (!DataDirectory.hasIdentity(disk, dataDir)
+        && !disk.isDirectory(DataDirectory.filesIn(dataDir).resolve("state"))) {
       throw new StartupException(
           dataDir
               + " contains no member of Balsa. Name the directory that contains member/balsa, or, for a member of etcd, restore its file member/snap/db");

@@ -4,7 +4,10 @@ import java.io.IOException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Reports an object that is damaged, missing or foreign. Other {@code IOException}s mean that the store has failed. */
+/**
+ * Reports an object that is damaged, missing or foreign. Other {@code IOException}s mean that the store has failed, or, if
+ * their cause is an {@link io.balsa.raft.model.UnsupportedFormatException}, that another version of Balsa wrote the archive.
+ */
 public final class ArchiveException extends IOException {
   private static final long serialVersionUID = 1L;
 

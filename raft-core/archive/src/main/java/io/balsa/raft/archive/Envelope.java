@@ -1,6 +1,7 @@
 package io.balsa.raft.archive;
 
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.UnsupportedFormatException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
@@ -65,10 +66,17 @@ final class Envelope {
     ByteBuffer header = object.asByteBuffer();
     if (!isIntact(name, object)) {
       throw new ArchiveException(name, "is damaged or belongs elsewhere: checksum mismatch");
-    } else if (header.getInt() != MAGIC || header.get() != VERSION) {
-      throw new ArchiveException(
-          name, "has an unknown format: use the release that wrote it, or a newer one");
-    } else if ((header.get() == UNENCRYPTED) != (key == null)) {
+    } else if (header.getInt() != MAGIC) {
+      throw new ArchiveException(name, "isn't an object of Balsa");
+    }
+    try {
+      UnsupportedFormatException.check(
+          "archive object " + name, "format", Byte.toUnsignedInt(header.get()), VERSION);
+    } catch (UnsupportedFormatException e) {
+      // Not an ArchiveException: readers skip a damaged object, and the archiver replaces it.
+      throw new IOException(e.getMessage(), e);
+    }
+    if ((header.get() == UNENCRYPTED) != (key == null)) {
       throw new ArchiveException(
           name,
           key == null

@@ -1,6 +1,7 @@
 package io.balsa.raft.archive;
 
 import io.balsa.raft.model.Internal;
+import io.balsa.raft.model.UnsupportedFormatException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -83,6 +84,22 @@ public final class Ownership {
   /** Returns the owning timeline, or any one if several have taken over at once. Unlike a restore, doesn't check for a conflict. */
   public Optional<String> owner() {
     return owners().stream().map(Claim::timeline).filter(ids::contains).findFirst();
+  }
+
+  /**
+   * Returns why no new timeline may begin in this archive, if the owner's snapshots have another version's format. The new
+   * timeline would take the archive over, and delete those snapshots when they expire.
+   */
+  public Optional<UnsupportedFormatException> foreignFormat() throws IOException {
+    Optional<String> owner = owner();
+    return owner.isEmpty()
+        ? Optional.empty()
+        : archive
+            .read(owner.get())
+            .foreignFormat()
+            .map(refusal ->
+                refusal.withAdvice(
+                    "Leave this archive to that version, and use an empty location"));
   }
 
   /** Returns the timeline that is about to become the owner: the only candidate, provided that the present owner is uncontested. */

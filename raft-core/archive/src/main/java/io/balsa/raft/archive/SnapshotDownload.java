@@ -1,5 +1,6 @@
 package io.balsa.raft.archive;
 
+import io.balsa.raft.model.UnsupportedFormatException;
 import io.balsa.raft.spi.StateMachine;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
@@ -30,7 +31,9 @@ final class SnapshotDownload extends InputStream {
     try {
       machine.restore(manifest.meta(), new DataInputStream(new BufferedInputStream(this)));
     } catch (IOException | RuntimeException e) {
-      if (failure == null) {
+      if (failure == null && e instanceof UnsupportedFormatException) {
+        throw new IOException("can't restore the archive: " + e.getMessage(), e);
+      } else if (failure == null) {
         throw e;
       }
     }

@@ -2,6 +2,7 @@ package io.balsa.raft.archive;
 
 import io.balsa.raft.OfflineLog;
 import io.balsa.raft.archive.ObjectCodec.Manifest;
+import io.balsa.raft.fileset.FileTable;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
@@ -10,13 +11,17 @@ import io.balsa.raft.model.Internal;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.model.UnsupportedFormatException;
 import io.balsa.raft.spi.DurableStateMachine;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.SnapshotParts;
 import io.balsa.raft.spi.SnapshotStore;
 import io.balsa.raft.spi.StateMachine;
+import java.io.EOFException;
 import java.io.IOException;
+import java.io.StreamCorruptedException;
+import java.io.UTFDataFormatException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -236,6 +241,28 @@ public final class TimelineReader {
 
   public SnapshotMeta meta(ArchivedObject snapshot) throws IOException {
     return manifest(snapshot).meta();
+  }
+
+  /**
+   * Returns the refusal of the newest snapshot, if it consists of {@linkplain Snapshot#ofFiles files} in a format that this version
+   * can't restore. Reads only its start.
+   */
+  public Optional<UnsupportedFormatException> foreignFormat() throws IOException {
+    List<ArchivedObject> snapshots = snapshots();
+    try {
+      if (!snapshots.isEmpty()) {
+        Manifest newest = manifest(snapshots.getLast());
+        var _ = FileTable.read(new SnapshotDownload(archive, newest));
+      }
+      return Optional.empty();
+    } catch (UnsupportedFormatException e) {
+      return Optional.of(e);
+    } catch (ArchiveException
+        | StreamCorruptedException
+        | EOFException
+        | UTFDataFormatException e) {
+      return Optional.empty(); // It has no files, or it is damaged, which a restore reports.
+    }
   }
 
   /** Returns a cursor for the entries after the index, for a state machine that has already applied the entries through it. */

@@ -6,6 +6,7 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.LogCompactedException;
 import io.balsa.raft.model.NodeStoppedException;
+import io.balsa.raft.model.UnsupportedFormatException;
 import io.balsa.raft.spi.RaftRuntime;
 import java.io.IOException;
 import java.time.Duration;
@@ -68,6 +69,12 @@ final class UploadSession {
                 .formatted(id),
             RefusedException.Remedy.OTHER_LOCATION);
       }
+    }
+    Optional<UnsupportedFormatException> foreign =
+        all.timelines().contains(timeline.id()) ? Optional.empty() : all.foreignFormat();
+    if (foreign.isPresent()) {
+      throw new RefusedException(
+          String.valueOf(foreign.get().getMessage()), RefusedException.Remedy.OTHER_LOCATION);
     }
     Optional<LogPoint> fork = Forks.marked(reader);
     if (fork.isPresent()) {

@@ -78,8 +78,6 @@ public final class FileSnapshotStore implements SnapshotStore {
   private static final String SUFFIX = ".snapshot";
   private static final String TEMPORARY_SUFFIX = SUFFIX + ".tmp";
 
-  private static final StoreFormatFile.Kind KIND = new StoreFormatFile.Kind("balsa snapshots", 6);
-
   private final Disk disk;
   private final Path directory;
   private final Closeable lock;
@@ -136,7 +134,8 @@ public final class FileSnapshotStore implements SnapshotStore {
 
   private static long identify(Disk disk, Path directory) throws IOException {
     List<String> committed = named(disk, directory, SUFFIX);
-    StoreFormatFile format = StoreFormatFile.open(disk, directory, KIND, !committed.isEmpty());
+    StoreFormatFile format =
+        StoreFormatFile.open(disk, directory, StoreFormatFile.Kind.SNAPSHOTS, !committed.isEmpty());
     if (format.isNew()) {
       format.markCreated();
     }

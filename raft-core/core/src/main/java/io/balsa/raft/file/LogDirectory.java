@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 final class LogDirectory implements AutoCloseable {
   private static final Pattern SEGMENT_NAME = Pattern.compile("([0-9a-f]{16})\\.wal");
 
-  private static final StoreFormatFile.Kind KIND = new StoreFormatFile.Kind("balsa file log", 9);
+  private static final StoreFormatFile.Kind KIND = StoreFormatFile.Kind.FILE_LOG;
 
   private final Disk disk;
   private final Path path;

@@ -209,7 +209,6 @@ final class LogRecovery {
           case OURS -> "";
           case BLANK -> "has no header";
           case DAMAGED -> "has a damaged header";
-          case OTHER_VERSION -> "was written by another version of this program";
           case MISPLACED -> "belongs to another log, or to a different position in this log";
         };
     if (!problem.isEmpty()) {

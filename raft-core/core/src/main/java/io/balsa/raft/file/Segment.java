@@ -4,6 +4,7 @@ import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.file.format.FileCalls;
 import io.balsa.raft.file.format.FileGuard;
 import io.balsa.raft.model.StorageException;
+import io.balsa.raft.model.UnsupportedFormatException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -125,7 +126,6 @@ final class Segment {
     /** All bytes of the header are zero, because it was never written. */
     BLANK,
     DAMAGED,
-    OTHER_VERSION,
     /** The segment belongs to another store, or has a different number in this store. */
     MISPLACED
   }
@@ -145,12 +145,10 @@ final class Segment {
         || header.getInt(12) != headerChecksum(header)) {
       return HeaderVerdict.DAMAGED;
     }
-    if (header.getInt(8) != VERSION) {
-      return HeaderVerdict.OTHER_VERSION;
-    }
     if (header.getLong(16) != storeId || header.getLong(24) != number) {
       return HeaderVerdict.MISPLACED;
     }
+    UnsupportedFormatException.check(path().toString(), "format", header.getInt(8), VERSION);
     headEnd = header.getLong(32);
     return HeaderVerdict.OURS;
   }

@@ -2,6 +2,7 @@ package io.balsa.raft.fileset;
 
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.StorageException;
+import io.balsa.raft.model.UnsupportedFormatException;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;
@@ -29,6 +30,7 @@ public record FileTable(List<Part> parts) {
    * The table comes first, so that a receiver knows at once which files of an interrupted transfer it still needs.
    */
   private static final long MAGIC = 0x42414c5341465332L; // "BALSAFS2"
+  private static final int VERSION = 2; // the last character of MAGIC
   private static final int FILES_MAX = 1_000_000;
 
   /** The maximum size of one file, which keeps the sum of all sizes from overflowing. */
@@ -51,11 +53,37 @@ public record FileTable(List<Part> parts) {
     parts = parts.stream().sorted(Comparator.comparing(Part::name)).toList();
   }
 
-  /** Reads a table, but nothing after it. */
+  /**
+   * Reads a table, but nothing after it.
+   *
+   * @throws UnsupportedFormatException if another version of Balsa wrote the snapshot
+   */
   public static FileTable read(InputStream source) throws IOException {
+    long magic = new DataInputStream(source).readLong();
+    if (magic != MAGIC) {
+      int version = Character.digit((int) magic & 0xff, 10);
+      // If the table's checksum matches with the present version, only the digit is damaged.
+      if ((magic >>> Byte.SIZE) == (MAGIC >>> Byte.SIZE) && version > 0 && !isTable(source)) {
+        UnsupportedFormatException.check("the snapshot", "file format", version, VERSION);
+      }
+      check(false, "not a snapshot of files");
+    }
+    return readAfterMagic(source);
+  }
+
+  private static boolean isTable(InputStream afterMagic) {
+    try {
+      var _ = readAfterMagic(afterMagic);
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  private static FileTable readAfterMagic(InputStream source) throws IOException {
     CRC32C crc = new CRC32C();
+    Bytes.ofLong(MAGIC).update(crc);
     DataInputStream in = new DataInputStream(new CheckedInputStream(source, crc));
-    check(in.readLong() == MAGIC, "not a snapshot of files");
     int files = in.readInt();
     check(files >= 0 && files <= FILES_MAX, "invalid number of files " + files);
     List<Part> parts = new ArrayList<>();

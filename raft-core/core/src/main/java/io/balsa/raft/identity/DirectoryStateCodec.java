@@ -3,6 +3,8 @@ package io.balsa.raft.identity;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.StorageException;
+import io.balsa.raft.model.UnsupportedFormatException;
+import io.balsa.raft.model.UnsupportedFormatException.Origin;
 import io.balsa.raft.protocol.bootstrap.Cluster;
 import io.balsa.raft.protocol.bootstrap.DirectoryState;
 import io.balsa.raft.protocol.bootstrap.DirectoryState.Ballot;
@@ -11,6 +13,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -92,10 +95,39 @@ public final class DirectoryStateCodec {
 
   /** Like {@link #decode}, for the identity that a log store has stored. Reports invalid bytes as a {@link StorageException}. */
   public static DirectoryState decodeStored(Bytes stored) {
+    if (stored.size() > 0) {
+      UnsupportedFormatException.check(
+          "the log", "identity format", stored.asByteBuffer().get(), VERSION);
+    }
+    requireSecret("the log", stored);
     try {
       return decode(stored);
     } catch (IllegalArgumentException e) {
       throw new StorageException(e.getMessage() + ", which this version can't read", e);
+    }
+  }
+
+  /**
+   * Throws an {@link UnsupportedFormatException} for a state that lacks only the secret of its cluster, as those of development
+   * builds do. Accepts all other bytes.
+   */
+  public static void requireSecret(String data, Bytes stored) {
+    Bytes padded =
+        Bytes.wrap(Arrays.copyOf(stored.toByteArray(), stored.size() + Cluster.SECRET_BYTES));
+    if (isState(padded)) {
+      throw new UnsupportedFormatException(
+          data,
+          Origin.OLDER,
+          "identity format " + VERSION + " without a cluster secret",
+          "identity format " + VERSION + " with one");
+    }
+  }
+
+  private static boolean isState(Bytes bytes) {
+    try {
+      return encode(decode(bytes)).equals(bytes);
+    } catch (IllegalArgumentException e) {
+      return false;
     }
   }
 }

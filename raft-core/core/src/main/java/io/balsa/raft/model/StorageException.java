@@ -5,7 +5,7 @@ import java.util.List;
 
 /** Reports a failed read or write, or corrupt data. The node stops unless the failure is {@link Retryable}. */
 public sealed class StorageException extends RaftException
-    permits DataCorruptionException, StorageException.Retryable {
+    permits DataCorruptionException, StorageException.Retryable, UnsupportedFormatException {
   private static final long serialVersionUID = 1L;
 
   /** The messages of ENOSPC, EDQUOT, EMFILE, ENFILE, and of a full disk on Windows. Java doesn't report error codes. */

@@ -4,6 +4,7 @@ import io.balsa.raft.expiry.LeaseTimer;
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.UnsupportedFormatException;
 import io.balsa.raft.session.SessionCommand.Header;
 import io.balsa.raft.session.SessionState.Progress;
 import java.io.DataInput;
@@ -209,13 +210,10 @@ final class SessionTable {
     }
   }
 
-  /** Throws {@link IOException} if the format is unknown. */
+  /** Throws an {@link UnsupportedFormatException} if the format is unknown. */
   static SessionTable readFrom(DataInput in) throws IOException {
-    byte version = in.readByte();
-    if (version != FORMAT_VERSION) {
-      throw new IOException(
-          "the snapshot's session table has version " + version + ", expected " + FORMAT_VERSION);
-    }
+    UnsupportedFormatException.check(
+        "the snapshot", "session format", in.readByte(), FORMAT_VERSION);
     SessionTable table = new SessionTable();
     for (int i = in.readInt(); i > 0; i--) {
       table.add(SessionState.readFrom(in));

@@ -9,6 +9,7 @@ import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
+import io.balsa.raft.model.UnsupportedFormatException;
 import io.balsa.raft.session.SessionStateMachine.ResultCodec;
 import io.balsa.raft.spi.CommandContext;
 import io.balsa.raft.spi.DurableStateMachine;
@@ -238,8 +239,8 @@ final class SessionStateMachineTest {
     assertThatThrownBy(() ->
             machine.restore(
                 SnapshotMeta.NONE, new DataInputStream(new ByteArrayInputStream(newer))))
-        .isInstanceOf(IOException.class)
-        .hasMessageContaining("version 5");
+        .isInstanceOf(UnsupportedFormatException.class)
+        .hasMessageContaining("session format 5");
   }
 
   @Test

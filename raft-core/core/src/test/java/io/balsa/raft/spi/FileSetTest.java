@@ -33,6 +33,13 @@ final class FileSetTest {
   }
 
   @Test
+  void damagedVersionDigitIsNotAnotherVersion() throws IOException {
+    byte[] damaged = bytesOf(capture());
+    damaged[Long.BYTES - 1]++;
+    assertThatIOException().isThrownBy(() -> restore(damaged)).withMessageContaining("damaged");
+  }
+
+  @Test
   void everyDamagedByteAndEveryTruncationIsRefused() throws IOException {
     byte[] all = bytesOf(capture());
     assertThat(restore(all).resolve("a")).hasContent("text");

@@ -495,6 +495,7 @@ public final class RaftServer implements RaftService {
      * @throws InvalidConfigException if the directory belongs to another host or kind of host, has run at another
      *     endpoint (see {@link #movedFrom}), or the server can't listen on its endpoint
      * @throws io.balsa.raft.model.StorageException if the directory is in use, or is damaged and can't be repaired
+     * @throws io.balsa.raft.model.UnsupportedFormatException if another version of Balsa wrote the directory, which stays unchanged
      */
     public RaftServer start() {
       return Startup.run(this::startServer);

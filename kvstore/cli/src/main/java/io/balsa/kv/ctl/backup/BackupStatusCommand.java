@@ -3,9 +3,11 @@ package io.balsa.kv.ctl.backup;
 import io.balsa.kv.backup.ArchivedRevisions;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.output.Output;
+import io.balsa.kv.model.StoreVersion;
 import io.balsa.raft.archive.Ownership;
 import io.balsa.raft.archive.TimelineHead;
 import io.balsa.raft.archive.TimelineReader;
+import io.balsa.raft.model.UnsupportedFormatException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,7 +37,11 @@ final class BackupStatusCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     List<List<?>> rows = new ArrayList<>();
-    var unused = archive.timelines(command); // Fails if there are none.
+    List<TimelineReader> timelines = archive.timelines(command); // Fails if there are none.
+    Optional<UnsupportedFormatException> foreign = timelines.getLast().foreignFormat();
+    if (foreign.isPresent()) {
+      throw StoreVersion.withWayAcross(foreign.get());
+    }
     Ownership ownership = archive.open(command).ownership();
     boolean isHealthy = archive.checkHealth(command);
     for (String id : ownership.timelines().stream().filter(archive::includes).toList()) {

@@ -2,7 +2,7 @@ package io.balsa.kv.state.rows;
 
 import io.balsa.kv.model.StoreVersion;
 import io.balsa.raft.model.EntryId;
-import io.balsa.raft.model.StorageException;
+import io.balsa.raft.model.UnsupportedFormatException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -45,7 +45,7 @@ public record AppliedStateRow(
   /**
    * Decodes the row. Returns the initial state if the row is missing.
    *
-   * @throws StorageException if the state is too new for this build
+   * @throws UnsupportedFormatException if the state is too new for this build
    */
   public static AppliedStateRow decode(byte @Nullable [] row) {
     if (row == null) {
@@ -54,7 +54,7 @@ public record AppliedStateRow(
     ByteBuffer in = ByteBuffer.wrap(row);
     int version = in.getInt();
     if (version > StoreVersion.supported()) {
-      throw new StorageException(StoreVersion.tooNew("the state", version));
+      throw StoreVersion.tooNew("the state", version);
     }
     EntryId applied = new EntryId(in.getLong(), in.getLong());
     return new AppliedStateRow(

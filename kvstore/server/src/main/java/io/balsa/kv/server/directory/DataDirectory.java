@@ -1,13 +1,16 @@
 package io.balsa.kv.server.directory;
 
 import io.balsa.kv.model.StartupException;
+import io.balsa.kv.model.StoreVersion;
 import io.balsa.kv.proto.admin.ProcessObservation;
 import io.balsa.raft.file.FileLogAudit;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.lifecycle.DirectoryLocation;
 import io.balsa.raft.lifecycle.DirectoryRepair;
+import io.balsa.raft.lifecycle.VersionStamp;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.HostIdentity;
+import io.balsa.raft.model.UnsupportedFormatException;
 import io.balsa.raft.spi.LogStore;
 import java.io.Closeable;
 import java.io.IOException;
@@ -75,6 +78,7 @@ public final class DataDirectory implements AutoCloseable {
    *
    * @param walDir the directory of the Raft log; empty for {@code log} in the data directory
    * @throws StartupException if the directory is unusable, in use, or belongs to another member, or if the log is missing
+   * @throws UnsupportedFormatException if another build of Balsa wrote the directory or the log
    */
   public static DataDirectory open(
       Disk disk, Path dir, MemberIdentity self, Optional<Path> walDir) {
@@ -84,6 +88,9 @@ public final class DataDirectory implements AutoCloseable {
         rejectOwnerlessFiles(disk, filesIn(dir));
       }
       logLocation.verify();
+      if (!logLocation.isDefault()) {
+        requireSupportedStore(disk, logLocation.path());
+      }
       logLocation.rejectLogOfOriginal();
       if (!logLocation.isDefault() && !disk.exists(logLocation.path())) {
         disk.createDirectories(logLocation.path());
@@ -209,20 +216,34 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Checks the data format of a directory that has an identity. Accepts a damaged identity, and writes nothing.
+   * Checks the version stamps in a data directory, without a lock and without writing. Accepts missing and damaged ones.
    *
-   * @throws StartupException if another build of Balsa wrote the directory in a format that this one can't read
+   * @throws UnsupportedFormatException if another build of Balsa wrote the directory in a format that this one can't read
    */
   public static void requireSupportedFormat(Disk disk, Path dir) throws IOException {
-    new VersionFile(disk, filesIn(dir)).requireSupported();
-    requireSupportedIdentity(disk, filesIn(dir).resolve(IDENTITY));
+    Path files = filesIn(dir);
+    new VersionFile(disk, files).requireSupported();
+    requireSupportedIdentity(disk, files.resolve(IDENTITY));
+    requireSupportedStore(disk, files.resolve("log"));
+    requireSupportedStore(disk, files.resolve("snapshots"));
+  }
+
+  /** Like {@link #requireSupportedFormat}, for the directory of a log or of snapshots. */
+  public static void requireSupportedStore(Disk disk, Path store) throws IOException {
+    try {
+      VersionStamp.requireSupported(disk, store);
+    } catch (UnsupportedFormatException e) {
+      throw StoreVersion.withWayAcross(e);
+    }
   }
 
   private static void requireSupportedIdentity(Disk disk, Path file) throws IOException {
     try {
-      MemberIdentity.requireSupportedFormat(disk.read(file));
-    } catch (IllegalArgumentException e) {
-      throw new StartupException("the file " + file + " " + e.getMessage(), e);
+      if (disk.exists(file) && !disk.isDirectory(file)) {
+        MemberIdentity.requireSupportedFormat(file, disk.read(file));
+      }
+    } catch (UnsupportedFormatException e) {
+      throw StoreVersion.withWayAcross(e);
     }
   }
 
@@ -278,7 +299,7 @@ public final class DataDirectory implements AutoCloseable {
       rejectMisplacedData(disk, dir);
       return Optional.empty();
     }
-    new VersionFile(disk, filesIn(dir)).requireSupported();
+    requireSupportedFormat(disk, dir);
     try {
       return Optional.of(MemberIdentity.decode(disk.read(file)));
     } catch (IllegalArgumentException e) {
@@ -288,10 +309,7 @@ public final class DataDirectory implements AutoCloseable {
 
   /** Prevents that a member starts empty next to data that isn't in {@code member/balsa}. */
   private static void rejectMisplacedData(Disk disk, Path dir) throws IOException {
-    Path ofOlderFormat = dir.resolve(IDENTITY);
-    if (disk.exists(ofOlderFormat) && !disk.isDirectory(ofOlderFormat)) {
-      requireSupportedIdentity(disk, ofOlderFormat);
-    }
+    requireSupportedIdentity(disk, dir.resolve(IDENTITY));
     if (disk.exists(dir.resolve(LogLocation.FILE))) {
       throw new StartupException(
           dir
@@ -491,6 +509,7 @@ public final class DataDirectory implements AutoCloseable {
               + ". Mount its disk, or name its location with --wal-dir");
     }
     location.verify();
+    requireSupportedStore(disk, location.path());
     if (walDir.isEmpty()) {
       location.rejectLogOfOriginal();
     }

@@ -4,7 +4,9 @@ import io.balsa.kv.members.BootstrapInfo;
 import io.balsa.kv.members.InitialCluster;
 import io.balsa.kv.members.MemberUrls;
 import io.balsa.kv.model.MemberId;
+import io.balsa.raft.model.UnsupportedFormatException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -106,7 +108,6 @@ public record MemberIdentity(long clusterId, MemberId member, String name, Boots
       throw new IllegalArgumentException("isn't a Balsa identity file");
     }
     Map<String, String> values = values(text.lines().toList());
-    requireSupportedFormat(encoded);
     if (!checksum(text.substring(0, checksumAt)).equals(values.get("crc32c"))) {
       throw new IllegalArgumentException("is damaged: checksum mismatch");
     }
@@ -117,19 +118,13 @@ public record MemberIdentity(long clusterId, MemberId member, String name, Boots
         origin(values));
   }
 
-  /** @throws IllegalArgumentException if the bytes name a data format other than that of this build */
-  static void requireSupportedFormat(byte[] encoded) {
+  /** @throws UnsupportedFormatException if the file's content names a data format other than that of this build */
+  static void requireSupportedFormat(Path file, byte[] encoded) {
     String format =
         values(new String(encoded, StandardCharsets.UTF_8).lines().toList()).get(FORMAT_KEY);
-    if (format != null && !format.equals(Integer.toString(FORMAT))) {
-      throw new IllegalArgumentException(
-          "has the data format "
-              + format
-              + ", but this build of Balsa supports only format "
-              + FORMAT
-              + ". Nothing was changed. To keep the data, start the cluster with the build that wrote it, run"
-              + " 'balsactl snapshot save FILE', and restore FILE into new directories with"
-              + " 'balsactl snapshot restore' of this build");
+    if (format != null && format.matches("[0-9]{1,9}")) {
+      UnsupportedFormatException.check(
+          "the file " + file, "the data format", Integer.parseInt(format), FORMAT);
     }
   }
 

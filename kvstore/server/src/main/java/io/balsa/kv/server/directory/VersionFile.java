@@ -1,8 +1,8 @@
 package io.balsa.kv.server.directory;
 
-import io.balsa.kv.model.StartupException;
 import io.balsa.kv.model.StoreVersion;
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.model.UnsupportedFormatException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -26,12 +26,11 @@ public final class VersionFile {
     this.files = files;
   }
 
-  /** @throws StartupException if this build is too old for the files */
+  /** @throws UnsupportedFormatException if this build is too old for the files */
   void requireSupported() throws IOException {
     int version = read();
     if (version > StoreVersion.supported()) {
-      throw new StartupException(
-          StoreVersion.tooNew("the data in " + files, version) + ". Nothing was changed");
+      throw StoreVersion.tooNew("the data in " + files, version);
     }
   }
 

@@ -11,6 +11,7 @@ import io.balsa.kv.model.StartupException;
 import io.balsa.raft.file.FileLogStore;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.DataCorruptionException;
+import io.balsa.raft.model.UnsupportedFormatException;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.nio.file.Files;
@@ -81,7 +82,7 @@ final class DataDirectoryTest {
     try (DataDirectory directory = open(parent, SELF)) {
       directory.versionFile().raise(2);
     }
-    refused(SELF, "has store version 2");
+    unsupported("has store version 2");
   }
 
   @Test
@@ -90,13 +91,13 @@ final class DataDirectoryTest {
       directory.versionFile().raise(3);
       directory.versionFile().raise(2);
     }
-    refused(SELF, "has store version 3");
+    unsupported("has store version 3");
   }
 
   @Test
   void olderLayoutIsNotTakenForAnEmptyDirectory() throws IOException {
     Files.writeString(parent.resolve("identity"), "balsa-data-format=3\n");
-    refused(SELF, "has the data format 3");
+    unsupported("has the data format 3");
   }
 
   @Test
@@ -151,7 +152,7 @@ final class DataDirectoryTest {
     Files.writeString(file, "");
     refused(SELF, "isn't a Balsa identity file");
     Files.writeString(file, text.replace("balsa-data-format=6", "balsa-data-format=9"));
-    refused(SELF, "has the data format 9");
+    unsupported("has the data format 9");
   }
 
   @Test
@@ -287,6 +288,14 @@ final class DataDirectoryTest {
     peers.put(new MemberId(0xffL), List.of("http://c:3"));
     return new MemberIdentity(
         cluster, new MemberId(member), name, new BootstrapInfo(BootstrapInfo.Kind.JOINED, peers));
+  }
+
+  private void unsupported(String message) {
+    assertThatThrownBy(() -> open(parent, SELF))
+        .isInstanceOf(UnsupportedFormatException.class)
+        .hasMessageContaining(message)
+        .message()
+        .hasLineCount(1);
   }
 
   private void refused(MemberIdentity self, String message) {

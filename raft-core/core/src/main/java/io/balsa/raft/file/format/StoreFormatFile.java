@@ -3,6 +3,7 @@ package io.balsa.raft.file.format;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.StorageException;
+import io.balsa.raft.model.UnsupportedFormatException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -44,13 +45,24 @@ public final class StoreFormatFile {
   private long id;
   private boolean isNew;
 
-  /**
-   * The expected content of the file.
-   *
-   * @param name such as {@code balsa file log}
-   * @param format the only format that this program reads
-   */
-  public record Kind(String name, int format) {}
+  /** The kinds of stores, each with its name in the file, and the only format that this version reads. */
+  public enum Kind {
+    FILE_LOG("balsa file log", 9),
+    SNAPSHOTS("balsa snapshots", 6),
+    ROCKSDB_LOG("balsa rocksdb log", 7);
+
+    private final String label;
+    private final int format;
+
+    Kind(String label, int format) {
+      this.label = label;
+      this.format = format;
+    }
+
+    public int format() {
+      return format;
+    }
+  }
 
   private StoreFormatFile(Disk disk, Path directory, Kind kind) {
     this.disk = disk;
@@ -93,6 +105,28 @@ public final class StoreFormatFile {
     return file;
   }
 
+  /**
+   * Returns the kind of the store in a directory; empty if its file is missing or damaged. Takes no lock, and writes nothing.
+   *
+   * @throws UnsupportedFormatException if the store has another format than this version reads
+   */
+  public static Optional<Kind> findKind(Disk disk, Path directory) throws IOException {
+    Path store = directory.resolve("store");
+    Matcher parts = disk.exists(store) ? parse(disk, store).orElse(null) : null;
+    for (Kind kind : Kind.values()) {
+      if (parts != null && parts.group(2).equals(kind.label)) {
+        requireFormat(store, parts, kind);
+        return Optional.of(kind);
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static void requireFormat(Path path, Matcher parts, Kind kind) {
+    UnsupportedFormatException.check(
+        path.toString(), "format", Integer.parseInt(parts.group(3)), kind.format);
+  }
+
   /** Returns the id of the store in a directory, in hexadecimal. Empty if its file is missing or damaged. */
   public static Optional<String> findId(Disk disk, Path directory) throws IOException {
     Path store = directory.resolve("store");
@@ -122,29 +156,18 @@ public final class StoreFormatFile {
     if (parts == null) {
       return Optional.empty();
     }
-    if (!parts.group(2).equals(kind.name())) {
+    if (!parts.group(2).equals(kind.label)) {
       throw new StorageException(
-          path + " contains '" + parts.group(2) + "', not '" + kind.name() + "'" + UNCHANGED);
+          path + " contains '" + parts.group(2) + "', not '" + kind.label + "'" + UNCHANGED);
     }
-    int format = Integer.parseInt(parts.group(3));
-    if (format != kind.format()) {
-      throw new StorageException(
-          path
-              + " has format "
-              + format
-              + ", written by "
-              + (format < kind.format() ? "an older" : "a newer")
-              + " version of Balsa; this version reads only format "
-              + kind.format()
-              + UNCHANGED);
-    }
+    requireFormat(path, parts, kind);
     return parts.group(5) != null && parts.group(4) != null
         ? Optional.of(Long.parseUnsignedLong(parts.group(4), 16))
         : Optional.empty();
   }
 
   private void write(Path path, Disk.Access access) throws IOException {
-    String text = String.format("%s, format %d, id %016x", kind.name(), kind.format(), id);
+    String text = String.format("%s, format %d, id %016x", kind.label, kind.format, id);
     String line = String.format("%s, checksum %08x\n", text, checksum(text));
     try (Disk.File file = disk.open(path, access)) {
       file.writeFully(ByteBuffer.wrap(line.getBytes(StandardCharsets.ISO_8859_1)), 0);

@@ -7,6 +7,7 @@ import io.balsa.raft.lifecycle.DirectoryLocation;
 import io.balsa.raft.lifecycle.DirectoryRepair;
 import io.balsa.raft.lifecycle.DirectoryRepair.State;
 import io.balsa.raft.lifecycle.QuorumProbe;
+import io.balsa.raft.lifecycle.VersionStamp;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.RaftException;
@@ -47,6 +48,10 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
     root = settings.directory();
     repair = new DirectoryRepair(disk, root);
     try {
+      // Comes first: a repair, or the opening of one store, would change the data of another
+      // version.
+      VersionStamp.requireSupported(disk, log());
+      VersionStamp.requireSupported(disk, snapshots());
       disk.createDirectories(root);
       lock =
           disk.lock(root.resolve("lock"))

@@ -9,6 +9,7 @@ import io.balsa.raft.storage.rocksdb.log.RocksFailpoint;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -57,6 +58,11 @@ public final class ActiveDatabase<D extends Database> implements AutoCloseable {
   /** Returns whether the directory contains a database, which may be incomplete. */
   public static boolean exists(Path dir) {
     return StoreDirectory.exists(dir);
+  }
+
+  /** Returns the directory of a store's active database, if it has a complete one. Takes no lock, and writes nothing. */
+  public static Optional<Path> findActive(Path dir) {
+    return StoreDirectory.findActive(Disk.ofSystem(), dir);
   }
 
   /** Throws a {@link NodeStoppedException} once {@link #close} has begun. */

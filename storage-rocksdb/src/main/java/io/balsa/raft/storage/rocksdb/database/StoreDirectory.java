@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
@@ -87,6 +88,18 @@ final class StoreDirectory implements AutoCloseable {
         "check for a store in", dir, () -> Disk.ofSystem().exists(dir.resolve(ACTIVE)));
   }
 
+  static Optional<Path> findActive(Disk disk, Path dir) {
+    try {
+      if (!disk.exists(dir.resolve(ACTIVE)) || disk.exists(dir.resolve(NEW))) {
+        return Optional.empty();
+      }
+      Path active = database(dir, readActive(disk, dir));
+      return disk.exists(active) ? Optional.of(active) : Optional.empty();
+    } catch (IOException e) {
+      throw new StorageException("can't open the store in " + dir + ": " + e, e);
+    }
+  }
+
   private static Closeable lock(Disk disk, Path file) throws IOException {
     return disk.lock(file)
         .orElseThrow(() ->
@@ -96,7 +109,7 @@ final class StoreDirectory implements AutoCloseable {
 
   private void recover() throws IOException {
     if (disk.exists(dir.resolve(ACTIVE))) {
-      activeNumber = readActive();
+      activeNumber = readActive(disk, dir);
       isNew = disk.exists(newMarker());
       if (!isNew && !disk.exists(active())) { // Checked before any database is deleted.
         throw new DataCorruptionException(
@@ -148,7 +161,7 @@ final class StoreDirectory implements AutoCloseable {
     }
   }
 
-  private long readActive() throws IOException {
+  private static long readActive(Disk disk, Path dir) throws IOException {
     byte[] text = disk.read(dir.resolve(ACTIVE));
     var matcher = DATABASE.matcher(new String(text, StandardCharsets.ISO_8859_1));
     boolean isValid =
@@ -183,6 +196,10 @@ final class StoreDirectory implements AutoCloseable {
   }
 
   private Path database(long databaseNumber) {
+    return database(dir, databaseNumber);
+  }
+
+  private static Path database(Path dir, long databaseNumber) {
     return dir.resolve("db-" + databaseNumber);
   }
 

@@ -3,6 +3,7 @@ package io.balsa.raft.storage.rocksdb.log;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.file.format.FileCalls;
 import io.balsa.raft.file.format.StoreFormatFile;
+import io.balsa.raft.lifecycle.VersionStamp;
 import io.balsa.raft.model.StorageException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -13,10 +14,8 @@ import java.util.regex.Pattern;
  * node would then forget its votes. The {@link StoreFormatFile} therefore distinguishes a new directory from a damaged one.
  */
 final class LogDirectory {
-  static final int VERSION = 7;
-
-  private static final StoreFormatFile.Kind KIND =
-      new StoreFormatFile.Kind("balsa rocksdb log", VERSION);
+  private static final StoreFormatFile.Kind KIND = StoreFormatFile.Kind.ROCKSDB_LOG;
+  static final int VERSION = KIND.format();
 
   /** Files that may exist in a new directory: those in the root of a file system, an incomplete format file, and former logs that a repair has set aside. */
   private static final Pattern HARMLESS =
@@ -29,6 +28,7 @@ final class LogDirectory {
   LogDirectory(Disk disk, Path directory) {
     this.directory = directory;
     try {
+      VersionStamp.requireSupported(disk, directory);
       disk.createDirectories(directory);
       boolean hasContent = !disk.list(directory).stream().allMatch(HARMLESS.asMatchPredicate());
       this.formatFile = StoreFormatFile.open(disk, directory, KIND, hasContent);

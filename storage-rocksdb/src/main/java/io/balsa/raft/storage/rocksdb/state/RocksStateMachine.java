@@ -51,6 +51,7 @@ public abstract class RocksStateMachine<R>
    * @throws io.balsa.raft.model.StorageException if the directory is unusable, damaged, or in use
    */
   protected RocksStateMachine(Path directory, RocksMemory memory) {
+    StateFormat.requireSupported(directory);
     this.database = new ActiveDatabase<>(directory, memory::open);
     this.writer = new StateWriter(database, memory);
   }

@@ -33,7 +33,10 @@ final class Rows implements Batch, AutoCloseable {
    */
   private static final byte APPLICATION = 0;
   static final byte SESSIONS = 1;
-  private static final byte APPLIED = 2;
+  static final byte APPLIED = 2;
+
+  /** The length of the last row; see {@link StateFormat}. */
+  static final int APPLIED_BYTES = 32;
 
   /** A memtable's overhead per row. */
   private static final int ROW_BYTES = 32;
@@ -223,7 +226,7 @@ final class Rows implements Batch, AutoCloseable {
 
   /** Writes all changes together with the last applied entry. Returns about how many bytes the memtable has grown. */
   long write(EntryId last) {
-    ByteBuffer row = ByteBuffer.allocate(32).putLong(last.term()).putLong(last.index());
+    ByteBuffer row = ByteBuffer.allocate(APPLIED_BYTES).putLong(last.term()).putLong(last.index());
     set(APPLIED, Bytes.EMPTY, digest().writeTo(row).array());
     database.write(changes);
     return bytes;
