@@ -21,6 +21,9 @@ module io.balsa.raft {
   exports io.balsa.raft.runtime;
   exports io.balsa.raft.session;
   exports io.balsa.raft.spi;
+  exports io.balsa.raft.cgroup to
+      io.balsa.kv,
+      io.balsa.raft.storage.rocksdb;
   exports io.balsa.raft.comparison to
       io.balsa.raft.server;
   exports io.balsa.raft.expiry to
@@ -62,4 +65,9 @@ module io.balsa.raft {
       io.balsa.raft.testkit;
   exports io.balsa.raft.protocol.replication to
       io.balsa.kv;
+  exports io.balsa.raft.retry to
+      io.balsa.kv.engine,
+      io.balsa.raft.objects,
+      io.balsa.raft.server,
+      io.balsa.raft.transport.netty;
 }

@@ -66,6 +66,7 @@ final class PackageDependencyTest {
                       "message",
                       "model",
                       "failpoint",
+                      "retry",
                       "invariant")),
               Map.entry("memory", List.of("runtime", "spi", "message", "model", "invariant")),
               Map.entry(
@@ -73,9 +74,13 @@ final class PackageDependencyTest {
               Map.entry("fileset", List.of("model")),
               Map.entry("failpoint", List.of()),
               Map.entry("invariant", List.of()),
+              Map.entry("retry", List.of()),
+              Map.entry("cgroup", List.of()),
               Map.entry("expiry", List.of("spi", "model")),
               Map.entry("comparison", List.of("spi", "model")),
-              Map.entry("session", List.of("comparison", "expiry", "spi", "model", "invariant"))));
+              Map.entry(
+                  "session",
+                  List.of("comparison", "expiry", "spi", "model", "retry", "invariant"))));
 
   /** The facade's result types, which the driver may use because it creates them. */
   private static final List<String> FACADE_VALUES = List.of("Outcome", "NodeStatus", "ReadMode");
@@ -110,6 +115,8 @@ final class PackageDependencyTest {
                 "message",
                 "model",
                 "failpoint",
+                "retry",
+                "cgroup",
                 "invariant")
             .filter(name -> !name.equals(from) && !to.contains(name))
             .map(name -> ROOT + "." + name + "..")

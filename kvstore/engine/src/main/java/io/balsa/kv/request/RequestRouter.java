@@ -17,6 +17,7 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.ReadFailedException;
 import io.balsa.raft.model.RejectReason;
+import io.balsa.raft.retry.Backoff;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.util.Optional;
@@ -37,8 +38,7 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe; no method blocks.
  */
 public final class RequestRouter implements AutoCloseable {
-  private static final Duration INITIAL_BACKOFF = Duration.ofMillis(5);
-  private static final Duration MAX_BACKOFF = Duration.ofMillis(100);
+  private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(5), Duration.ofMillis(100));
 
   /** The limit for unapplied puts with {@code ignore_value}, whose size the quota doesn't see. The last command may exceed it. */
   static final int COPIES_MAX = 16;
@@ -317,7 +317,7 @@ public final class RequestRouter implements AutoCloseable {
   private abstract class Request<A, T> extends CompletableFuture<T>
       implements Runnable, BiConsumer<A, Throwable> {
     final long startNanos = runtime.nanoTime();
-    private long backoffNanos = INITIAL_BACKOFF.toNanos();
+    private int backoffs;
 
     /** The newest term for which a leader was known when the latest attempt started. */
     private long leaderTerm;
@@ -351,7 +351,7 @@ public final class RequestRouter implements AutoCloseable {
         hasTimer = true;
         retries.unlessDone(
             this,
-            remainingNanos() + MAX_BACKOFF.toNanos(),
+            remainingNanos() + BACKOFF.max().toNanos(),
             () -> completeExceptionally(KvError.TIMEOUT.exception()));
       }
       run();
@@ -367,11 +367,9 @@ public final class RequestRouter implements AutoCloseable {
       KvError errorAtTimeout =
           reason == RejectReason.NO_LEADER ? errorWithoutLeader : KvError.TIMEOUT;
       if (needsNewLeader(reason)) {
-        retry(MAX_BACKOFF.toNanos(), leaderTerm, errorAtTimeout);
+        retry(BACKOFF.max().toNanos(), leaderTerm, errorAtTimeout);
       } else {
-        long pauseNanos = backoffNanos;
-        backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF.toNanos());
-        retry(pauseNanos, NO_TERM, errorAtTimeout);
+        retry(BACKOFF.pause(backoffs++).toNanos(), NO_TERM, errorAtTimeout);
       }
     }
 
@@ -481,7 +479,7 @@ public final class RequestRouter implements AutoCloseable {
         case Outcome.Committed<KvResult> committed -> onCommitted(committed.result());
         case Outcome.Rejected<KvResult> rejected
             when freeReservation != null && rejected.reason() == RejectReason.OVERLOADED ->
-            retry(INITIAL_BACKOFF.toNanos(), NO_TERM, KvError.TOO_MANY_REQUESTS);
+            retry(BACKOFF.first().toNanos(), NO_TERM, KvError.TOO_MANY_REQUESTS);
         case Outcome.Rejected<KvResult> rejected ->
             onRejected(rejected.reason(), KvError.NOT_PROPOSED);
         case Outcome.Refused<KvResult> refused ->

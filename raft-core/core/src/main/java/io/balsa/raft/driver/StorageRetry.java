@@ -1,6 +1,7 @@
 package io.balsa.raft.driver;
 
 import io.balsa.raft.model.StorageException;
+import io.balsa.raft.retry.Backoff;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -13,14 +14,13 @@ import org.slf4j.LoggerFactory;
 final class StorageRetry {
   private static final Logger log = LoggerFactory.getLogger(StorageRetry.class);
 
-  private static final long PAUSE_MILLIS_MIN = 250;
-  private static final long PAUSE_MILLIS_MAX = 4_000;
+  private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(250), Duration.ofSeconds(4));
   private static final long LOG_INTERVAL_MILLIS = 60_000;
 
   /** The purpose of the failing call; null if the last call has succeeded. */
   private volatile @Nullable String failing;
 
-  private long pauseMillis;
+  private int retries;
   private long unloggedMillis;
 
   /**
@@ -36,10 +36,10 @@ final class StorageRetry {
           cause.getMessage());
       unloggedMillis = 0;
     }
-    pauseMillis = failing == null ? PAUSE_MILLIS_MIN : Math.min(2 * pauseMillis, PAUSE_MILLIS_MAX);
-    unloggedMillis += pauseMillis;
+    Duration pause = BACKOFF.pause(retries++);
+    unloggedMillis += pause.toMillis();
     failing = what;
-    return Duration.ofMillis(pauseMillis);
+    return pause;
   }
 
   /** Returns whether the last call has failed. Thread-safe. */
@@ -51,6 +51,7 @@ final class StorageRetry {
     if (failing != null) {
       log.info("disk space is available again: continuing to {}", failing);
       failing = null;
+      retries = 0;
     }
   }
 }

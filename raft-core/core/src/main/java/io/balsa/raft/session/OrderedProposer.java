@@ -4,6 +4,7 @@ import io.balsa.raft.Outcome;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Internal;
 import io.balsa.raft.model.RejectReason;
+import io.balsa.raft.retry.Backoff;
 import io.balsa.raft.session.SessionException.Reason;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,6 +40,8 @@ public final class OrderedProposer<R> {
    * One thread at a time sends, so that the requests leave in order. A caller sends its command itself if nothing is in flight.
    * Otherwise, the timer's thread sends all commands that have gathered by then in one request.
    */
+  private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(10), Duration.ofMillis(320));
+
   private static final Logger log = LoggerFactory.getLogger(OrderedProposer.class);
   private static final int REQUESTS_IN_FLIGHT_MAX = 8;
   private static final long FULL_TABLE_PAUSE_NANOS = Duration.ofSeconds(1).toNanos();
@@ -91,7 +94,13 @@ public final class OrderedProposer<R> {
 
   // The following fields are guarded by the monitor of this object.
   private final List<Consumer<SessionEvent>> listeners = new ArrayList<>();
-  private final Backoff backoff;
+
+  /** The pauses since the last success. */
+  private int retries;
+
+  /** Differs between sessions and between pauses, so that its hash serves as a random number. */
+  private long jitterSeed;
+
   private CommandWindow<R> window = new CommandWindow<>();
   private @Nullable OpenSession session;
 
@@ -118,7 +127,7 @@ public final class OrderedProposer<R> {
     this.limits = limits;
     this.timer = timer;
     this.isSingle = isSingle;
-    this.backoff = new Backoff(timer.nanoTime());
+    this.jitterSeed = timer.nanoTime();
   }
 
   /** Opens a session that is never replaced. Retries until the future is completed or cancelled. */
@@ -401,12 +410,17 @@ public final class OrderedProposer<R> {
                 }));
   }
 
+  private long nextBackoffNanos() {
+    long product = ++jitterSeed * 0x9E3779B97F4A7C15L;
+    return BACKOFF.jitteredPause(retries++, product ^ (product >>> 29)).toNanos();
+  }
+
   private void pause(long nanosMin) {
     if (!isPausing) {
       isPausing = true;
       long nanosMax = session == null ? limits.ttlNanos() / 8 : session.tickNanos();
       timer.after(
-          Math.min(Math.max(nanosMin, backoff.next()), nanosMax),
+          Math.min(Math.max(nanosMin, nextBackoffNanos()), nanosMax),
           () ->
               change(effects -> {
                 isPausing = false;
@@ -442,7 +456,7 @@ public final class OrderedProposer<R> {
       open.isKept = isSingle;
       session = open;
       isTableFull = false;
-      backoff.succeeded();
+      retries = 0;
       scheduleTick(open);
       effects.complete(() -> firstSession.complete(open.id));
     } else if (result instanceof SessionResult.TooManyPending) {
@@ -538,7 +552,7 @@ public final class OrderedProposer<R> {
       return;
     }
     window.onDecided(proposal);
-    backoff.succeeded();
+    retries = 0;
   }
 
   /**

@@ -24,8 +24,8 @@
  * }</pre>
  *
  * <p>{@link io.balsa.raft.session.SessionStateMachine} wraps the state machine on all nodes.
- * {@link io.balsa.raft.session.RaftSession} is the client. The package depends on the API package, {@code spi} and
- * {@code model}. It starts no threads.
+ * {@link io.balsa.raft.session.RaftSession} is the client. The package depends on the API package, {@code spi},
+ * {@code model} and {@code retry}. It starts no threads.
  */
 @NullMarked
 package io.balsa.raft.session;

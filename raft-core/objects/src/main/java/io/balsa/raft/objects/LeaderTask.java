@@ -4,6 +4,7 @@ import io.balsa.raft.NodeStatus;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.ReadFailedException;
+import io.balsa.raft.retry.Backoff;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -41,8 +42,7 @@ public final class LeaderTask implements AutoCloseable {
   /** The interval between log messages about a task that keeps running after its leadership has ended. */
   private static final Duration PATIENCE = Duration.ofSeconds(10);
 
-  private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
-  private static final long PAUSE_SECONDS_MAX = 60;
+  private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(1), Duration.ofMinutes(1));
 
   private final RaftNode<?> node;
   private final Body body;
@@ -133,10 +133,9 @@ public final class LeaderTask implements AutoCloseable {
       if (next == null) {
         return;
       }
-      Duration pause = FIRST_PAUSE;
+      int retries = 0;
       Throwable failure = run(next);
-      while (failure != null && awaitRestart(next, failure, pause)) {
-        pause = Duration.ofSeconds(Math.min(2 * pause.toSeconds(), PAUSE_SECONDS_MAX));
+      while (failure != null && awaitRestart(next, failure, BACKOFF.pause(retries++))) {
         failure = run(next);
       }
       done = next;
@@ -148,7 +147,7 @@ public final class LeaderTask implements AutoCloseable {
    * lost the leadership, so an exception is reported as an error only if the node is still the leader a second later.
    */
   private boolean awaitRestart(LeaderTerm term, Throwable failure, Duration pause) {
-    if (!term.pause(FIRST_PAUSE)) {
+    if (!term.pause(BACKOFF.first())) {
       if (!isClosed()) {
         log.info(
             "{}: a leader task was interrupted, because the leadership of {} has ended ({})",
@@ -161,7 +160,7 @@ public final class LeaderTask implements AutoCloseable {
     if (!isTemporary(failure)) {
       log.error("{}: a leader task has failed; restarting it", node.status().self(), failure);
     }
-    return term.pause(pause.minus(FIRST_PAUSE));
+    return term.pause(pause.minus(BACKOFF.first()));
   }
 
   private synchronized boolean isClosed() {

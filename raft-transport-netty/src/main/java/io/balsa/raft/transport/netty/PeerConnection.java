@@ -3,6 +3,7 @@ package io.balsa.raft.transport.netty;
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.retry.Backoff;
 import io.balsa.raft.transport.netty.LinkStatus.Failure;
 import io.balsa.raft.transport.netty.wire.FrameLayout;
 import io.balsa.raft.transport.netty.wire.FrameType;
@@ -23,6 +24,7 @@ import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
@@ -59,6 +61,8 @@ final class PeerConnection {
 
   private static final Logger log = LoggerFactory.getLogger(PeerConnection.class);
 
+  private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(20), Duration.ofSeconds(1));
+
   /** The byte limit of the send queue while the connection isn't open. */
   private static final long WAITING_BYTES_MAX = 8L << 20;
 
@@ -81,7 +85,9 @@ final class PeerConnection {
   /** The address of the latest attempt. */
   private Address address;
 
-  private final Backoff backoff = new Backoff();
+  /** The failed attempts to connect since the backoff was last reset. */
+  private int retries;
+
   private volatile State state = State.IDLE; // read by any thread
 
   /** Whether a lost connection is reopened even if there is no message to send. */
@@ -197,7 +203,7 @@ final class PeerConnection {
   /** Starts an attempt at the peer's new endpoint, unless a connection is open. */
   void onMoved() {
     runOnLoop(() -> {
-      backoff.reset();
+      retries = 0;
       if (state == State.BACKING_OFF) {
         onBackoffElapsed();
       } else if (state == State.CONNECTING && channel != null) {
@@ -422,7 +428,7 @@ final class PeerConnection {
       backOff(because);
       return;
     }
-    backoff.reset();
+    retries = 0;
     if (reopensWhenLost) {
       connect();
     } else {
@@ -448,8 +454,18 @@ final class PeerConnection {
     retry =
         loop.schedule(
             this::onBackoffElapsed,
-            backoff.nextDelayNanos(System.nanoTime() - attemptSinceNanos),
+            retryDelayNanos(retries++, System.nanoTime() - attemptSinceNanos),
             TimeUnit.NANOSECONDS);
+  }
+
+  /**
+   * Returns the rest of the pause, which counts from the start of the failed attempt. A pause after an attempt that has
+   * timed out would only prolong the outage once a partition heals. The jitter keeps members from all reconnecting to a restarted
+   * member at once.
+   */
+  static long retryDelayNanos(int retries, long attemptNanos) {
+    Duration pause = BACKOFF.jitteredPause(retries, ThreadLocalRandom.current().nextLong());
+    return Math.max(0, pause.toNanos() - attemptNanos);
   }
 
   private void onBackoffElapsed() {

@@ -31,6 +31,7 @@ final class ArchitectureTest {
             "io.balsa.raft.message",
             "io.balsa.raft.model",
             "io.balsa.raft.invariant",
+            "io.balsa.raft.retry",
             "io.netty..",
             "com.github.luben.zstd",
             "com.google.protobuf..",

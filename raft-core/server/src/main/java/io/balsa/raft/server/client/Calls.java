@@ -1,5 +1,6 @@
 package io.balsa.raft.server.client;
 
+import io.balsa.raft.retry.Backoff;
 import io.balsa.raft.server.rpc.GroupNames;
 import io.balsa.raft.session.SessionException;
 import io.balsa.raft.spi.RaftRuntime;
@@ -17,6 +18,8 @@ import java.util.function.Consumer;
 
 /** Limits the memory of a client's pending commands and queries, and handles the deadlines and retries of the queries. Thread-safe. */
 public final class Calls {
+  static final Backoff BACKOFF = new Backoff(Duration.ofMillis(4), Duration.ofMillis(256));
+
   private static final long BYTES_MAX = 64L << 20;
   static final long OVERHEAD_BYTES = 512;
 
@@ -43,11 +46,6 @@ public final class Calls {
    */
   static long memoryOf(String group, int bytes) {
     return group.equals(GroupNames.LOCKS) ? 0 : bytes + OVERHEAD_BYTES;
-  }
-
-  /** Returns the pause before a retry, which doubles with each attempt from 4 ms to 256 ms. */
-  static Duration backoff(int attempts) {
-    return Duration.ofMillis(4L << Math.min(attempts, 6));
   }
 
   /**
@@ -198,7 +196,7 @@ public final class Calls {
     /** Schedules another attempt. */
     synchronized void retry() {
       lane.schedule(
-          backoff(attempts++),
+          BACKOFF.pause(attempts++),
           () -> {
             if (!result.isDone()) {
               attempt.accept(this);

@@ -257,7 +257,7 @@ final class EventStream {
     if (failures == QUICK_RETRIES_MAX) {
       log.warn("the subscribers of {} receive no events; retrying: {}", group, problem);
     }
-    pollAfter(failures < QUICK_RETRIES_MAX ? Calls.backoff(failures) : RETRY_PAUSE);
+    pollAfter(failures < QUICK_RETRIES_MAX ? Calls.BACKOFF.pause(failures) : RETRY_PAUSE);
     failures++;
   }
 

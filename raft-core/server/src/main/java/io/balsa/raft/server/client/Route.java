@@ -157,7 +157,7 @@ final class Route {
       problems.keySet().retainAll(known);
     }
     known.forEach(this::ask);
-    lane.schedule(Calls.backoff(round), () -> search(round + 1));
+    lane.schedule(Calls.BACKOFF.pause(round), () -> search(round + 1));
   }
 
   private void ask(String host) {

@@ -1,6 +1,7 @@
 package io.balsa.raft.server.client;
 
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.retry.Backoff;
 import io.balsa.raft.server.events.Filter;
 import io.balsa.raft.session.EventSink.Published;
 import java.time.Duration;
@@ -17,7 +18,8 @@ import org.slf4j.LoggerFactory;
 public final class Subscriber {
   private static final Logger log = LoggerFactory.getLogger(Subscriber.class);
 
-  private static final int PAUSE_SECONDS_MAX = 60;
+  /** The pause after a failure grows, because a query that always fails may be expensive. */
+  private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(1), Duration.ofMinutes(1));
 
   final Filter filter;
   final Optional<Bytes> query;
@@ -32,8 +34,8 @@ public final class Subscriber {
   private final CompletableFuture<Void> started = new CompletableFuture<>();
   private volatile @Nullable Throwable failure;
 
-  /** The pause after the next failure. It grows, because a query that always fails may be expensive. Only callbacks use it. */
-  private int pauseSeconds = 1;
+  /** The failures since the last success. Only callbacks use it. */
+  private int retries;
 
   Subscriber(
       EventStream stream,
@@ -72,7 +74,7 @@ public final class Subscriber {
     call(() -> {
       onState.accept(state);
       failure = null;
-      pauseSeconds = 1;
+      retries = 0;
       started.complete(null);
     });
   }
@@ -108,13 +110,12 @@ public final class Subscriber {
     }
     failure = cause;
     if (started.isDone()) {
-      Duration pause = Duration.ofSeconds(pauseSeconds);
+      Duration pause = BACKOFF.pause(retries++);
       log.error(
           "a subscriber of {} has failed, and starts again in {} s",
           stream.group,
-          pauseSeconds,
+          pause.toSeconds(),
           cause);
-      pauseSeconds = Math.min(2 * pauseSeconds, PAUSE_SECONDS_MAX);
       mailbox.suspend(() -> stream.readAfter(pause, this));
     } else {
       log.error("a subscriber of {} has failed at its start, and is closed", stream.group, cause);

@@ -1,6 +1,7 @@
 package io.balsa.raft.server.host;
 
 import io.balsa.raft.model.StorageException;
+import io.balsa.raft.retry.Backoff;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.util.Map;
@@ -14,8 +15,8 @@ import java.util.stream.Collectors;
 
 /** Records why replicas of a host are closed. The host doesn't try to open a replica while it has a failure here. Thread-safe. */
 final class ReplicaFailures {
-  private static final int MEMORY_PAUSE_SECONDS_MIN = 10;
-  private static final int MEMORY_PAUSE_SECONDS_MAX = 600;
+  private static final Backoff MEMORY_BACKOFF =
+      new Backoff(Duration.ofSeconds(10), Duration.ofSeconds(600));
 
   /**
    * The pause after a failed attempt to keep a copy of a replaced replica. A copy that doesn't fit fills the disk for a moment,
@@ -34,8 +35,8 @@ final class ReplicaFailures {
   private final RaftRuntime.Lane timers;
   private final Map<Long, Failure> byGroup = new ConcurrentSkipListMap<>();
 
-  /** For each group that has run out of memory, the last pause before its replica is opened again, in seconds. */
-  private final Map<Long, Integer> memoryPauses = new ConcurrentHashMap<>();
+  /** How often each group has run out of memory. */
+  private final Map<Long, Integer> memoryFailures = new ConcurrentHashMap<>();
 
   ReplicaFailures(RaftRuntime.Lane timers) {
     this.timers = timers;
@@ -66,15 +67,11 @@ final class ReplicaFailures {
    * heap. The pause doubles each time, in case it was this group.
    */
   void addOutOfMemory(long group, String reason) {
-    int seconds =
-        memoryPauses.merge(
-            group,
-            MEMORY_PAUSE_SECONDS_MIN,
-            (last, first) -> Math.min(2 * last, MEMORY_PAUSE_SECONDS_MAX));
+    Duration pause = MEMORY_BACKOFF.pause(memoryFailures.merge(group, 1, Integer::sum) - 1);
     addTemporary(
         group,
-        reason + ". The host was out of memory, and tries again after " + seconds + " s",
-        Duration.ofSeconds(seconds));
+        reason + ". The host was out of memory, and tries again after " + pause.toSeconds() + " s",
+        pause);
   }
 
   /** Records for a minute that a replica can't be deleted, because its copy has failed. Returns the reason for the operator. */

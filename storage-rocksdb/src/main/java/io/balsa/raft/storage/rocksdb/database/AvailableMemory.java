@@ -1,58 +1,53 @@
 package io.balsa.raft.storage.rocksdb.database;
 
+import io.balsa.raft.cgroup.ControlGroup;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 
-/** Finds out how much the page cache can grow for this process, from the files of Linux. */
+/** Finds out how much page cache this process can use, from the files of Linux. */
 final class AvailableMemory {
   private AvailableMemory() {}
 
   /** Returns the least that the machine and this process's control groups have left; 0 on other operating systems. */
   static long bytes(Path root) throws IOException {
-    long bytes = 0;
-    for (String line : lines(root.resolve("proc/meminfo"))) {
-      if (line.startsWith("MemAvailable:")) {
-        bytes = 1024 * Long.parseLong(line.replaceAll("[^0-9]", ""));
-      }
-    }
-    Path groups = root.resolve("sys/fs/cgroup");
-    for (String line : lines(root.resolve("proc/self/cgroup"))) {
-      String[] fields = line.split(":", 3);
-      String controllers = fields[1]; // empty in cgroup v2
-      String group = fields[2];
-      if (controllers.isEmpty()) {
-        bytes = Math.min(bytes, left(groups, group, "memory.max", "memory.current"));
-        bytes = Math.min(bytes, left(groups, group, "memory.high", "memory.current"));
-      } else if (controllers.contains("memory")) {
-        Path v1 = groups.resolve("memory");
-        bytes = Math.min(bytes, left(v1, group, "memory.limit_in_bytes", "memory.usage_in_bytes"));
+    long bytes = ofMachine(root.resolve("proc/meminfo"));
+    for (ControlGroup group : ControlGroup.ofThisProcess(root, "memory")) {
+      for (String file :
+          group.isV2() ? List.of("memory.max", "memory.high") : List.of("memory.limit_in_bytes")) {
+        Optional<String> limit = group.limit(file);
+        if (limit.isPresent()) {
+          bytes = Math.min(bytes, Long.parseLong(limit.get()) - usedBytes(group));
+        }
       }
     }
     return Math.max(0, bytes);
   }
 
-  /**
-   * Returns the memory that a cgroup has left, including the limits of its ancestors, which may be lower. A container finds its
-   * own cgroup at the mount point.
-   */
-  private static long left(Path mount, String group, String limitFile, String usageFile)
-      throws IOException {
-    long bytes = Long.MAX_VALUE;
-    for (Path dir = mount.resolve(group.substring(1));
-        dir != null && dir.startsWith(mount);
-        dir = dir.getParent()) {
-      List<String> limit = lines(dir.resolve(limitFile));
-      if (!limit.isEmpty() && !limit.get(0).equals("max")) {
-        long used = Long.parseLong(Files.readString(dir.resolve(usageFile)).strip());
-        bytes = Math.min(bytes, Long.parseLong(limit.get(0)) - used);
-      }
+  private static long ofMachine(Path meminfo) throws IOException {
+    if (!Files.exists(meminfo)) {
+      return 0;
     }
-    return bytes;
+    return Files.readAllLines(meminfo).stream()
+        .filter(line -> line.startsWith("MemAvailable:"))
+        .mapToLong(line -> 1024 * Long.parseLong(line.replaceAll("[^0-9]", "")))
+        .sum();
   }
 
-  private static List<String> lines(Path file) throws IOException {
-    return Files.exists(file) ? Files.readAllLines(file) : List.of();
+  /**
+   * Returns a group's usage without its page cache, which the kernel evicts on demand. {@code MemAvailable} counts it as available,
+   * too. Otherwise, a group that has read or written many files would always seem full.
+   */
+  private static long usedBytes(ControlGroup group) throws IOException {
+    long used = group.number(group.isV2() ? "memory.current" : "memory.usage_in_bytes");
+    Map<String, Long> counters = group.counters("memory.stat");
+    String withDescendants = group.isV2() ? "" : "total_";
+    long cached =
+        counters.getOrDefault(withDescendants + "active_file", 0L)
+            + counters.getOrDefault(withDescendants + "inactive_file", 0L);
+    return Math.max(0, used - cached); // The two files aren't read at the same moment.
   }
 }

@@ -37,6 +37,22 @@ final class PageCacheLoaderTest {
   }
 
   @Test
+  void pageCacheOfAControlGroupCountsAsAvailable() throws IOException {
+    write("proc/meminfo", "MemAvailable:    4 kB");
+    write("proc/self/cgroup", "4:memory:/\n0::/");
+    write("sys/fs/cgroup/memory.high", "3000");
+    write("sys/fs/cgroup/memory.current", "3000");
+    write("sys/fs/cgroup/memory.stat", "anon 900\nshmem 100\nactive_file 500\ninactive_file 1500");
+    assertThat(AvailableMemory.bytes(root)).isEqualTo(2000);
+    write("sys/fs/cgroup/memory/memory.limit_in_bytes", "500");
+    write("sys/fs/cgroup/memory/memory.usage_in_bytes", "500");
+    write(
+        "sys/fs/cgroup/memory/memory.stat",
+        "active_file 1\ntotal_active_file 100\ntotal_inactive_file 200");
+    assertThat(AvailableMemory.bytes(root)).isEqualTo(300);
+  }
+
+  @Test
   void otherColumnFamiliesArePreloadedOnlyIfAllFilesFit() throws Exception {
     RocksDB.loadLibrary();
     Database database =
