@@ -1,13 +1,14 @@
 #!/bin/sh
-# Provides the outside programs that tests and the site need, and prints the directories to put in front of the PATH:
+# Provides the outside programs that tests, linting and the site need, and prints the directories to put in front of the PATH:
 #
 #   programs=$(examples/libexec/programs.sh etcd kubernetes) && PATH=$programs:$PATH
 #
 # A program of the right version on the PATH is used as it is. Others are installed once in $XDG_CACHE_HOME/balsa/programs
-# (~/.cache by default), from Go's modules, conda-forge or Debian's packages. Nothing else changes, and root isn't needed.
+# (~/.cache by default), from Go's modules, conda-forge, PyPI, npm or Debian's packages. Nothing else changes, and root isn't needed.
 set -eu
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/balsa/programs
 names='arm64-jdk etcd kubernetes helm gradle prometheus go spin chromium xfsprogs nftables strace faketime mdbook lychee'
+names="$names shellcheck ruff mypy biome typescript"
 
 # For each name: what it stands for, how to recognize it, and how to install it. Debian's packages have the system's version.
 describe() {
@@ -39,11 +40,12 @@ describe() {
       install() { from_debian prometheus && launchers usr/bin/prometheus usr/bin/promtool; } ;;
     go)
       version=1.27.3 what='Go 1.27 or newer'
-      works() { prints 'go1\.(2[7-9]|[3-9][0-9])' go version; }
+      works() { prints 'go1\.(2[7-9]|[3-9][0-9])' go version && has gofmt; }
       # conda-forge's Go can be older, so it only downloads the right one from Go's modules.
       install() {
         (version='*' && from_conda go-nocgo) &&
-          goroot=$(GOTOOLCHAIN=go$version GOMODCACHE=$PWD/modules GOFLAGS=-modcacherw conda/bin/go env GOROOT) && ln -s "$goroot/bin/go" bin/
+          goroot=$(GOTOOLCHAIN=go$version GOMODCACHE=$PWD/modules GOFLAGS=-modcacherw conda/bin/go env GOROOT) &&
+          ln -s "$goroot/bin/go" "$goroot/bin/gofmt" bin/
       } ;;
     spin)
       version=debian what='SPIN 6 and gcc'
@@ -73,6 +75,26 @@ describe() {
       version=0.5.2 what='mdBook 0.5'
       works() { prints 'v0\.5\.' mdbook --version; }
       install() { from_conda mdbook && expose mdbook; } ;;
+    shellcheck)
+      version=0.11.0 what='ShellCheck 0.11'
+      works() { prints 'version: 0\.11\.' shellcheck --version; }
+      install() { from_conda shellcheck && expose shellcheck; } ;;
+    ruff)
+      version=0.17.9 what="Ruff $version"
+      works() { prints " $version\$" ruff --version; }
+      install() { from_pypi ruff; } ;;
+    mypy)
+      version=2.5.0 what="mypy $version"
+      works() { prints " $version " mypy --version; }
+      install() { from_pypi mypy; } ;;
+    biome)
+      version=2.6.13 what="Biome $version"
+      works() { prints " $version\$" biome --version; }
+      install() { from_npm @biomejs/biome biome; } ;;
+    typescript)
+      version=7.1.2 what="TypeScript $version"
+      works() { prints " $version\$" tsc --version; }
+      install() { from_npm typescript tsc; } ;;
     lychee)
       version=0.23.0 what='lychee 0.23'
       works() { prints ' 0\.23\.' lychee --version; }
@@ -118,6 +140,16 @@ from_conda() {
   has micromamba || { echo 'With micromamba on the PATH, this script installs it.' && return 1; }
   # shellcheck disable=SC2046 # One word for each package.
   micromamba create --yes --quiet --prefix "$PWD/conda" --override-channels --channel conda-forge $(printf "%s=$version " "$@")
+}
+
+# Installs a package that has a program of the same name.
+from_pypi() {
+  python3 -m venv venv && venv/bin/pip install --quiet "$1==$version" && ln -s "../venv/bin/$1" bin/
+}
+
+# from_npm PACKAGE PROGRAM
+from_npm() {
+  npm install --prefix . --ignore-scripts "$1@$version" && ln -s "../node_modules/.bin/$2" bin/
 }
 
 # Links programs of a conda environment into bin. Its other programs must not hide those of the system.
