@@ -62,7 +62,7 @@ public final class MetricsEndpoint implements HttpHandler {
 
   /**
    * Returns the format that the Accept header prefers, or else text. Prometheus can prefer its protobuf format, whose library
-   * isn't included, but by default also accepts text.
+   * isn't included, but by default also accepts text. The Java client 1.10.0 then still selects its protobuf writer, which would throw.
    */
   private ExpositionFormatWriter formatFor(@Nullable String accepted) {
     ExpositionFormatWriter preferred = formats.findWriter(accepted);

@@ -100,7 +100,7 @@ final class StoreClientTest {
     }
   }
 
-  /** In gRPC-Java 1.85.1, such calls can throw "Resolution is pending" (findings/grpc-java-enter-idle.sh). */
+  /** In gRPC-Java 1.85.1, such calls can throw "Resolution is pending". This race needs two cores. */
   @Test
   void callsStartWhileTheirChannelEntersIdleMode() {
     AtomicInteger races = new AtomicInteger(2);

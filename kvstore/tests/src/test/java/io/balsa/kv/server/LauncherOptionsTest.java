@@ -57,7 +57,7 @@ final class LauncherOptionsTest {
         .doesNotContain("-XX:+UseSerialGC", "-XX:MaxNewSize=32m", "-Xms18m");
   }
 
-  /** JDK 25 never optimizes a method that the training has compiled at tier 1: findings/jdk-aot-cache-compiler-tier.sh. */
+  /** OpenJDK 25.0.2 repeats the tier that an AOT cache has recorded for a method. Tier 1 has no counters, so C2 never gets such a method. */
   @Test
   void trainingCompilesAtTierTwo() throws IOException {
     install(dir);

@@ -78,7 +78,10 @@ public final class TestClusters {
     }
   }
 
-  /** If a member starts after the first election, etcd 3.7 acts as an older release for up to 4 s; see {@code findings/etcd-new-cluster-version.sh}. */
+  /**
+   * A new cluster of etcd 3.7.5 already serves with the cluster version 3.0 and the storage version 3.5. It raises them up to 4 s after
+   * the last initial member has started.
+   */
   private static boolean hasFinalVersion(ClusterMember member) {
     return member
         .status()

@@ -16,6 +16,9 @@ import org.slf4j.LoggerFactory;
  * Reads the initial members from DNS: the SRV records of {@code _etcd-server-ssl._tcp.DOMAIN} for members with TLS, and
  * those of {@code _etcd-server._tcp.DOMAIN} for members without. Stateless.
  *
+ * <p>A member counts even if its host name doesn't resolve yet. etcd 3.7.4 leaves it out, so members that start early compute another
+ * cluster id.
+ *
  * @param suffix the value of {@code --discovery-srv-name}, which is appended to the names of the services; may be empty
  */
 record DnsDiscovery(String domain, String suffix, DnsServerAddressStreamProvider servers)

@@ -34,7 +34,8 @@ final class RocksDatabase extends Database implements Prefetcher {
 
   /**
    * The base-2 logarithm of the number of block cache shards. Each shard has its own lock, so several shards reduce
-   * contention.
+   * contention. But RocksDB 11.8.1 drops a block that is larger than its shard, and no statistic shows it: with the default of 64 shards,
+   * a cache of 64 MiB never keeps the filter of a file with a million keys.
    */
   private static final int CACHE_SHARD_BITS = 2;
 

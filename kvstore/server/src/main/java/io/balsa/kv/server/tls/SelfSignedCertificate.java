@@ -79,6 +79,7 @@ final class SelfSignedCertificate {
     }
   }
 
+  /** Uses P-256. etcd 3.7.4 uses P-521, so clients with BoringSSL, such as gRPC-Java's, fail there with "handshake_failure". */
   private static KeyPair generateKeys() throws GeneralSecurityException {
     KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
     generator.initialize(new ECGenParameterSpec("secp256r1"));

@@ -26,7 +26,8 @@ enum Refusal {
   }
 
   /**
-   * Returns the exception that refuses a certificate for this reason.
+   * Returns the exception that refuses a certificate for this reason. For a plain {@link CertificateException}, the OpenSSL engine of
+   * Netty 4.2.18 would send the alert {@code internal_error}, as if the fault were on this side.
    *
    * @param text continues a sentence whose subject is the certificate
    */

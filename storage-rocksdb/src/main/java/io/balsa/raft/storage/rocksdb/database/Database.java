@@ -47,6 +47,11 @@ public class Database {
   // Size limits for RocksDB's info log and MANIFEST. By default, the info log grows without a
   // limit, and the MANIFEST up to 1 GiB.
   private static final long INFO_LOG_BYTES_MAX = 1 << 20;
+
+  /**
+   * In RocksDB 11.8.1, this is only the lower bound of the limit, which rises to six times the size of a new MANIFEST
+   * ({@code max_manifest_space_amp_pct}, which has no setter in Java). A MANIFEST holds two keys of each file, so long keys enlarge it.
+   */
   private static final long MANIFEST_BYTES_MAX = 4 << 20;
 
   private final RefCount refs = new RefCount();
