@@ -16,6 +16,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -110,6 +112,15 @@ class BackupReadmeProcessIT {
 
     assertThat(sh((run + run).replace("| grep '^ticket'", ""))) // The pipe would hide a failure.
         .contains("ticket 1\n", "ticket 2\n");
+  }
+
+  @Test
+  @Tag("long")
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "links need all addresses of 127/8")
+  void checkerAcceptsTheHistoryUnderFaults() throws Exception {
+    assertThat(sh(example("README.md", "chaos").replace("./examples/", bin + "/../")))
+        .containsPattern("linearizability +[1-9][\\d,]* +valid")
+        .endsWith("PASSED\n");
   }
 
   /** Returns the block of code after the marker. */
