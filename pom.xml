@@ -108,12 +108,12 @@
     <jetcd.version>0.8.7</jetcd.version>
     <jspecify.version>1.0.1</jspecify.version>
     <spring-boot.version>4.2.1</spring-boot.version>
+    <spring-integration.version>7.2.1</spring-integration.version>
     <shedlock.version>7.12.0</shedlock.version>
     <junit.version>6.1.3</junit.version>
     <lincheck.version>3.7</lincheck.version>
     <logback.version>1.6.10</logback.version>
-    <!-- Optional, so the application chooses the version. Balsa compiles against the oldest supported one, that of Spring Boot 3.5. -->
-    <micrometer.version>1.15.12</micrometer.version>
+    <micrometer.version>1.18.1</micrometer.version>
     <!-- The native epoll libraries must be of the same version as the rest, and aren't published for every version. -->
     <netty.version>4.2.22.Final</netty.version>
     <nimbus.version>11.0</nimbus.version>
@@ -670,8 +670,8 @@
 
   <profiles>
     <!--
-      Adds the static checks, the training run and the tests with the tag "slow" to the quick build. Profiles of the same name add
-      the shaded jar (kvstore) and Spring Boot 4 (raft-core/spring-boot). See docs/decisions/0080-quick-and-full-build.md.
+      Adds the static checks, the training run and the tests with the tag "slow" to the quick build. A profile of the same name
+      adds the shaded jar (kvstore). See docs/decisions/0080-quick-and-full-build.md.
     -->
     <profile>
       <id>full</id>

@@ -16,35 +16,7 @@
 
   <properties>
     <publishing.skip>false</publishing.skip>
-    <!-- The starter compiles against the oldest supported versions, and is tested with these and with the latest. -->
-    <spring-boot-3.version>3.5.16</spring-boot-3.version>
-    <!-- Spring Boot 3.5 brings logback-core of this version, and logback-classic must match. -->
-    <logback.version>1.5.38</logback.version>
-    <shedlock-6.version>6.10.0</shedlock-6.version>
-    <spring-integration-6.version>6.5.10</spring-integration-6.version>
-    <spring-integration-7.version>7.2.1</spring-integration-7.version>
-    <!-- As in an application, Spring Boot determines the version of Netty, which is 4.1. -->
-    <enforcer.skip>true</enforcer.skip>
   </properties>
-
-  <dependencyManagement>
-    <dependencies>
-      <dependency>
-        <groupId>org.junit</groupId>
-        <artifactId>junit-bom</artifactId>
-        <version>${junit.version}</version>
-        <type>pom</type>
-        <scope>import</scope>
-      </dependency>
-      <dependency>
-        <groupId>org.springframework.boot</groupId>
-        <artifactId>spring-boot-dependencies</artifactId>
-        <version>${spring-boot-3.version}</version>
-        <type>pom</type>
-        <scope>import</scope>
-      </dependency>
-    </dependencies>
-  </dependencyManagement>
 
   <dependencies>
     <dependency>
@@ -62,34 +34,30 @@
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-autoconfigure</artifactId>
+      <version>${spring-boot.version}</version>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-actuator-autoconfigure</artifactId>
+      <artifactId>spring-boot-health</artifactId>
+      <version>${spring-boot.version}</version>
       <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-core</artifactId>
+      <version>${micrometer.version}</version>
       <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>org.springframework.integration</groupId>
       <artifactId>spring-integration-core</artifactId>
-      <!-- The version of Spring Boot 4, for DistributedLock. The tests with Spring Boot 3 replace it. -->
-      <version>${spring-integration-7.version}</version>
+      <version>${spring-integration.version}</version>
       <optional>true</optional>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <dependency>
       <groupId>net.javacrumbs.shedlock</groupId>
       <artifactId>shedlock-core</artifactId>
-      <version>${shedlock-6.version}</version>
+      <version>${shedlock.version}</version>
       <optional>true</optional>
     </dependency>
     <!-- Annotations of Spring Boot's health classes, without which the compiler warns. -->
@@ -97,19 +65,6 @@
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-annotations</artifactId>
       <scope>provided</scope>
-    </dependency>
-    <!-- Only to compile the health indicator for Spring Boot 4. -->
-    <dependency>
-      <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-health</artifactId>
-      <version>${spring-boot.version}</version>
-      <scope>provided</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>
@@ -129,36 +84,10 @@
             <path>
               <groupId>org.springframework.boot</groupId>
               <artifactId>spring-boot-configuration-processor</artifactId>
-              <version>${spring-boot-3.version}</version>
+              <version>${spring-boot.version}</version>
             </path>
           </annotationProcessorPaths>
         </configuration>
-      </plugin>
-      <!-- The tests run with Spring Boot 3. The profile "full" repeats them with Spring Boot 4. -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <argLine>-Xmx512m ${quick.jvm}</argLine>
-        </configuration>
-        <executions>
-          <execution>
-            <id>default-test</id>
-            <configuration>
-              <classpathDependencyExcludes>
-                <classpathDependencyExclude>org.springframework.boot:spring-boot-health</classpathDependencyExclude>
-                <classpathDependencyExclude>org.springframework.integration:*</classpathDependencyExclude>
-              </classpathDependencyExcludes>
-              <additionalClasspathDependencies>
-                <additionalClasspathDependency>
-                  <groupId>org.springframework.integration</groupId>
-                  <artifactId>spring-integration-core</artifactId>
-                  <version>${spring-integration-6.version}</version>
-                </additionalClasspathDependency>
-              </additionalClasspathDependencies>
-            </configuration>
-          </execution>
-        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -173,80 +102,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <id>full</id>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>spring-boot-4</id>
-                <goals>
-                  <goal>test</goal>
-                </goals>
-                <configuration>
-                  <reportNameSuffix>spring-boot-4</reportNameSuffix>
-                  <!-- Overrides -Dgroups=slow: the quick build has run its tests only with Spring Boot 3. -->
-                  <groups>!long</groups>
-                  <includes>
-                    <include>**/*StarterTest.java</include>
-                  </includes>
-                  <classpathDependencyExcludes>
-                    <classpathDependencyExclude>org.springframework:*</classpathDependencyExclude>
-                    <classpathDependencyExclude>org.springframework.boot:*</classpathDependencyExclude>
-                    <classpathDependencyExclude>io.micrometer:*</classpathDependencyExclude>
-                    <classpathDependencyExclude>io.netty:*</classpathDependencyExclude>
-                    <classpathDependencyExclude>org.springframework.integration:*</classpathDependencyExclude>
-                    <classpathDependencyExclude>io.projectreactor:*</classpathDependencyExclude>
-                    <classpathDependencyExclude>net.javacrumbs.shedlock:*</classpathDependencyExclude>
-                  </classpathDependencyExcludes>
-                  <additionalClasspathDependencies>
-                    <additionalClasspathDependency>
-                      <groupId>org.springframework.boot</groupId>
-                      <artifactId>spring-boot-health</artifactId>
-                      <version>${spring-boot.version}</version>
-                    </additionalClasspathDependency>
-                    <additionalClasspathDependency>
-                      <groupId>org.springframework.boot</groupId>
-                      <artifactId>spring-boot-autoconfigure</artifactId>
-                      <version>${spring-boot.version}</version>
-                    </additionalClasspathDependency>
-                    <additionalClasspathDependency>
-                      <groupId>io.micrometer</groupId>
-                      <artifactId>micrometer-core</artifactId>
-                      <version>1.18.1</version>
-                    </additionalClasspathDependency>
-                    <additionalClasspathDependency>
-                      <groupId>io.netty</groupId>
-                      <artifactId>netty-handler</artifactId>
-                      <version>${netty.version}</version>
-                    </additionalClasspathDependency>
-                    <additionalClasspathDependency>
-                      <groupId>io.netty</groupId>
-                      <artifactId>netty-transport-classes-epoll</artifactId>
-                      <version>${netty.version}</version>
-                    </additionalClasspathDependency>
-                    <additionalClasspathDependency>
-                      <groupId>org.springframework.integration</groupId>
-                      <artifactId>spring-integration-core</artifactId>
-                      <version>${spring-integration-7.version}</version>
-                    </additionalClasspathDependency>
-                    <additionalClasspathDependency>
-                      <groupId>net.javacrumbs.shedlock</groupId>
-                      <artifactId>shedlock-core</artifactId>
-                      <version>${shedlock.version}</version>
-                    </additionalClasspathDependency>
-                  </additionalClasspathDependencies>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 </project>

@@ -3,34 +3,50 @@ package io.balsa.spring;
 import io.balsa.raft.server.FencedLock;
 import io.balsa.raft.server.ReplicatedLocks;
 import java.time.Duration;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import org.springframework.integration.support.locks.DistributedLock;
 import org.springframework.integration.support.locks.RenewableLockRegistry;
 
-/** Like {@link RaftLockRegistry}, for Spring Integration 7, whose locks can have a TTL for each call. Thread-safe. */
+/** Offers {@link ReplicatedLocks} to Spring Integration. The locks renew themselves. Thread-safe. */
 public class RaftDistributedLockRegistry implements RenewableLockRegistry<DistributedLock> {
   private final ReplicatedLocks locks;
-  private final RaftLockRegistry registry;
 
   public RaftDistributedLockRegistry(ReplicatedLocks locks) {
     this.locks = locks;
-    this.registry = new RaftLockRegistry(locks);
   }
 
+  /** @throws IllegalArgumentException unless the key is a {@code String}, {@code Number} or {@code UUID} */
   @Override
   public FencedDistributedLock obtain(Object key) {
-    return new FencedDistributedLock(registry.obtain(key), locks, key.toString());
+    return new FencedDistributedLock(locks, nameOf(key));
   }
 
+  /**
+   * Confirms that the lock is still being renewed. Never blocks.
+   *
+   * @throws IllegalMonitorStateException if the current thread doesn't hold the lock, or has lost it
+   */
   @Override
   public void renewLock(Object key) {
-    registry.renewLock(key);
+    if (!locks.get(nameOf(key)).hold().isValid()) {
+      throw new IllegalMonitorStateException(
+          "the lock " + key + " was lost, so another process may have held it meanwhile");
+    }
   }
 
+  /** Like {@link #renewLock(Object)}. The lock keeps the TTL with which it was acquired. */
   @Override
   public void renewLock(Object key, Duration ttl) {
-    registry.renewLock(key, ttl);
+    renewLock(key);
+  }
+
+  private static String nameOf(Object key) {
+    RaftProperties.require(
+        key instanceof String || key instanceof Number || key instanceof UUID,
+        "use a String, Number or UUID as the key of a lock, so that all processes agree on its name");
+    return key.toString();
   }
 
   /**
@@ -42,8 +58,8 @@ public class RaftDistributedLockRegistry implements RenewableLockRegistry<Distri
     private final ReplicatedLocks locks;
     private final String name;
 
-    private FencedDistributedLock(FencedLock lock, ReplicatedLocks locks, String name) {
-      this.lock = lock;
+    private FencedDistributedLock(ReplicatedLocks locks, String name) {
+      this.lock = locks.get(name);
       this.locks = locks;
       this.name = name;
     }

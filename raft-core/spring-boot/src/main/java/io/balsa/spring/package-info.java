@@ -1,7 +1,6 @@
 /**
  * Runs a {@link io.balsa.raft.server.RaftServer} or a {@link io.balsa.raft.server.RaftClient} in a Spring Boot application,
- * version 3.5 or 4, and offers its locks to Spring Integration and ShedLock. {@link io.balsa.spring.RaftProperties} lists the
- * settings.
+ * and offers its locks to Spring Integration and ShedLock. {@link io.balsa.spring.RaftProperties} lists the settings.
  */
 @NullMarked
 package io.balsa.spring;

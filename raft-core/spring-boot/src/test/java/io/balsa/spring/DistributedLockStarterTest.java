@@ -24,7 +24,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
@@ -35,11 +34,9 @@ import org.springframework.integration.support.leader.LockRegistryLeaderInitiato
 import org.springframework.integration.support.locks.DistributedLock;
 import org.springframework.integration.support.locks.LockRegistry;
 import org.springframework.integration.support.locks.RenewableLockRegistry;
-import org.springframework.util.ClassUtils;
 
-/** Runs only with Spring Boot 4. The registry belongs to a client whose requests can hang, in virtual time. */
+/** The registry belongs to a client whose requests can hang, in virtual time. */
 @Timeout(60)
-@EnabledIf("hasDistributedLock")
 @Tag("slow")
 final class DistributedLockStarterTest {
   private final ManualRuntime runtime = new ManualRuntime(1);
@@ -58,11 +55,6 @@ final class DistributedLockStarterTest {
     static BooleanSupplier order(LockRegistry<DistributedLock> registry) {
       return () -> registry.obtain("order").tryLock();
     }
-  }
-
-  static boolean hasDistributedLock() {
-    return ClassUtils.isPresent(
-        "org.springframework.integration.support.locks.DistributedLock", null);
   }
 
   @BeforeEach

@@ -32,6 +32,9 @@ import org.springframework.boot.autoconfigure.availability.ApplicationAvailabili
 import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.availability.LivenessState;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.HealthIndicator;
+import org.springframework.boot.health.contributor.Status;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -42,7 +45,7 @@ import org.springframework.integration.leader.event.OnRevokedEvent;
 import org.springframework.integration.support.leader.LockRegistryLeaderInitiator;
 import org.springframework.integration.support.locks.LockRegistry;
 
-/** A single server while it starts, fails and stops. The build runs the tests with Spring Boot 3 and 4. */
+/** A single server while it starts, fails and stops. */
 @Timeout(120)
 @Tag("slow")
 final class LifecycleStarterTest {
@@ -54,6 +57,7 @@ final class LifecycleStarterTest {
   @Import(TemporaryRaftServer.class)
   @ImportAutoConfiguration({
     RaftAutoConfiguration.class,
+    RaftHealthAutoConfiguration.class,
     RaftLocksAutoConfiguration.class,
     ApplicationAvailabilityAutoConfiguration.class
   })
@@ -83,9 +87,9 @@ final class LifecycleStarterTest {
       var unused = server.group("own").propose(Bytes.ofLong(1));
       await(() -> server.unhealthyGroups().containsKey("own"));
 
-      RaftHealth.Report health = context.getBean(RaftHealth.class).check(server);
-      assertThat(health.status()).isEqualTo("UP");
-      assertThat(health.details().toString()).contains("its replica of own has stopped");
+      Health health = context.getBean(HealthIndicator.class).health();
+      assertThat(health.getStatus()).isEqualTo(Status.UP);
+      assertThat(health.getDetails().toString()).contains("its replica of own has stopped");
       assertThat(context.getBean(ApplicationAvailability.class).getLivenessState())
           .isEqualTo(LivenessState.CORRECT);
     }

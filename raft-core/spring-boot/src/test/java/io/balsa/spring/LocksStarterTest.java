@@ -33,20 +33,19 @@ import org.springframework.integration.leader.event.OnGrantedEvent;
 import org.springframework.integration.leader.event.OnRevokedEvent;
 import org.springframework.integration.support.locks.LockRegistry;
 
-/** A server and a client, neither with a group of its own. The build runs the test with Spring Boot 3 and 4. */
+/** A server and a client, neither with a group of its own. */
 @Timeout(120)
-@SuppressWarnings("rawtypes") // LockRegistry has no type parameter with Spring Boot 3.
 final class LocksStarterTest {
   private static final Duration HOUR = Duration.ofHours(1);
 
   @ImportAutoConfiguration({RaftAutoConfiguration.class, RaftLocksAutoConfiguration.class})
   static final class Service implements AutoCloseable {
     final BlockingQueue<AbstractLeaderEvent> events = new LinkedBlockingQueue<>();
-    final LockRegistry registry;
+    final LockRegistry<?> registry;
     final LockProvider jobs;
     boolean hasLockedAtShutdown;
 
-    Service(LockRegistry registry, LockProvider jobs) {
+    Service(LockRegistry<?> registry, LockProvider jobs) {
       this.registry = registry;
       this.jobs = jobs;
     }

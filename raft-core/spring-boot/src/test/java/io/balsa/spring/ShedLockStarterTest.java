@@ -25,7 +25,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 
-/** ShedLock's provider on a single server. The build runs the tests with Spring Boot 3 and 4. */
+/** ShedLock's provider on a single server. */
 @Timeout(120)
 @Tag("slow")
 final class ShedLockStarterTest {
@@ -68,7 +68,7 @@ final class ShedLockStarterTest {
   /** Checks that the adapters are public. The other tests wouldn't notice, because they are in the same package. */
   @Test
   void applicationsCanCreateTheAdapters() {
-    assertThat(List.of(RaftLockProvider.class, RaftLockRegistry.class))
+    assertThat(List.of(RaftLockProvider.class, RaftDistributedLockRegistry.class))
         .allSatisfy(adapter -> {
           assertThat(adapter).isPublic();
           assertThat(adapter.getConstructors()).as("public constructors").isNotEmpty();

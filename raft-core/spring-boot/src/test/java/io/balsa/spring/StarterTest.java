@@ -20,9 +20,10 @@ import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.ConfigurableApplicationContext;
 
-/** The pods of a StatefulSet, each in an application context. The build runs the test with Spring Boot 3 and 4. */
+/** The pods of a StatefulSet, each in an application context. */
 @Timeout(120)
 @Tag("slow")
 final class StarterTest {
@@ -87,10 +88,7 @@ final class StarterTest {
     return registry.get(name).tag("group", "balsa.locks").gauge().value();
   }
 
-  /** Returns the Raft health indicator's result. Calls it by reflection, because its interface differs between Spring Boot 3 and 4. */
-  private static String health(ConfigurableApplicationContext context) throws Exception {
-    Object indicator = context.getBean("raftHealthIndicator");
-    Class<?> type = indicator.getClass().getInterfaces()[0];
-    return String.valueOf(type.getMethod("health").invoke(indicator));
+  private static String health(ConfigurableApplicationContext context) {
+    return String.valueOf(context.getBean("raftHealthIndicator", HealthIndicator.class).health());
   }
 }
